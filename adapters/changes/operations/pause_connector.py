@@ -1,4 +1,4 @@
-"""A connector that keeps its tasks, which do nothing until it is resumed."""
+"""Pauses a connector. Its tasks stay assigned but do no work until it is resumed."""
 
 from __future__ import annotations
 
@@ -8,12 +8,14 @@ from ktui.adapters.connectors.model import PAUSED, Connector
 
 
 class PauseConnector(ConnectorChange):
-    """Its tasks stay where they are."""
+    """A request to pause a connector, which keeps its tasks assigned."""
 
     __slots__ = ()
 
 
 class PauseConnectorOperation(ConnectorOperation[PauseConnector]):
+    """The operation that pauses a connector and waits until none of its tasks is running."""
+
     name = "pause-connector"
     change = PauseConnector
     uses = (DocumentedChange("pause a connector", "connector pause"),)

@@ -1,4 +1,4 @@
-"""Records written to a topic that is there: one change and one audit line, however many records there are."""
+"""Produces records to an existing topic, as one change with one audit entry regardless of the number of records."""
 
 from __future__ import annotations
 
@@ -31,11 +31,15 @@ from ktui.adapters.typed.sizes import size_bytes
 from ktui.frozen import frozen
 
 Records = AsyncIterable[NewRecord | None]
-"""None where no record is waiting: what was taken so far is sent, and its acknowledgement waited for."""
+"""A stream of records to produce.
+
+A None item means that no record is ready, so the buffered records are sent and their acknowledgement is
+awaited.
+"""
 
 
 def _size(text: str, now: Now) -> int:
-    """`1000000`, `20M` or `1 GiB`."""
+    """Parse a positive size in bytes, such as `1000000`, `20M` or `1 GiB`."""
     return positive_number(str(size_bytes(text)) if any(map(str.isalpha, text)) else text, now)
 
 
@@ -78,47 +82,50 @@ _OF_LINES: Final = (
           "Identify the schema in a header instead of a payload prefix. Requires Confluent 8 or later.",
           option="--schema-in-headers", is_flag=True),
 )  # fmt: skip
-"""How the shell makes records of its input; the form asks for one record."""
+"""The options that control how the CLI turns input lines into records. The form only asks for a single record."""
 
 
 @dataclass
 class Tally:
-    """Filled while records are written: what is known to be stored, by partition."""
+    """The progress of a produce operation. `landed` holds the acknowledged records by partition."""
 
     landed: dict[int, ProduceResult] = field(default_factory=dict)
     stopped_by: AdapterError | None = None
-    """Why it ended before the records did, although some of them are stored."""
+    """The error that ended the operation early, after some records were already stored."""
     first_unwritten: int | None = None
-    """The number of the first record that was taken and is not known to be stored; None: all of them are."""
+    """The number of the first accepted record that is not known to be stored, or None if all are stored."""
     limit: SizeLimit | None = None
-    """Of a record; known when the first one is asked for."""
+    """The record size limit. Set before the first record is read from the input."""
 
     def take(self, writer: TopicWriter) -> None:
-        """How far it came."""
+        """Copy the writer's current progress."""
         self.landed.update(writer.landed)
         self.first_unwritten = writer.first_unwritten
 
     @property
     def records(self) -> int:
+        """Return the total number of acknowledged records."""
         return sum(landed.records for landed in self.landed.values())
 
 
 @frozen
 class Produce(Change):
-    """Write these records. They are gone through once; `tally` tells how far it came."""
+    """A request to produce records to a topic. `records` is iterated once, and `tally` tracks the progress."""
 
     topic: str
     records: Records = field(compare=False)
     tally: Tally = field(compare=False, default_factory=Tally)
     origin: str = "standard input"
-    """Where the records come from, for the audit."""
+    """The source of the records, for the audit log."""
     seen: TopicDescription | None = field(compare=False, default=None)
-    """The topic as it was when this was planned."""
+    """The topic's metadata when the plan was made."""
     largest_record: int | None = None
-    """--max-record-size, which applies if the topic's own limit cannot be read. None in the console."""
+    """The value of --max-record-size, used if the topic's own limit cannot be read. None in the console."""
 
 
 class ProduceOperation(Operation[Produce]):
+    """The operation that produces a stream of records and waits for all in-sync replicas to acknowledge them."""
+
     name = "produce"
     change = Produce
     uses = (DocumentedChange("produce records", "produce", Grant(AclOperation.WRITE, SubjectKind.TOPIC)),)
@@ -160,7 +167,7 @@ class ProduceOperation(Operation[Produce]):
         return {"origin": change.origin}
 
     async def recheck(self, admin: AdminClient, change: Produce) -> None:
-        """A topic of that name that was made meanwhile is another one."""
+        """Raise RequestError if the topic has been deleted or recreated since planning."""
         topic = await _topic_there(admin, change)
         if change.seen is not None and topic.id != change.seen.id:
             text = f"Topic {change.topic} has been deleted and recreated since the plan was made."
@@ -171,6 +178,7 @@ class ProduceOperation(Operation[Produce]):
             )
 
     def interrupted(self, change: Produce, stage: ChangeStage) -> str:
+        """Return a message that says how many records were written before the interruption."""
         if stage is ChangeStage.CHECKING:
             return super().interrupted(change, stage)
         first = change.tally.first_unwritten
@@ -190,19 +198,22 @@ class ProduceOperation(Operation[Produce]):
             change.tally.take(writer)
             return _ended_early(change, error)
         except asyncio.CancelledError:
-            # As with Kafka's own producer, what was taken is written all the same.
+            # Like Kafka's own producer, still write the records that were already accepted.
             await best_effort(writer.flush())
             raise
         finally:
             try:
                 await writer.close()
-            finally:  # an interrupt may come here as well
+            finally:  # The task may be cancelled here too.
                 change.tally.take(writer)
         return acknowledged(f"{_written(change.tally)} to {change.topic}.")
 
 
 async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
-    """Raises ConfigError or TooLarge at a record that cannot be one; those before it are written."""
+    """Write all the records and flush the writer.
+
+    Raises ConfigError or RecordTooLarge at the first invalid record, after writing the records before it.
+    """
     assert change.seen is not None
     count = len(change.seen.partitions)
     try:
@@ -221,6 +232,7 @@ async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None
 
 
 def _check_partition(topic: str, record: NewRecord, count: int) -> None:
+    """Raise ConfigError if the record names a partition that the topic does not have."""
     if record.partition is not None and record.partition >= count:
         known = f"{count} partitions (0 to {count - 1})" if count > 1 else "one partition (0)"
         raise ConfigError(
@@ -229,7 +241,11 @@ def _check_partition(topic: str, record: NewRecord, count: int) -> None:
 
 
 def _ended_early(change: Produce, error: AdapterError) -> Evidence:
-    """Raise it, with how far it came; what the cluster did not refuse is an outcome when records are stored."""
+    """Return evidence of a partial or unknown outcome after an error, or re-raise the error.
+
+    A rejection by the cluster is always raised, with the progress so far in its message. Other definite
+    failures are raised only if no record was stored.
+    """
     tally, first = change.tally, change.tally.first_unwritten
     far = [f"{_written(tally)} before the error"] if tally.records else []
     far += [_from(first)] if first is not None and first > 1 else []
@@ -252,10 +268,12 @@ def _from(first: int) -> str:
 
 
 def _written(tally: Tally) -> str:
+    """Return a phrase such as "Wrote 3 records"."""
     return f"Wrote {tally.records:,} record{'' if tally.records == 1 else 's'}"
 
 
 async def _topic_there(admin: AdminClient, change: Produce) -> TopicDescription:
+    """Return the metadata of the target topic. Raises RequestError if it does not exist."""
     topic = await admin.topic(change.topic)
     if topic is None:
         text = f"Topic {change.topic} does not exist, or you are not authorized to describe it. Nothing was written."

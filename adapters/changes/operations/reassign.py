@@ -1,4 +1,6 @@
-"""Partitions moved to other brokers, throttled if wanted; the throttle is taken off when the last one has arrived."""
+"""Reassigns partitions to other brokers, with an optional throttle that is removed when the last reassignment
+completes.
+"""
 
 from __future__ import annotations
 
@@ -49,33 +51,35 @@ from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
 MOST: Final = 1_000
-"""In one go: what a person may still look through. More is done in parts."""
+"""The maximum number of partitions per reassignment, so that a person can still review the plan."""
 _MOST_FACTS: Final = 400
 _GIGABYTE: Final = 1_000_000_000
 _SLOW: Final = 100_000
-"""Bytes a second below which a unit may have been forgotten."""
+"""The rate in bytes per second below which the user may have forgotten a unit."""
 _NOTHING: Final = "Nothing to reassign: all replicas are already in place."
 _STAYS_ON: Final = f"The throttle stays in place until you run: {CLEAR}"
 
 
 @frozen
 class Reassign(Change):
-    """`moves`: the brokers that each partition is to have, the preferred leader first."""
+    """A request to reassign partitions. `moves` maps each partition to its new replicas, preferred leader first."""
 
     moves: Mapping[TopicPartition, Replicas]
     throttle: int | None = None
-    """Bytes a second for each broker; None: as fast as it goes."""
+    """The replication limit per broker in bytes per second, or None for no limit."""
     waits: bool = True
-    """Whether the end is waited for. A throttle is only taken off by who waits."""
+    """Whether to wait for completion. The throttle is only removed when waiting."""
     drained: int | None = None
-    """The broker that is to hold nothing afterwards, where that is what the moves are for."""
+    """The broker that the reassignment is meant to empty, if any."""
     wanted: WantedMoves = NOTHING_WANTED
-    """What was typed, as long as the moves are still to be worked out from it."""
+    """The user's input, for as long as `moves` still has to be computed from it."""
     before: Mapping[TopicPartition, Replicas] | None = None
-    """Where the partitions were when it was planned."""
+    """The replicas of each partition when the plan was made."""
 
 
 class ReassignOperation(Operation[Reassign]):
+    """The operation that reassigns partitions, and optionally throttles the reassignment and waits for it."""
+
     name = "reassign"
     change = Reassign
     uses = (
@@ -118,6 +122,7 @@ class ReassignOperation(Operation[Reassign]):
         return Subject.topics(*dict.fromkeys(topic for topic, _ in change.moves))
 
     def needs(self, change: Reassign) -> tuple[Need, ...]:
+        """Return the required permissions, including AlterConfigs on the cluster and topics if a throttle is set."""
         needs = list(super().needs(change))
         if change.throttle is not None:
             needs.append(Need.cluster(AclOperation.ALTER_CONFIGS))
@@ -194,6 +199,7 @@ class ReassignOperation(Operation[Reassign]):
             await refuse_other_replicas(admin, change.before)
 
     def interrupted(self, change: Reassign, stage: ChangeStage) -> str:
+        """Return the interruption message, with a reminder if a throttle may still be in place."""
         said = super().interrupted(change, stage)
         return said if change.throttle is None or stage is ChangeStage.CHECKING else f"{said} {_STAYS_ON}"
 
@@ -225,6 +231,7 @@ class ReassignOperation(Operation[Reassign]):
     async def _send(
         self, context: ApplyContext, change: Reassign
     ) -> tuple[dict[TopicPartition, ChangeResult] | None, str | None]:
+        """Send AlterPartitionReassignments, and return the per-partition results or the reason the response was lost."""
         moves: dict[str, dict[int, Replicas | None]] = {}
         for (topic, index), new in change.moves.items():
             moves.setdefault(topic, {})[index] = new
@@ -237,7 +244,10 @@ class ReassignOperation(Operation[Reassign]):
 
 
 def _nothing(hidden: Hidden | None) -> RequestError:
-    """Of a broker from which nothing is left to move, as far as one sees."""
+    """Return the error for a plan with no moves.
+
+    `hidden` describes any replicas on a drained broker that the principal cannot see.
+    """
     if hidden is None:
         return NothingToDo(_NOTHING)
     text = f"Nothing was reassigned: the broker has no replicas of topics that you can describe. {hidden.sentence}"
@@ -253,7 +263,7 @@ async def _arrival(
     throttle: MoveThrottle,
     lost: str | None,
 ) -> Evidence:
-    """Wait for the end of the moves, take the throttle off, and look where the partitions are."""
+    """Wait for the reassignments to finish, remove the throttle and check where the partitions ended up."""
     try:
         left = await watch_moves(context, asked, throttle)
     except NoResponseError as silence:
@@ -264,7 +274,8 @@ async def _arrival(
     ended = await throttle.take_off()
     if left is UNKNOWN:
         text = "The reassignments are no longer running, but the current replica assignments cannot be read."
-        return Evidence(text, False, notes=ended.notes)  # An accepted move may have been cancelled since.
+        # An accepted reassignment may have been cancelled since.
+        return Evidence(text, False, notes=ended.notes)
     hidden, moved = None, {topic for topic, _ in change.moves}
     if change.drained is not None:
         hidden = await hidden_on(context.admin, change.drained, moved.__contains__)
@@ -285,11 +296,12 @@ async def _arrival(
 
 
 def _involved(change: Reassign, now: Mapping[TopicPartition, Replicas]) -> set[int]:
-    """The brokers that send or take replicas, or could."""
+    """Return the brokers that hold a replica of a moved partition before or after the reassignment."""
     return {broker for key, new in change.moves.items() for broker in (*now[key], *new)}
 
 
 def _started(change: Reassign, count: int, lost: str | None) -> Evidence:
+    """Return the evidence for a reassignment that was started without waiting for it to complete."""
     return Evidence(
         lost,
         False,
@@ -301,6 +313,7 @@ def _started(change: Reassign, count: int, lost: str | None) -> Evidence:
 
 
 def _facts(change: Reassign, now: Mapping[TopicPartition, Replicas]) -> Iterator[str]:
+    """Yield an "old → new" replica line for each partition."""
     for key, new in list(change.moves.items())[:_MOST_FACTS]:
         before = ",".join(map(str, now[key]))
         yield f"{key[0]}-{key[1]}   {before} → {','.join(map(str, new))}"
@@ -313,6 +326,7 @@ def _warnings(
     now: Mapping[TopicPartition, Replicas],
     running: Mapping[TopicPartition, object] | Unknown,
 ) -> Iterator[str]:
+    """Warn about unthrottled copying, fewer replicas and running reassignments that will be replaced."""
     copies = sum(len(set(new) - set(now[key])) for key, new in change.moves.items())
     if copies and change.throttle is None:
         yield (
@@ -333,7 +347,7 @@ def _warnings(
 
 
 def _down_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
-    """About brokers that keep replicas, since no new ones may go there."""
+    """Warn about replicas that will stay on brokers that are down. New replicas are never placed there."""
     if down:
         count = sum(not set(down).isdisjoint(new) for new in change.moves.values())
         named = named_brokers(down).capitalize()
@@ -341,19 +355,24 @@ def _down_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
 
 
 def _rate(change: Reassign) -> str:
+    """Return the throttle clause of the request summary, or "" if there is no throttle."""
     return (
         "" if change.throttle is None else f", throttled to {change.throttle:,} bytes per second per broker"
     )
 
 
 def _why(key: TopicPartition, told: ChangeResult) -> str:
+    """Format a partition's error as `topic-0: reason`."""
     return f"{key[0]}-{key[1]}: {told.sentence}"
 
 
 def _throttle_warnings(
     change: Reassign, involved: set[int], now: Throttled | Unknown, busy: frozenset[int]
 ) -> Iterator[str]:
-    """`busy`: brokers where something is being moved: a throttle there ends with that."""
+    """Yield warnings about a very low rate, existing throttles and the removal of the throttle.
+
+    `busy` holds the brokers with a running reassignment, whose existing throttle ends with that reassignment.
+    """
     if change.throttle is None:
         return
     if change.throttle < _SLOW:

@@ -1,4 +1,4 @@
-"""A schema made the next version of a subject."""
+"""Registers a schema as the next version of a subject."""
 
 from __future__ import annotations
 
@@ -33,7 +33,10 @@ _KINDS: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
 
 
 def kind_of(values: Values) -> str | None:
-    """As it was typed, else as the file is called; Avro is often saved as `.json`."""
+    """Return the schema type given by the user or implied by the file extension, or None if neither gives one.
+
+    A `.json` file is inspected, because Avro schemas are often saved with that extension.
+    """
     by_name = _KINDS.get(PurePath(values["file"]).suffix.lower())
     with suppress(ValueError, RecursionError):
         if by_name == "JSON" and is_avro_only(commented_json(read_text(values["file"]))):
@@ -43,19 +46,24 @@ def kind_of(values: Values) -> str | None:
 
 @frozen
 class RegisterSchema(SchemaChange):
-    """`kind` is AVRO, JSON or PROTOBUF; a subject that is there already keeps its own."""
+    """A request to register a schema from a file.
+
+    `kind` is AVRO, JSON or PROTOBUF. An existing subject keeps its own type.
+    """
 
     subject: str
     file: str
     text: str
     kind: str
     uses: tuple[SchemaReference, ...] | None = None
-    """The schemas that it refers to; None: those that the newest version refers to."""
+    """The schema's references, or None to reuse those of the latest version."""
     references: tuple[str, ...] = ()
-    """The same as they were typed."""
+    """The references as the user typed them."""
 
 
 class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
+    """The operation that checks a schema for compatibility and registers it as a new version."""
+
     name = "register-schema"
     change = RegisterSchema
     uses = (DocumentedChange("register a schema", "schema register"),)
@@ -78,6 +86,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         return super().asked({**values, "kind": kind, "text": ""})
 
     def with_files(self, change: RegisterSchema) -> RegisterSchema:
+        """Return the change with the schema text read from its file and the references resolved."""
         return replace(
             change, text=read_text(change.file), uses=read_uses(change.registry, change.references)
         )
@@ -89,7 +98,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         return ("schema", "register", change.subject, change.file, *references, *address)
 
     async def plan(self, context: PlanContext, change: RegisterSchema) -> Draft:
-        """RequestError for one that is there already, and for one that breaks the rule."""
+        """Plan the registration. Raises RequestError if the schema is already registered or is incompatible."""
         undone = f"{change.file} was not registered"
         newest = await _newest(change)
         there = await _find(change, newest)
@@ -142,6 +151,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
 
 
 async def _newest(change: RegisterSchema) -> Version | None:
+    """Return the subject's latest version, or None if the subject does not exist."""
     try:
         return await in_thread(partial(change.registry.version, change.subject))
     except NotInRegistry:
@@ -149,12 +159,14 @@ async def _newest(change: RegisterSchema) -> Version | None:
 
 
 def _kind_and_uses(change: RegisterSchema, newest: Version | None) -> tuple[str, tuple[SchemaReference, ...]]:
+    """Return the schema type and references to register, taking the latest version into account."""
     if newest is None:
         return change.kind, change.uses or ()
     return newest.kind, newest.uses if change.uses is None else change.uses
 
 
 async def _find(change: RegisterSchema, newest: Version | None) -> int | None:
+    """Return the version number under which the subject already has this schema, or None."""
     kind, uses = _kind_and_uses(change, newest)
     beside = None if newest is None else newest.beside
     find = partial(change.registry.find, change.subject, change.text, kind, uses, beside=beside)

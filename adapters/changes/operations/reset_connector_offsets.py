@@ -1,4 +1,4 @@
-"""All offsets of a stopped connector forgotten: it begins anew when it is resumed."""
+"""Deletes all offsets of a stopped connector, so that it starts over when it is resumed."""
 
 from __future__ import annotations
 
@@ -13,12 +13,14 @@ from ktui.adapters.changes.connectors.offsets_operation import (
 
 
 class ResetConnectorOffsets(ConnectorOffsetsChange):
-    """All of them."""
+    """A request to delete all offsets of a stopped connector."""
 
     __slots__ = ()
 
 
 class ResetConnectorOffsetsOperation(ConnectorOffsetsOperation[ResetConnectorOffsets]):
+    """The operation that deletes all offsets of a stopped connector."""
+
     name = "reset-connector-offsets"
     change = ResetConnectorOffsets
     uses = (DocumentedChange("reset a stopped connector's offsets", "connector reset-offsets"),)

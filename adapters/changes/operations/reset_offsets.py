@@ -1,4 +1,4 @@
-"""The committed offsets of a group set to other ones, while it has no members. Planned partition by partition."""
+"""Resets the committed offsets of a group that has no members. The new offset is planned for each partition."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ from ktui.adapters.typed.moments import iso_utc, remark_of_future
 from ktui.frozen import frozen
 
 _NOT_FOUND: Final = -1
-"""The offset of a time after which no record was written."""
+"""The offset that ListOffsets returns for a timestamp after the last record."""
 _MOST_FACTS: Final = 200
 _UNDO: Final = (
     "Restore the previous offsets with --to-offset. They are listed in the plan and in the audit log."
@@ -69,6 +69,8 @@ _NEW_UNDO: Final = "Delete the group."
 
 
 class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
+    """The operation that computes new offsets for an inactive group and commits them."""
+
     name = "reset-offsets"
     change = ResetOffsets
     api = ApiKey.OFFSET_COMMIT
@@ -88,12 +90,13 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         (way, value), only = values["aim"], values["only"]
         aim = ResetTarget(way.replace("_", "-"))
         if aim is ResetTarget.FILE:
-            return ResetOffsets(values["group"], aim, file=value)  # It names the partitions.
+            return ResetOffsets(values["group"], aim, file=value)  # The file names the partitions.
         if isinstance(value, Moment):
             return ResetOffsets(values["group"], aim, value.ms, only, zone=value.zone)
         return ResetOffsets(values["group"], aim, 0 if value is True else value, only)
 
     def with_files(self, change: ResetOffsets) -> ResetOffsets:
+        """Return the change with the target offsets read from its file, if it names one."""
         if not change.file or change.listed:
             return change
         return reset_to_file(
@@ -173,6 +176,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         }
 
     async def foreseen(self, admin: AdminClient, change: ResetOffsets) -> ResetOffsets:
+        """Return the change with its topics filled in from the group's committed offsets, if none were named."""
         if change.only:
             return change
         topics = sorted({topic for topic, _ in (await _group(admin, change)).offsets})
@@ -185,6 +189,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return change.topics
 
     def keys(self, change: ResetOffsets) -> Collection[TopicPartition]:
+        """Return the partitions whose offsets will change."""
         return _wanted(change).keys()
 
     async def send(self, link: Link, change: ResetOffsets) -> Mapping[TopicPartition, ChangeResult]:
@@ -194,15 +199,18 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return _wanted(change).items() <= (await _offsets_now(admin, change.group)).items()
 
     def sentence(self, change: ResetOffsets) -> str:
+        """Return the success message."""
         to = f" to {change.time_text}" if change.time_text else ""
         return f"Reset the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
 
     def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
+        """Return a failure reason if the group has gained members, or None for other errors."""
         del key
         return "it now has active members" if told.code in LIVE else None
 
 
 def _wanted(change: ResetOffsets) -> dict[TopicPartition, int]:
+    """Return the planned offset of each partition that changes."""
     return {(move.topic, move.index): move.after for move in change.moves}
 
 
@@ -223,7 +231,10 @@ async def _offsets_now(admin: AdminClient, group: str) -> Mapping[TopicPartition
 async def _topics(
     admin: AdminClient, change: ResetOffsets, offsets: Mapping[TopicPartition, int]
 ) -> dict[str, TopicDescription]:
-    """Those that are named must be there; of those that were committed some may be gone."""
+    """Return the metadata of the topics to reset.
+
+    Topics that the user named must exist. Topics that only have committed offsets may have been deleted.
+    """
     named = [name for name, _ in change.only]
     if named:
         return {name: await topic_there(admin, name) for name in dict.fromkeys(named)}
@@ -233,7 +244,7 @@ async def _topics(
 def _scope(
     change: ResetOffsets, offsets: Mapping[TopicPartition, int], topics: Mapping[str, TopicDescription]
 ) -> tuple[list[TopicPartition], list[str]]:
-    """The partitions it is about, and why some are left out."""
+    """Return the partitions to reset, and a warning about any that are skipped because they are offline or missing."""
     wanted = sorted(offsets) if not change.only else []
     for name, indexes in change.only:
         there = [partition.index for partition in topics[name].partitions]
@@ -251,6 +262,8 @@ def _scope(
 
 @frozen
 class _Aimed:
+    """The computed offsets of a reset, with each partition's end offset, the skipped records and any warnings."""
+
     offsets: Mapping[TopicPartition, int]
     ends: Mapping[TopicPartition, int]
     skipped: Mapping[TopicPartition, Record]
@@ -264,6 +277,7 @@ async def _aimed(
     topics: Mapping[str, TopicDescription],
     offsets: Mapping[TopicPartition, int],
 ) -> _Aimed:
+    """Compute the new offset of each partition, clamped to the partition's valid range."""
     client, leaders = admin.client, LeaderMap(topics.values())
     ranges = all_values(await client.offset_ranges(keys, leaders))
     first, end = {key: ranges[key].first for key in keys}, {key: ranges[key].end for key in keys}
@@ -308,7 +322,10 @@ async def _aimed(
 
 
 def _gap(committed: int, skipped: int) -> str:
-    """Why the offset moves by more than one: markers of transactions, and what was aborted, compacted or deleted."""
+    """Return a sentence that explains why a skip advances by more than one offset, or "" if it does not.
+
+    The gap holds transaction markers, or records that were aborted, compacted or deleted.
+    """
     return (
         f" There are no other readable records between offset {committed:,} and this record."
         if committed < skipped
@@ -322,6 +339,7 @@ def _facts(
     scope: int,
     next_records: Mapping[TopicPartition, str],
 ) -> Iterator[str]:
+    """Yield a line per partition with its old offset, new offset, resulting lag and next record."""
     for move in moves[:_MOST_FACTS]:
         before = "none" if move.before is None else f"{move.before:,}"
         key = (move.topic, move.index)
@@ -335,7 +353,7 @@ def _facts(
 
 
 async def _group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
-    """A group may get offsets before it starts, on topics that are named."""
+    """Return the group's current state. A group that does not exist yet is allowed if the change names topics."""
     if change.only:
         return await group_there_or_new(admin, change.group)
     try:
@@ -348,6 +366,7 @@ async def _group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
 
 
 def _told_first(change: ResetOffsets, there: GroupThere) -> Iterator[str]:
+    """Yield the warnings that are shown first: that the group will be created, and the target time."""
     if there.is_new:
         yield f"Group {change.group} does not exist and will be created. Check that the name is correct."
     if change.aim is ResetTarget.TIME:
@@ -355,6 +374,7 @@ def _told_first(change: ResetOffsets, there: GroupThere) -> Iterator[str]:
 
 
 def _aim_words(change: ResetOffsets) -> tuple[str, ...]:
+    """Return the command-line arguments that select the reset target, such as `--to-offset 42`."""
     if change.aim is ResetTarget.TIME:
         return (f"--{change.aim.value}", iso_utc(change.value))
     if change.aim is ResetTarget.FILE:
@@ -364,6 +384,7 @@ def _aim_words(change: ResetOffsets) -> tuple[str, ...]:
 
 
 def _only_words(change: ResetOffsets) -> tuple[str, ...]:
+    """Return the `--topic` arguments that limit the reset to some topics or partitions."""
     words: list[str] = []
     for name, indexes in change.only if change.aim is not ResetTarget.FILE else ():
         words += ["--topic", name if indexes is None else f"{name}:{','.join(map(str, indexes))}"]

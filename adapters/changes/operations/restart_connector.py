@@ -1,4 +1,4 @@
-"""What has failed of a connector started anew: itself, its tasks, or both. Others are left alone."""
+"""Restarts a failed connector, its failed tasks, or both. Healthy tasks are left alone."""
 
 from __future__ import annotations
 
@@ -16,12 +16,14 @@ from ktui.adapters.connectors.model import Connector
 
 
 class RestartConnector(ConnectorChange):
-    """Only what has failed."""
+    """A request to restart the failed parts of a connector."""
 
     __slots__ = ()
 
 
 class RestartConnectorOperation(RunningOperation[RestartConnector]):
+    """The operation that restarts a failed connector or its failed tasks, and checks that they stay running."""
+
     name = "restart-connector"
     change = RestartConnector
     uses = (DocumentedChange("restart a failed connector or its failed tasks", "connector restart"),)
@@ -32,12 +34,17 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
     no_undo = "not needed. The connector resumes from its last offsets."
 
     def refuse(self, found: Connector) -> None:
+        """Raise NothingToDo if neither the connector nor any of its tasks has failed."""
         if not found.can_restart:
             text = f"Nothing was restarted: neither {found.name} nor any of its tasks has failed."
             raise NothingToDo(text)
 
     async def send(self, context: ApplyContext, plan: Plan, change: RestartConnector) -> str | None:
-        """Workers before 3.0 restart the connector alone, and answer nothing: its tasks are asked for one by one."""
+        """Send the restart request. Return the reason if its outcome is unknown, or None.
+
+        Workers before 3.0 restart only the connector and return no body, so each failed task is then restarted
+        separately.
+        """
         context.sent(plan)
         worker, name = change.worker, change.connector
         method, action = self.request
@@ -57,5 +64,5 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
         return None
 
     def proof(self, change: RestartConnector) -> Proof[bool]:
-        """Something of it had failed, which does not mend itself."""
+        """Return a `Proof` that nothing is failed any more. A failed connector or task never recovers by itself."""
         return Proof(True, partial(self.has_come, change))

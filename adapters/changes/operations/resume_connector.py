@@ -1,4 +1,4 @@
-"""A connector that was paused or stopped goes on where it was."""
+"""Resumes a paused or stopped connector from where it left off."""
 
 from __future__ import annotations
 
@@ -16,12 +16,14 @@ _STILL_FAILED: Final = "The connector or one of its tasks has failed and will no
 
 
 class ResumeConnector(ConnectorChange):
-    """What failed stays failed."""
+    """A request to resume a connector. Failed tasks are not restarted."""
 
     __slots__ = ()
 
 
 class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
+    """The operation that resumes a connector and waits until neither it nor its tasks are paused."""
+
     name = "resume-connector"
     change = ResumeConnector
     uses = (DocumentedChange("resume a connector", "connector resume"),)
@@ -36,7 +38,10 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
         return all(task.state != PAUSED for task in found.tasks)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: ResumeConnector) -> Evidence:
-        """Its tasks may come a moment later; a connector that has nothing to do has none."""
+        """Resume the connector and wait for its state to settle.
+
+        Its tasks may start a little later, and a connector with no work has none.
+        """
         lost = await self.send(context, plan, change)
         found = await settled(
             context, change, lambda found: bool(found.tasks) and self.has_taken_effect(found)

@@ -1,4 +1,4 @@
-"""Dead letters sent back to where they came from: one change and one audit line, however many there are."""
+"""Sends dead letters back to their source topics, as one change with one audit entry regardless of their number."""
 
 from __future__ import annotations
 
@@ -54,6 +54,7 @@ _LONGEST_WAIT_S: Final = 3_600
 
 
 def _place(text: str, now: Now) -> tuple[int, int]:
+    """Parse `PARTITION:OFFSET`. Raises ValueError if the text has another format."""
     del now
     found = _PLACE.fullmatch(text)
     if found is None:
@@ -62,6 +63,8 @@ def _place(text: str, now: Now) -> tuple[int, int]:
 
 
 class SendBackOperation(Operation[SendBack]):
+    """The operation that redrives records from a dead-letter topic to their source topics or a chosen topic."""
+
     name = "send-back"
     change = SendBack
     uses = (
@@ -130,13 +133,16 @@ class SendBackOperation(Operation[SendBack]):
             )
 
     def subject(self, change: SendBack) -> Subject:
-        """The topics that are written to, which only a plan knows: those are what the guards must see."""
+        """Return the topics that will be written to, which are what the guards must check.
+
+        They are only known after planning. Until then, this is the `to` topic or the dead-letter topic.
+        """
         if change.choice is None:
             return Subject.topics(change.to or change.topic)
         return Subject.topics(*sorted(change.choice.by_target))
 
     def needs(self, change: SendBack) -> tuple[Need, ...]:
-        """That it may read, the plan has seen."""
+        """Return the Write permission for each target topic. Planning has already proved Read access."""
         return tuple(Need.topic(AclOperation.WRITE, name) for name in self.subject(change).names)
 
     def confirmation(self, change: SendBack) -> Confirmation:
@@ -247,6 +253,7 @@ class SendBackOperation(Operation[SendBack]):
 
 
 async def _chosen(context: PlanContext, change: SendBack, log: TopicLog, *, skips_unwritable: bool) -> Choice:
+    """Read the dead-letter topic and the journal of earlier runs, and select the dead letters to send."""
     spans = await log.spans()
     path = journal_path(context.state_folder, context.identity.cluster_id, log.name, log.id)
     firsts = {partition: span.start for partition, span in spans.items()}
@@ -268,7 +275,10 @@ async def _chosen(context: PlanContext, change: SendBack, log: TopicLog, *, skip
 
 
 def _absent_causes(change: SendBack, choice: Choice) -> list[str]:
-    """With a number of letters the reading may have ended before a cause was met."""
+    """Return a warning about requested cause IDs that match no dead letter.
+
+    There is no warning if `first` ended the scan early, since the cause may appear later in the topic.
+    """
     is_read = len(choice.letters) != change.first
     absent = [cause for cause in change.causes if cause not in choice.met]
     return (
@@ -277,6 +287,7 @@ def _absent_causes(change: SendBack, choice: Choice) -> list[str]:
 
 
 def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) -> AdapterError:
+    """Return the error that explains why no dead letter can be sent."""
     if faults:
         return NoResponseError(" ".join(faults))
     reasons = [*words.staying(choice), *_absent_causes(change, choice)]
@@ -294,6 +305,7 @@ def _refused(sentence: str) -> RequestError:
 
 
 def _sent(change: SendBack, due: int | None = None) -> str:
+    """Return a phrase such as "Sent 3 of 5 dead letters from orders-dlq back to orders"."""
     assert change.choice is not None
     sent = change.tally.sent
     count = words.letters(sent) if due in (None, sent) else f"{sent:,} of {words.letters(due or 0)}"
@@ -301,7 +313,7 @@ def _sent(change: SendBack, due: int | None = None) -> str:
 
 
 def _ended_early(change: SendBack, error: AdapterError, due: int) -> Evidence:
-    """Raises the error when it is certain that no letter was sent."""
+    """Return the evidence for a run that an error ended. Re-raises the error if definitely nothing was sent."""
     if isinstance(error, UnknownOutcome):
         return Evidence(
             f"{_sent(change, due)} before an error occurred: {error}" if change.tally.sent else str(error),
@@ -317,7 +329,10 @@ def _ended_early(change: SendBack, error: AdapterError, due: int) -> Evidence:
 
 
 def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Evidence:
-    """All of the plan, which is not all that was asked for where the topic could not be read."""
+    """Return the evidence for a run that sent everything in its plan.
+
+    The outcome is still partial if part of the topic could not be read or other dead letters could not be sent.
+    """
     assert change.choice is not None
     if change.choice.unread:
         sentence = f"{_sent(change)}, but there may be more. {' '.join(change.choice.unread)}"
@@ -329,6 +344,7 @@ def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Evidence:
 
 
 def _evidence(change: SendBack, sending: Sending) -> Evidence:
+    """Return the evidence for a run that ended without an error, explaining any dead letters that were not sent."""
     tally, notes = change.tally, tuple(sending.notes)
     sent = f"{_sent(change, sending.due)}."
     if tally.came_back:
