@@ -38,7 +38,7 @@ awaited.
 """
 
 
-def _size(text: str, now: Now) -> int:
+def _parse_size(text: str, now: Now) -> int:
     """Parse a positive size in bytes, such as `1000000`, `20M` or `1 GiB`."""
     return positive_number(str(size_bytes(text)) if any(map(str.isalpha, text)) else text, now)
 
@@ -51,7 +51,7 @@ HEADERS: Final = Field("headers", "Headers", "Add this header to every record (r
 PARTITION: Final = Field("partition", "Partition",
       "Produce to this partition.  [default: chosen by key, like the Java producer]",
                          option="--partition", metavar="P", read=whole_number, hint="empty: chosen by key")  # fmt: skip
-_OF_LINES: Final = (
+_INPUT_FIELDS: Final = (
     Field("key_separator", "Separator",
           "Split each line into key and value at the first SEP (\\t for a tab). Blank lines are skipped.",
           option="--key-separator", metavar="SEP", may_be_blank=True),
@@ -67,7 +67,7 @@ _OF_LINES: Final = (
           is_flag=True),
     Field("largest_record", "Largest record",
           "Refuse larger records if the topic's max.message.bytes cannot be read.  [default: "
-          f"{JAVA_LIMIT}]", option="--max-record-size", metavar="SIZE", read=_size,
+          f"{JAVA_LIMIT}]", option="--max-record-size", metavar="SIZE", read=_parse_size,
           first=str(JAVA_LIMIT)),
     Field("schema_registry", "Registry",
           "Encode records with the latest schemas from this Schema Registry (Confluent-compatible).",
@@ -135,7 +135,7 @@ class ProduceOperation(Operation[Produce]):
         KEY,
         HEADERS,
         PARTITION,
-        *_OF_LINES,
+        *_INPUT_FIELDS,
     )
 
     def subject(self, change: Produce) -> Subject:
@@ -148,7 +148,7 @@ class ProduceOperation(Operation[Produce]):
         return ("kafka-console-producer.sh", "--topic", change.topic)
 
     async def plan(self, context: PlanContext, change: Produce) -> Draft:
-        topic = await _topic_there(context.admin, change)
+        topic = await _require_topic(context.admin, change)
         leaderless = len(topic.leaderless)
         warning = (
             f"{leaderless} of {counted(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
@@ -168,7 +168,7 @@ class ProduceOperation(Operation[Produce]):
 
     async def recheck(self, admin: AdminClient, change: Produce) -> None:
         """Raise RequestError if the topic has been deleted or recreated since planning."""
-        topic = await _topic_there(admin, change)
+        topic = await _require_topic(admin, change)
         if change.seen is not None and topic.id != change.seen.id:
             text = f"Topic {change.topic} has been deleted and recreated since the plan was made."
             raise RequestError(
@@ -182,8 +182,8 @@ class ProduceOperation(Operation[Produce]):
         if stage is ChangeStage.CHECKING:
             return super().interrupted(change, stage)
         first = change.tally.first_unwritten
-        unknown = "" if not first else f"; {_from(first)}"
-        return f"Interrupted. {_written(change.tally)} to {change.topic}{unknown}."
+        unknown = "" if not first else f"; {_first_unacknowledged_text(first)}"
+        return f"Interrupted. {_written_count_text(change.tally)} to {change.topic}{unknown}."
 
     async def apply(self, context: ApplyContext, plan: Plan, change: Produce) -> Evidence:
         assert change.seen is not None
@@ -193,10 +193,10 @@ class ProduceOperation(Operation[Produce]):
             context.sent(plan)
             limit = limit_of(change.topic, writer.largest_batch, change.largest_record)
             change.tally.limit = limit
-            await _write(change, writer, limit)
+            await _write_records(change, writer, limit)
         except AdapterError as error:
             change.tally.take(writer)
-            return _ended_early(change, error)
+            return _handle_write_error(change, error)
         except asyncio.CancelledError:
             # Like Kafka's own producer, still write the records that were already accepted.
             await best_effort(writer.flush())
@@ -206,10 +206,10 @@ class ProduceOperation(Operation[Produce]):
                 await writer.close()
             finally:  # The task may be cancelled here too.
                 change.tally.take(writer)
-        return acknowledged(f"{_written(change.tally)} to {change.topic}.")
+        return acknowledged(f"{_written_count_text(change.tally)} to {change.topic}.")
 
 
-async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
+async def _write_records(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
     """Write all the records and flush the writer.
 
     Raises ConfigError or RecordTooLarge at the first invalid record, after writing the records before it.
@@ -240,16 +240,16 @@ def _check_partition(topic: str, record: NewRecord, count: int) -> None:
         )
 
 
-def _ended_early(change: Produce, error: AdapterError) -> Evidence:
+def _handle_write_error(change: Produce, error: AdapterError) -> Evidence:
     """Return evidence of a partial or unknown outcome after an error, or re-raise the error.
 
     A rejection by the cluster is always raised, with the progress so far in its message. Other definite
     failures are raised only if no record was stored.
     """
     tally, first = change.tally, change.tally.first_unwritten
-    far = [f"{_written(tally)} before the error"] if tally.records else []
-    far += [_from(first)] if first is not None and first > 1 else []
-    text = f"{str(error).rstrip('.')}. {'; '.join(far)}." if far else str(error)
+    progress = [f"{_written_count_text(tally)} before the error"] if tally.records else []
+    progress += [_first_unacknowledged_text(first)] if first is not None and first > 1 else []
+    text = f"{str(error).rstrip('.')}. {'; '.join(progress)}." if progress else str(error)
     match error:
         case AuthorizationError():
             raise AuthorizationError(error.code, error.name, text) from None
@@ -263,16 +263,16 @@ def _ended_early(change: Produce, error: AdapterError) -> Evidence:
     return acknowledged(text, is_whole=False)
 
 
-def _from(first: int) -> str:
+def _first_unacknowledged_text(first: int) -> str:
     return f"line {first} is the first unacknowledged record"
 
 
-def _written(tally: Tally) -> str:
+def _written_count_text(tally: Tally) -> str:
     """Return a phrase such as "Wrote 3 records"."""
     return f"Wrote {tally.records:,} record{'' if tally.records == 1 else 's'}"
 
 
-async def _topic_there(admin: AdminClient, change: Produce) -> TopicDescription:
+async def _require_topic(admin: AdminClient, change: Produce) -> TopicDescription:
     """Return the metadata of the target topic. Raises RequestError if it does not exist."""
     topic = await admin.topic(change.topic)
     if topic is None:

@@ -52,12 +52,12 @@ from ktui.frozen import frozen
 
 MOST: Final = 1_000
 """The maximum number of partitions per reassignment, so that a person can still review the plan."""
-_MOST_FACTS: Final = 400
+_MAX_PLAN_LINES: Final = 400
 _GIGABYTE: Final = 1_000_000_000
-_SLOW: Final = 100_000
+_LOW_THROTTLE: Final = 100_000
 """The rate in bytes per second below which the user may have forgotten a unit."""
-_NOTHING: Final = "Nothing to reassign: all replicas are already in place."
-_STAYS_ON: Final = f"The throttle stays in place until you run: {CLEAR}"
+_NOTHING_TO_REASSIGN: Final = "Nothing to reassign: all replicas are already in place."
+_THROTTLE_REMAINS: Final = f"The throttle stays in place until you run: {CLEAR}"
 
 
 @frozen
@@ -104,7 +104,7 @@ class ReassignOperation(Operation[Reassign]):
 
     def check(self, change: Reassign) -> None:
         if not change.moves and change.drained is None and change.wanted is NOTHING_WANTED:
-            raise ConfigError(_NOTHING)
+            raise ConfigError(_NOTHING_TO_REASSIGN)
         if len(change.moves) > MOST:
             raise ConfigError(
                 f"At most {MOST:,} partitions can be reassigned at once, not {len(change.moves):,}. Reassign "
@@ -153,13 +153,13 @@ class ReassignOperation(Operation[Reassign]):
             topics = context.snapshot.topics
             hidden = await hidden_on(context.admin, change.drained, lambda name: topics.get(name) is not None)
         if not change.moves:
-            raise _nothing(hidden)
-        now = await replicas_now(context.admin, change.moves)
+            raise _nothing_to_reassign_error(hidden)
+        current = await replicas_now(context.admin, change.moves)
         down = sorted(
             {broker for new in change.moves.values() for broker in new} - context.identity.brokers.keys()
         )
         new_and_down = [
-            b for b in down if any(b in new and b not in now[key] for key, new in change.moves.items())
+            b for b in down if any(b in new and b not in current[key] for key, new in change.moves.items())
         ]
         if new_and_down:
             text = (
@@ -170,23 +170,23 @@ class ReassignOperation(Operation[Reassign]):
         throttled = await best_effort(look_at(context.admin, ())) if change.throttle is not None else UNKNOWN
         busy = frozenset() if running is UNKNOWN else brokers_of(running.values())
         return Draft(
-            replace(change, before=now),
-            request=f"AlterPartitionReassignments: {counted(len(change.moves), 'partition')}{_rate(change)}",
+            replace(change, before=current),
+            request=f"AlterPartitionReassignments: {counted(len(change.moves), 'partition')}{_throttle_suffix(change)}",
             undo="Cancel the reassignment while it is running. After it completes, reassign the partitions to the "
             "brokers shown before the arrows.",
-            facts=tuple(_facts(change, now)),
+            facts=tuple(_plan_lines(change, current)),
             warnings=(
                 *(() if hidden is None else (hidden.sentence,)),
                 *await copy_warnings(
                     context.admin,
-                    now,
+                    current,
                     change.moves,
                     context.identity.brokers,
                     context.snapshot.sizes.by_broker,
                 ),
-                *_warnings(change, now, running),
-                *_down_warnings(change, down),
-                *_throttle_warnings(change, _involved(change, now), throttled, busy),
+                *_plan_warnings(change, current, running),
+                *_down_broker_warnings(change, down),
+                *_throttle_warnings(change, _involved_brokers(change, current), throttled, busy),
             ),
         )
 
@@ -200,33 +200,41 @@ class ReassignOperation(Operation[Reassign]):
 
     def interrupted(self, change: Reassign, stage: ChangeStage) -> str:
         """Return the interruption message, with a reminder if a throttle may still be in place."""
-        said = super().interrupted(change, stage)
-        return said if change.throttle is None or stage is ChangeStage.CHECKING else f"{said} {_STAYS_ON}"
+        message = super().interrupted(change, stage)
+        return (
+            message
+            if change.throttle is None or stage is ChangeStage.CHECKING
+            else f"{message} {_THROTTLE_REMAINS}"
+        )
 
     async def apply(self, context: ApplyContext, plan: Plan, change: Reassign) -> Evidence:
-        now = await replicas_now(context.admin, change.moves)
-        throttle = MoveThrottle(context.admin, now, change.moves, context.timeout_s)
+        current = await replicas_now(context.admin, change.moves)
+        throttle = MoveThrottle(context.admin, current, change.moves, context.timeout_s)
         context.sent(plan)
         try:
             if change.throttle is not None:
                 await throttle.put_on(change.throttle)
-            told, lost = await self._send(context, change)
-            refused = {} if told is None else {key: one for key, one in told.items() if one.code}
-            if len(refused) == len(change.moves):
-                key, one = next(iter(refused.items()))
-                raise RequestError(one.code, one.code_name, f"Nothing was reassigned: {_why(key, one)}.")
+            results, lost = await self._send(context, change)
+            rejected = (
+                {} if results is None else {key: result for key, result in results.items() if result.code}
+            )
+            if len(rejected) == len(change.moves):
+                key, result = next(iter(rejected.items()))
+                raise RequestError(
+                    result.code, result.code_name, f"Nothing was reassigned: {_format_failure(key, result)}."
+                )
         except AdapterError as error:
             notes = (await throttle.take_off()).notes
             if notes:
                 raise with_sentence(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
             raise
-        notes = tuple(f"Could not reassign {_why(*item)}." for item in refused.items())
-        asked = {key: new for key, new in change.moves.items() if key not in refused}
+        notes = tuple(f"Could not reassign {_format_failure(*item)}." for item in rejected.items())
+        accepted = {key: new for key, new in change.moves.items() if key not in rejected}
         if change.waits:
-            evidence = await _arrival(context, change, asked, throttle, lost)
+            evidence = await _wait_for_completion(context, change, accepted, throttle, lost)
         else:
-            evidence = _started(change, len(asked), lost)
-        return replace(evidence, is_whole=evidence.is_whole and not refused, notes=(*notes, *evidence.notes))
+            evidence = _started_evidence(change, len(accepted), lost)
+        return replace(evidence, is_whole=evidence.is_whole and not rejected, notes=(*notes, *evidence.notes))
 
     async def _send(
         self, context: ApplyContext, change: Reassign
@@ -243,64 +251,62 @@ class ReassignOperation(Operation[Reassign]):
         )
 
 
-def _nothing(hidden: Hidden | None) -> RequestError:
+def _nothing_to_reassign_error(hidden: Hidden | None) -> RequestError:
     """Return the error for a plan with no moves.
 
     `hidden` describes any replicas on a drained broker that the principal cannot see.
     """
     if hidden is None:
-        return NothingToDo(_NOTHING)
+        return NothingToDo(_NOTHING_TO_REASSIGN)
     text = f"Nothing was reassigned: the broker has no replicas of topics that you can describe. {hidden.sentence}"
     if hidden.is_down:
         return NothingToDo(text)
     return AuthorizationError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)
 
 
-async def _arrival(
+async def _wait_for_completion(
     context: ApplyContext,
     change: Reassign,
-    asked: Mapping[TopicPartition, Replicas],
+    accepted: Mapping[TopicPartition, Replicas],
     throttle: MoveThrottle,
     lost: str | None,
 ) -> Evidence:
     """Wait for the reassignments to finish, remove the throttle and check where the partitions ended up."""
     try:
-        left = await watch_moves(context, asked, throttle)
-    except NoResponseError as silence:
-        notes = () if change.throttle is None else (_STAYS_ON,)
-        return Evidence(
-            str(silence), False, unknown="The reassignments continue on the cluster.", notes=notes
-        )
-    ended = await throttle.take_off()
-    if left is UNKNOWN:
+        incomplete = await watch_moves(context, accepted, throttle)
+    except NoResponseError as error:
+        notes = () if change.throttle is None else (_THROTTLE_REMAINS,)
+        return Evidence(str(error), False, unknown="The reassignments continue on the cluster.", notes=notes)
+    removal = await throttle.take_off()
+    if incomplete is UNKNOWN:
         text = "The reassignments are no longer running, but the current replica assignments cannot be read."
         # An accepted reassignment may have been cancelled since.
-        return Evidence(text, False, notes=ended.notes)
+        return Evidence(text, False, notes=removal.notes)
     hidden, moved = None, {topic for topic, _ in change.moves}
     if change.drained is not None:
         hidden = await hidden_on(context.admin, change.drained, moved.__contains__)
-    text = f"Reassigned {counted(len(asked) - len(left), 'partition')}."
+    text = f"Reassigned {counted(len(accepted) - len(incomplete), 'partition')}."
     return Evidence(
         lost,
-        not left,
+        not incomplete,
         done=text,
         unknown="It is unknown whether the partitions will be reassigned: no reassignment is in progress.",
         unseen=text,
-        is_whole=not ended.is_left and (hidden is None or hidden.is_down),
+        is_whole=not removal.is_left and (hidden is None or hidden.is_down),
         notes=(
-            *ended.notes,
+            *removal.notes,
             *(() if hidden is None else (hidden.sentence,)),
-            *(() if lost else why_left(left)),
+            *(() if lost else why_left(incomplete)),
         ),
     )
 
 
-def _involved(change: Reassign, now: Mapping[TopicPartition, Replicas]) -> set[int]:
+def _involved_brokers(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> set[int]:
     """Return the brokers that hold a replica of a moved partition before or after the reassignment."""
-    return {broker for key, new in change.moves.items() for broker in (*now[key], *new)}
+    return {broker for key, new in change.moves.items() for broker in (*current[key], *new)}
 
 
-def _started(change: Reassign, count: int, lost: str | None) -> Evidence:
+def _started_evidence(change: Reassign, count: int, lost: str | None) -> Evidence:
     """Return the evidence for a reassignment that was started without waiting for it to complete."""
     return Evidence(
         lost,
@@ -308,32 +314,32 @@ def _started(change: Reassign, count: int, lost: str | None) -> Evidence:
         unknown="It is unknown whether the reassignment has started.",
         unseen=f"Started reassigning {counted(count, 'partition')}.",
         pending=OutcomeState.STARTED,
-        notes=() if change.throttle is None else (_STAYS_ON,),
+        notes=() if change.throttle is None else (_THROTTLE_REMAINS,),
     )
 
 
-def _facts(change: Reassign, now: Mapping[TopicPartition, Replicas]) -> Iterator[str]:
+def _plan_lines(change: Reassign, current: Mapping[TopicPartition, Replicas]) -> Iterator[str]:
     """Yield an "old → new" replica line for each partition."""
-    for key, new in list(change.moves.items())[:_MOST_FACTS]:
-        before = ",".join(map(str, now[key]))
+    for key, new in list(change.moves.items())[:_MAX_PLAN_LINES]:
+        before = ",".join(map(str, current[key]))
         yield f"{key[0]}-{key[1]}   {before} → {','.join(map(str, new))}"
-    if len(change.moves) > _MOST_FACTS:
-        yield f"and {len(change.moves) - _MOST_FACTS:,} more"
+    if len(change.moves) > _MAX_PLAN_LINES:
+        yield f"and {len(change.moves) - _MAX_PLAN_LINES:,} more"
 
 
-def _warnings(
+def _plan_warnings(
     change: Reassign,
-    now: Mapping[TopicPartition, Replicas],
+    current: Mapping[TopicPartition, Replicas],
     running: Mapping[TopicPartition, object] | Unknown,
 ) -> Iterator[str]:
     """Warn about unthrottled copying, fewer replicas and running reassignments that will be replaced."""
-    copies = sum(len(set(new) - set(now[key])) for key, new in change.moves.items())
+    copies = sum(len(set(new) - set(current[key])) for key, new in change.moves.items())
     if copies and change.throttle is None:
         yield (
             f"{counted(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
             "clients."
         )
-    fewer = sum(len(new) < len(now[key]) for key, new in change.moves.items())
+    fewer = sum(len(new) < len(current[key]) for key, new in change.moves.items())
     if fewer:
         yield f"{counted(fewer, 'partition')} will end up with fewer replicas."
     already = 0 if running is UNKNOWN else len(change.moves.keys() & running.keys())
@@ -346,7 +352,7 @@ def _warnings(
         yield f"This replaces the running reassignment of {counted(already, 'partition')}."
 
 
-def _down_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
+def _down_broker_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
     """Warn about replicas that will stay on brokers that are down. New replicas are never placed there."""
     if down:
         count = sum(not set(down).isdisjoint(new) for new in change.moves.values())
@@ -354,20 +360,20 @@ def _down_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
         yield f"{named} down: replicas of {counted(count, 'partition')} will stay there, out of sync."
 
 
-def _rate(change: Reassign) -> str:
+def _throttle_suffix(change: Reassign) -> str:
     """Return the throttle clause of the request summary, or "" if there is no throttle."""
     return (
         "" if change.throttle is None else f", throttled to {change.throttle:,} bytes per second per broker"
     )
 
 
-def _why(key: TopicPartition, told: ChangeResult) -> str:
+def _format_failure(key: TopicPartition, result: ChangeResult) -> str:
     """Format a partition's error as `topic-0: reason`."""
-    return f"{key[0]}-{key[1]}: {told.sentence}"
+    return f"{key[0]}-{key[1]}: {result.sentence}"
 
 
 def _throttle_warnings(
-    change: Reassign, involved: set[int], now: Throttled | Unknown, busy: frozenset[int]
+    change: Reassign, involved: set[int], throttles: Throttled | Unknown, busy: frozenset[int]
 ) -> Iterator[str]:
     """Yield warnings about a very low rate, existing throttles and the removal of the throttle.
 
@@ -375,14 +381,14 @@ def _throttle_warnings(
     """
     if change.throttle is None:
         return
-    if change.throttle < _SLOW:
+    if change.throttle < _LOW_THROTTLE:
         hours = round(_GIGABYTE / change.throttle / 3_600)
         yield (
             f"At {counted(change.throttle, 'byte')} per second, copying 1 GB takes {hours:,} hours. For 20 MB per "
             "second, use 20M."
         )
-    brokers = {} if now is UNKNOWN else now.brokers
-    if now is UNKNOWN:
+    brokers = {} if throttles is UNKNOWN else throttles.brokers
+    if throttles is UNKNOWN:
         yield (
             "It is unknown whether these brokers are already throttled. If so, this throttle replaces the "
             "existing one."
@@ -392,12 +398,12 @@ def _throttle_warnings(
         yield f"{named_brokers(replaced).capitalize()} already throttled. This throttle replaces the existing one."
     if not change.waits:
         return
-    standing = [broker for broker in replaced if broker not in busy]
-    lost = [broker for broker in standing if brokers[broker] is None]
-    if lost:
-        named = named_brokers(lost).capitalize()
+    to_restore = [broker for broker in replaced if broker not in busy]
+    unknown_rate = [broker for broker in to_restore if brokers[broker] is None]
+    if unknown_rate:
+        named = named_brokers(unknown_rate).capitalize()
         yield f"{named} throttled to an unknown rate, which cannot be restored afterwards."
-    elif standing:
+    elif to_restore:
         yield "The previous throttle will be restored afterwards."
     yield (
         "Keep ktui running so that it can remove the throttle when the reassignment completes. Otherwise, run: "

@@ -29,7 +29,7 @@ from ktui.adapters.schemas.subjects import (
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
-_KINDS: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
+_TYPE_BY_EXTENSION: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
 
 
 def kind_of(values: Values) -> str | None:
@@ -37,7 +37,7 @@ def kind_of(values: Values) -> str | None:
 
     A `.json` file is inspected, because Avro schemas are often saved with that extension.
     """
-    by_name = _KINDS.get(PurePath(values["file"]).suffix.lower())
+    by_name = _TYPE_BY_EXTENSION.get(PurePath(values["file"]).suffix.lower())
     with suppress(ValueError, RecursionError):
         if by_name == "JSON" and is_avro_only(commented_json(read_text(values["file"]))):
             by_name = "AVRO"
@@ -73,7 +73,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         Field("file", "File", metavar="FILE", is_needed=True, is_file=True),
         Field("kind", "Type",
               "Schema type for a new subject.  [default: from the file extension (.avsc, .json, .proto)]",
-              option="--type", metavar="[avro|json|protobuf]", choices=tuple(_KINDS.values())),
+              option="--type", metavar="[avro|json|protobuf]", choices=tuple(_TYPE_BY_EXTENSION.values())),
         Field("references", "References",
               "Add a schema reference (repeatable).  [default: the references of the latest version]",
               option="--reference", metavar="NAME=SUBJECT[:VERSION]", is_many=True),
@@ -100,31 +100,31 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     async def plan(self, context: PlanContext, change: RegisterSchema) -> Draft:
         """Plan the registration. Raises RequestError if the schema is already registered or is incompatible."""
         undone = f"{change.file} was not registered"
-        newest = await _newest(change)
-        there = await _find(change, newest)
-        if there is not None:
-            raise NothingToDo(f"{undone}: it is already version {there} of {change.subject}.")
+        latest = await _latest_version(change)
+        existing_version = await _find_version(change, latest)
+        if existing_version is not None:
+            raise NothingToDo(f"{undone}: it is already version {existing_version} of {change.subject}.")
         candidate = Candidate(change.text, change.kind, change.uses)
         found = await in_thread(partial(check, change.registry, change.subject, candidate))
         if found.reason is not None:
             raise RequestError(
                 409, "INCOMPATIBLE", f"{undone}: it violates {found.rule} compatibility: {found.reason}."
             )
-        told = "new subject" if newest is None else f"follows version {newest.number} ({found.rule})"
+        summary = "new subject" if latest is None else f"follows version {latest.number} ({found.rule})"
         return Draft(
             change,
             request=f"POST /subjects/{change.subject}/versions",
             receiver=change.registry.url,
             undo="not possible. Producers may start using the schema immediately.",
-            facts=(f"{change.subject}   {told}",),
+            facts=(f"{change.subject}   {summary}",),
         )
 
     def parameters(self, plan: Plan, change: RegisterSchema) -> Mapping[str, object]:
         return {**super().parameters(plan, change), "file": change.file}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: RegisterSchema) -> Evidence:
-        newest = await _newest(change)
-        kind, uses = _kind_and_uses(change, newest)
+        latest = await _latest_version(change)
+        kind, uses = _type_and_references(change, latest)
         context.sent(plan)
         send = partial(change.registry.register, change.subject, change.text, kind, uses)
         try:
@@ -133,14 +133,14 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
             raise RequestError(0, "REFUSED", f"{change.file} was not registered: {error}") from None
         found: list[int] = []
 
-        async def is_there() -> bool:
-            number = await _find(change, newest)
+        async def is_registered() -> bool:
+            number = await _find_version(change, latest)
             if number is None and schema is not None:
                 number = await in_thread(partial(change.registry.number_of, change.subject, schema))
             found.extend(() if number is None else (number,))
             return number is not None
 
-        is_seen = await context.sees(Proof(True, is_there))
+        is_seen = await context.sees(Proof(True, is_registered))
         return Evidence(
             lost,
             is_seen,
@@ -150,7 +150,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         )
 
 
-async def _newest(change: RegisterSchema) -> Version | None:
+async def _latest_version(change: RegisterSchema) -> Version | None:
     """Return the subject's latest version, or None if the subject does not exist."""
     try:
         return await in_thread(partial(change.registry.version, change.subject))
@@ -158,16 +158,18 @@ async def _newest(change: RegisterSchema) -> Version | None:
         return None
 
 
-def _kind_and_uses(change: RegisterSchema, newest: Version | None) -> tuple[str, tuple[SchemaReference, ...]]:
+def _type_and_references(
+    change: RegisterSchema, latest: Version | None
+) -> tuple[str, tuple[SchemaReference, ...]]:
     """Return the schema type and references to register, taking the latest version into account."""
-    if newest is None:
+    if latest is None:
         return change.kind, change.uses or ()
-    return newest.kind, newest.uses if change.uses is None else change.uses
+    return latest.kind, latest.uses if change.uses is None else change.uses
 
 
-async def _find(change: RegisterSchema, newest: Version | None) -> int | None:
+async def _find_version(change: RegisterSchema, latest: Version | None) -> int | None:
     """Return the version number under which the subject already has this schema, or None."""
-    kind, uses = _kind_and_uses(change, newest)
-    beside = None if newest is None else newest.beside
+    kind, uses = _type_and_references(change, latest)
+    beside = None if latest is None else latest.beside
     find = partial(change.registry.find, change.subject, change.text, kind, uses, beside=beside)
     return await in_thread(find)

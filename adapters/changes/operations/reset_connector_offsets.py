@@ -29,8 +29,8 @@ class ResetConnectorOffsetsOperation(ConnectorOffsetsOperation[ResetConnectorOff
     request = ("DELETE", "/offsets")
 
     def steps(self, change: ResetConnectorOffsets) -> Iterator[str]:
-        return (f"{each.where}   {each.told} → none" for each in change.before)
+        return (f"{entry.where}   {entry.told} → none" for entry in change.before)
 
     def are_so(self, change: ResetConnectorOffsets, offsets: Offsets) -> bool:
         del change
-        return all(each.offset is None for each in offsets)
+        return all(entry.offset is None for entry in offsets)

@@ -60,12 +60,14 @@ from ktui.frozen import frozen
 
 _NOT_FOUND: Final = -1
 """The offset that ListOffsets returns for a timestamp after the last record."""
-_MOST_FACTS: Final = 200
+_MAX_PLAN_LINES: Final = 200
 _UNDO: Final = (
     "Restore the previous offsets with --to-offset. They are listed in the plan and in the audit log."
 )
-_HIDDEN_STAY: Final = "Any offsets on topics that you are not authorized to describe will not be reset."
-_NEW_UNDO: Final = "Delete the group."
+_HIDDEN_OFFSETS_WARNING: Final = (
+    "Any offsets on topics that you are not authorized to describe will not be reset."
+)
+_NEW_GROUP_UNDO: Final = "Delete the group."
 
 
 class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
@@ -87,8 +89,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     intro = "You review the new offsets first, once the group has no active members."
 
     def asked(self, values: Values) -> ResetOffsets:
-        (way, value), only = values["aim"], values["only"]
-        aim = ResetTarget(way.replace("_", "-"))
+        (kind, value), only = values["aim"], values["only"]
+        aim = ResetTarget(kind.replace("_", "-"))
         if aim is ResetTarget.FILE:
             return ResetOffsets(values["group"], aim, file=value)  # The file names the partitions.
         if isinstance(value, Moment):
@@ -117,55 +119,55 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return YES
 
     def words(self, change: ResetOffsets) -> tuple[str, ...]:
-        return ("group", "reset", change.group, *_aim_words(change), *_only_words(change), "--execute")
+        return ("group", "reset", change.group, *_target_args(change), *_topic_args(change), "--execute")
 
     def kafka_words(self, change: ResetOffsets) -> tuple[str, ...]:
         if change.aim in (ResetTarget.TIME, ResetTarget.SKIP):
             return ()
         is_whole = not change.only and change.aim is not ResetTarget.FILE
-        scope = ("--all-topics",) if is_whole else _only_words(change)
+        scope = ("--all-topics",) if is_whole else _topic_args(change)
         return (
             "kafka-consumer-groups.sh", "--group", change.group, "--reset-offsets",
-            *_aim_words(change), *scope, "--execute",
+            *_target_args(change), *scope, "--execute",
         )  # fmt: skip
 
     async def plan(self, context: PlanContext, change: ResetOffsets) -> Draft:
         undone = f"{change.group} was not changed"
-        there = await _group(context.admin, change)
-        refuse_share(there, undone)
-        refuse_live(there, undone)
-        topics = await _topics(context.admin, change, there.offsets)
-        keys, warnings = _scope(change, there.offsets, topics)
+        state = await _describe_group(context.admin, change)
+        refuse_share(state, undone)
+        refuse_live(state, undone)
+        topics = await _describe_topics(context.admin, change, state.offsets)
+        keys, warnings = _select_partitions(change, state.offsets, topics)
         if not keys:
-            known = there.unseen or "it has no committed offsets"
+            known = state.unseen or "it has no committed offsets"
             text = f"{undone}: {known}. Specify a topic to set offsets for."
             raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
-        aimed = await _aimed(context.admin, change, keys, topics, there.offsets)
+        targets = await _compute_target_offsets(context.admin, change, keys, topics, state.offsets)
         if change.aim is ResetTarget.OFFSET:
-            refuse_moment(change.value, aimed.ends.values(), undone, "--to-time")
+            refuse_moment(change.value, targets.ends.values(), undone, "--to-time")
         moves = tuple(
-            Move(*key, there.offsets.get(key), offset)
-            for key, offset in aimed.offsets.items()
-            if there.offsets.get(key) != offset
+            Move(*key, state.offsets.get(key), offset)
+            for key, offset in targets.offsets.items()
+            if state.offsets.get(key) != offset
         )
-        if not change.only and await may_have_more(context.admin, there):
-            warnings.append(_HIDDEN_STAY)
-        stays = {key: at for key, at in aimed.offsets.items() if there.offsets.get(key) == at}
-        places = {(move.topic, move.index): move.after for move in moves[:_MOST_FACTS]}
-        words = partial(record_words, masks=LetterMasks(context.target.mask_rules), zone=change.zone)
-        unread = await unread_words(context.admin, topics, places, aimed.ends, words)
+        if not change.only and await may_have_more(context.admin, state):
+            warnings.append(_HIDDEN_OFFSETS_WARNING)
+        stays = {key: offset for key, offset in targets.offsets.items() if state.offsets.get(key) == offset}
+        positions = {(move.topic, move.index): move.after for move in moves[:_MAX_PLAN_LINES]}
+        describe = partial(record_words, masks=LetterMasks(context.target.mask_rules), zone=change.zone)
+        unread = await unread_words(context.admin, topics, positions, targets.ends, describe)
         skipped = (
             f"{change.group} will skip {part_text(key)} offset {record.offset:,}: "
-            f"{words(record)}.{_gap(there.offsets[key], record.offset)}"
-            for key, record in aimed.skipped.items()
+            f"{describe(record)}.{_gap_note(state.offsets[key], record.offset)}"
+            for key, record in targets.skipped.items()
         )
         return Draft(
             replace(change, moves=moves, stays=stays),
             request=f"OffsetCommit: {change.group}, {counted(len(moves), 'partition')}",
-            undo=_NEW_UNDO if there.is_new else _UNDO,
-            warnings=(*_told_first(change, there), *skipped, *warnings, *aimed.warnings),
-            facts=tuple(_facts(moves, aimed.ends, len(keys), unread)),
-            receiver=there.coordinator_text,
+            undo=_NEW_GROUP_UNDO if state.is_new else _UNDO,
+            warnings=(*_leading_warnings(change, state), *skipped, *warnings, *targets.warnings),
+            facts=tuple(_plan_lines(moves, targets.ends, len(keys), unread)),
+            receiver=state.coordinator_text,
         )
 
     def parameters(self, plan: Plan, change: ResetOffsets) -> Mapping[str, object]:
@@ -179,24 +181,24 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         """Return the change with its topics filled in from the group's committed offsets, if none were named."""
         if change.only:
             return change
-        topics = sorted({topic for topic, _ in (await _group(admin, change)).offsets})
+        topics = sorted({topic for topic, _ in (await _describe_group(admin, change)).offsets})
         return replace(change, only=tuple((topic, None) for topic in topics))
 
     async def recheck(self, admin: AdminClient, change: ResetOffsets) -> None:
-        refuse_live(await _group(admin, change), f"{change.group} was not changed")
+        refuse_live(await _describe_group(admin, change), f"{change.group} was not changed")
 
     def topics(self, change: ResetOffsets) -> Collection[str]:
         return change.topics
 
     def keys(self, change: ResetOffsets) -> Collection[TopicPartition]:
         """Return the partitions whose offsets will change."""
-        return _wanted(change).keys()
+        return _new_offsets(change).keys()
 
     async def send(self, link: Link, change: ResetOffsets) -> Mapping[TopicPartition, ChangeResult]:
-        return await commit_offsets(link, change.group, _wanted(change))
+        return await commit_offsets(link, change.group, _new_offsets(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: ResetOffsets) -> bool:
-        return _wanted(change).items() <= (await _offsets_now(admin, change.group)).items()
+        return _new_offsets(change).items() <= (await _fetch_committed_offsets(admin, change.group)).items()
 
     def sentence(self, change: ResetOffsets) -> str:
         """Return the success message."""
@@ -209,12 +211,12 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return "it now has active members" if told.code in LIVE else None
 
 
-def _wanted(change: ResetOffsets) -> dict[TopicPartition, int]:
+def _new_offsets(change: ResetOffsets) -> dict[TopicPartition, int]:
     """Return the planned offset of each partition that changes."""
     return {(move.topic, move.index): move.after for move in change.moves}
 
 
-async def _offsets_now(admin: AdminClient, group: str) -> Mapping[TopicPartition, int]:
+async def _fetch_committed_offsets(admin: AdminClient, group: str) -> Mapping[TopicPartition, int]:
     listed = await find_group(admin, group)
 
     async def fetch(link: Link) -> Mapping[TopicPartition, int]:
@@ -228,7 +230,7 @@ async def _offsets_now(admin: AdminClient, group: str) -> Mapping[TopicPartition
     )
 
 
-async def _topics(
+async def _describe_topics(
     admin: AdminClient, change: ResetOffsets, offsets: Mapping[TopicPartition, int]
 ) -> dict[str, TopicDescription]:
     """Return the metadata of the topics to reset.
@@ -241,27 +243,27 @@ async def _topics(
     return dict(await admin.topics_named(list(dict.fromkeys(topic for topic, _ in offsets))))
 
 
-def _scope(
+def _select_partitions(
     change: ResetOffsets, offsets: Mapping[TopicPartition, int], topics: Mapping[str, TopicDescription]
 ) -> tuple[list[TopicPartition], list[str]]:
     """Return the partitions to reset, and a warning about any that are skipped because they are offline or missing."""
     wanted = sorted(offsets) if not change.only else []
     for name, indexes in change.only:
-        there = [partition.index for partition in topics[name].partitions]
-        missing = [index for index in indexes or () if index not in there]
+        existing = [partition.index for partition in topics[name].partitions]
+        missing = [index for index in indexes or () if index not in existing]
         if missing:
             text = f"{change.group} was not changed: {name} has no partition {missing[0]}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
-        wanted += [(name, index) for index in (sorted(there) if indexes is None else indexes)]
+        wanted += [(name, index) for index in (sorted(existing) if indexes is None else indexes)]
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
     keys = [key for key in dict.fromkeys(wanted) if leaders.get(key, -1) >= 0]
-    left_out = [part_text(key) for key in dict.fromkeys(wanted) if leaders.get(key, -1) < 0]
-    shown = ", ".join(left_out[:5]) + (", …" if len(left_out) > 5 else "")
-    return keys, [f"Skipping partitions that have no leader or no longer exist: {shown}."] if left_out else []
+    skipped = [part_text(key) for key in dict.fromkeys(wanted) if leaders.get(key, -1) < 0]
+    names = ", ".join(skipped[:5]) + (", …" if len(skipped) > 5 else "")
+    return keys, [f"Skipping partitions that have no leader or no longer exist: {names}."] if skipped else []
 
 
 @frozen
-class _Aimed:
+class _TargetOffsets:
     """The computed offsets of a reset, with each partition's end offset, the skipped records and any warnings."""
 
     offsets: Mapping[TopicPartition, int]
@@ -270,13 +272,13 @@ class _Aimed:
     warnings: tuple[str, ...]
 
 
-async def _aimed(
+async def _compute_target_offsets(
     admin: AdminClient,
     change: ResetOffsets,
     keys: Sequence[TopicPartition],
     topics: Mapping[str, TopicDescription],
     offsets: Mapping[TopicPartition, int],
-) -> _Aimed:
+) -> _TargetOffsets:
     """Compute the new offset of each partition, clamped to the partition's valid range."""
     client, leaders = admin.client, LeaderMap(topics.values())
     ranges = all_values(await client.offset_ranges(keys, leaders))
@@ -284,14 +286,16 @@ async def _aimed(
     at_time: Mapping[TopicPartition, int] = {}
     if change.aim is ResetTarget.TIME:
         at_time = all_values(await client.list_offsets(keys, change.value, leaders))
-    unfound = {key: first[key] for key, offset in at_time.items() if offset == _NOT_FOUND}
-    await refuse_without_times(admin, topics, unfound, end, f"{change.group} was not changed")
+    not_found = {key: first[key] for key, offset in at_time.items() if offset == _NOT_FOUND}
+    await refuse_without_times(admin, topics, not_found, end, f"{change.group} was not changed")
     skipped: dict[TopicPartition, Record] = {}
     if change.aim is ResetTarget.SKIP:
         for key in keys:
-            at = max(offsets[key], first[key]) if key in offsets else None
-            skipped[key] = await record_to_skip(admin, change.group, topics[key[0]], key[1], at, end[key])
-    aimed: dict[TopicPartition, int] = {}
+            position = max(offsets[key], first[key]) if key in offsets else None
+            skipped[key] = await record_to_skip(
+                admin, change.group, topics[key[0]], key[1], position, end[key]
+            )
+    targets: dict[TopicPartition, int] = {}
     clamped: list[str] = []
     for key in keys:
         match change.aim:
@@ -309,19 +313,19 @@ async def _aimed(
                 wanted = skipped[key].offset + 1
             case ResetTarget.FILE:
                 wanted = change.listed[key]
-        aimed[key] = min(max(wanted, first[key]), end[key])
-        if aimed[key] != wanted:
+        targets[key] = min(max(wanted, first[key]), end[key])
+        if targets[key] != wanted:
             clamped.append(part_text(key))
-    shown = ", ".join(clamped[:5]) + (", …" if len(clamped) > 5 else "")
+    names = ", ".join(clamped[:5]) + (", …" if len(clamped) > 5 else "")
     warnings = (
-        (f"The offset is out of range for {shown}. The nearest valid offset will be used.",)
+        (f"The offset is out of range for {names}. The nearest valid offset will be used.",)
         if clamped
         else ()
     )
-    return _Aimed(aimed, end, skipped, warnings)
+    return _TargetOffsets(targets, end, skipped, warnings)
 
 
-def _gap(committed: int, skipped: int) -> str:
+def _gap_note(committed: int, skipped: int) -> str:
     """Return a sentence that explains why a skip advances by more than one offset, or "" if it does not.
 
     The gap holds transaction markers, or records that were aborted, compacted or deleted.
@@ -333,47 +337,47 @@ def _gap(committed: int, skipped: int) -> str:
     )
 
 
-def _facts(
+def _plan_lines(
     moves: Sequence[Move],
     ends: Mapping[TopicPartition, int],
-    scope: int,
+    partition_count: int,
     next_records: Mapping[TopicPartition, str],
 ) -> Iterator[str]:
     """Yield a line per partition with its old offset, new offset, resulting lag and next record."""
-    for move in moves[:_MOST_FACTS]:
+    for move in moves[:_MAX_PLAN_LINES]:
         before = "none" if move.before is None else f"{move.before:,}"
         key = (move.topic, move.index)
         lag, record = ends[key] - move.after, next_records.get(key)
-        then = "" if record is None else f"   next: {record}"
-        yield f"{move.topic} {move.index}   {before} → {move.after:,}   new lag {lag:,}{then}"
-    if len(moves) > _MOST_FACTS:
-        yield f"and {len(moves) - _MOST_FACTS:,} more"
-    if len(moves) < scope:
-        yield f"{counted(scope - len(moves), 'partition')} already at the target offset"
+        suffix = "" if record is None else f"   next: {record}"
+        yield f"{move.topic} {move.index}   {before} → {move.after:,}   new lag {lag:,}{suffix}"
+    if len(moves) > _MAX_PLAN_LINES:
+        yield f"and {len(moves) - _MAX_PLAN_LINES:,} more"
+    if len(moves) < partition_count:
+        yield f"{counted(partition_count - len(moves), 'partition')} already at the target offset"
 
 
-async def _group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
+async def _describe_group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
     """Return the group's current state. A group that does not exist yet is allowed if the change names topics."""
     if change.only:
         return await group_there_or_new(admin, change.group)
     try:
         return await group_there(admin, change.group)
-    except RequestError as refused:
-        if refused.code != ErrorCode.GROUP_ID_NOT_FOUND:
+    except RequestError as error:
+        if error.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise
-        text = f"{refused} To set offsets for a new group, specify its topics."
-        raise RequestError(refused.code, refused.name, text) from None
+        text = f"{error} To set offsets for a new group, specify its topics."
+        raise RequestError(error.code, error.name, text) from None
 
 
-def _told_first(change: ResetOffsets, there: GroupThere) -> Iterator[str]:
+def _leading_warnings(change: ResetOffsets, state: GroupThere) -> Iterator[str]:
     """Yield the warnings that are shown first: that the group will be created, and the target time."""
-    if there.is_new:
+    if state.is_new:
         yield f"Group {change.group} does not exist and will be created. Check that the name is correct."
     if change.aim is ResetTarget.TIME:
         yield (f"Target: first record at or after {change.time_text}.{remark_of_future(change.value)}")
 
 
-def _aim_words(change: ResetOffsets) -> tuple[str, ...]:
+def _target_args(change: ResetOffsets) -> tuple[str, ...]:
     """Return the command-line arguments that select the reset target, such as `--to-offset 42`."""
     if change.aim is ResetTarget.TIME:
         return (f"--{change.aim.value}", iso_utc(change.value))
@@ -383,12 +387,12 @@ def _aim_words(change: ResetOffsets) -> tuple[str, ...]:
     return (f"--{change.aim.value}", *value)
 
 
-def _only_words(change: ResetOffsets) -> tuple[str, ...]:
+def _topic_args(change: ResetOffsets) -> tuple[str, ...]:
     """Return the `--topic` arguments that limit the reset to some topics or partitions."""
-    words: list[str] = []
+    args: list[str] = []
     for name, indexes in change.only if change.aim is not ResetTarget.FILE else ():
-        words += ["--topic", name if indexes is None else f"{name}:{','.join(map(str, indexes))}"]
-    return tuple(words)
+        args += ["--topic", name if indexes is None else f"{name}:{','.join(map(str, indexes))}"]
+    return tuple(args)
 
 
 __getattr__ = old_names_of(__name__)

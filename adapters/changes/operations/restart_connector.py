@@ -48,8 +48,8 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
         context.sent(plan)
         worker, name = change.worker, change.connector
         method, action = self.request
-        told, lost = await context.told(worker.send(method, name, action))
-        if told is not None or lost is not None:
+        response, lost = await context.told(worker.send(method, name, action))
+        if response is not None or lost is not None:
             return lost
         found = await best_effort(worker.connector(name))
         if found is UNKNOWN:

@@ -47,16 +47,16 @@ from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 from ktui.adapters.typed.fields import Field, Now, whole_number
 
-_CAUSE: Final = re.compile("[0-9a-f]{8}")
-_PLACE: Final = re.compile("([0-9]{1,9}):([0-9]{1,18})")
-_MOST_RATE: Final = 1_000_000
-_LONGEST_WAIT_S: Final = 3_600
+_CAUSE_ID_PATTERN: Final = re.compile("[0-9a-f]{8}")
+_POSITION_PATTERN: Final = re.compile("([0-9]{1,9}):([0-9]{1,18})")
+_MAX_RATE: Final = 1_000_000
+_MAX_WAIT_S: Final = 3_600
 
 
-def _place(text: str, now: Now) -> tuple[int, int]:
+def _parse_position(text: str, now: Now) -> tuple[int, int]:
     """Parse `PARTITION:OFFSET`. Raises ValueError if the text has another format."""
     del now
-    found = _PLACE.fullmatch(text)
+    found = _POSITION_PATTERN.fullmatch(text)
     if found is None:
         raise ValueError("must be PARTITION:OFFSET, for example 2:1500")
     return int(found[1]), int(found[2])
@@ -83,7 +83,7 @@ class SendBackOperation(Operation[SendBack]):
               "Send back only this cause, using its ID from `ktui dlq causes` (repeatable).", option="--cause",
               metavar="ID", is_many=True, hint="cause IDs; empty: all causes"),
         Field("only", "Record", "Send back only the dead letter at this partition and offset.", option="--record",
-              metavar="P:OFFSET", read=_place, is_for_shell=True),
+              metavar="P:OFFSET", read=_parse_position, is_for_shell=True),
         Field("first", "Limit",
               "Send back only the N oldest dead letters that have not been sent back yet.", option="--first",
               metavar="N",
@@ -113,16 +113,16 @@ class SendBackOperation(Operation[SendBack]):
 
     def check(self, change: SendBack) -> None:
         for cause in change.causes:
-            if not _CAUSE.fullmatch(cause):
+            if not _CAUSE_ID_PATTERN.fullmatch(cause):
                 raise ConfigError(
                     f"{cause!r} is not a cause ID. Run `ktui dlq causes {change.topic}` to list the IDs."
                 )
         if change.first is not None and change.first < 1:
             raise ConfigError("The number of dead letters must be at least 1.")
-        if not 1 <= change.rate <= _MOST_RATE:
-            raise ConfigError(f"The rate must be between 1 and {_MOST_RATE:,} records per second.")
-        if not 0 <= change.wait_s <= _LONGEST_WAIT_S:
-            raise ConfigError(f"The wait must be between 0 and {_LONGEST_WAIT_S:,} seconds.")
+        if not 1 <= change.rate <= _MAX_RATE:
+            raise ConfigError(f"The rate must be between 1 and {_MAX_RATE:,} records per second.")
+        if not 0 <= change.wait_s <= _MAX_WAIT_S:
+            raise ConfigError(f"The wait must be between 0 and {_MAX_WAIT_S:,} seconds.")
         if change.partitioner not in (None, *PARTITIONERS):
             raise ConfigError(
                 f"Unknown partitioner {change.partitioner!r}. Choose one of: {', '.join(PARTITIONERS)}."
@@ -181,16 +181,16 @@ class SendBackOperation(Operation[SendBack]):
         log = TopicLog(admin, await topic_there(admin, change.topic))
         if change.to is not None:
             await topic_there(admin, change.to)
-        choice = await _chosen(context, change, log, skips_unwritable=True)
+        choice = await _select_letters(context, change, log, skips_unwritable=True)
         if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
             # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
-            choice = await _chosen(context, change, log, skips_unwritable=False)
+            choice = await _select_letters(context, change, log, skips_unwritable=False)
         faults = log.fault_sentences()
         if not choice.letters:
-            raise _nothing_to_send(change, choice, faults)
-        ask = partial(is_authorized_for, transactional_id=change.transactional_id)
+            raise _nothing_to_send_error(change, choice, faults)
+        check_authorization = partial(is_authorized_for, transactional_id=change.transactional_id)
         choice.in_transactions = not change.without_transactions and await admin.client.on_any_broker(
-            ApiKey.INIT_PRODUCER_ID, ask
+            ApiKey.INIT_PRODUCER_ID, check_authorization
         )
         readers = {
             target.topic.name: or_none(
@@ -204,7 +204,11 @@ class SendBackOperation(Operation[SendBack]):
             undo=f"Not possible: produced records cannot be recalled. The dead letters remain in {change.topic}.",
             receiver="the partition leaders",
             facts=(*words.facts(change, choice), *words.retry_topics(choice, context.snapshot.topics)),
-            warnings=(*words.warnings(change, choice, readers), *faults, *_absent_causes(change, choice)),
+            warnings=(
+                *words.warnings(change, choice, readers),
+                *faults,
+                *_missing_cause_warnings(change, choice),
+            ),
         )
 
     def parameters(self, plan: Plan, change: SendBack) -> Mapping[str, object]:
@@ -226,16 +230,16 @@ class SendBackOperation(Operation[SendBack]):
     def interrupted(self, change: SendBack, stage: ChangeStage) -> str:
         if stage is ChangeStage.CHECKING:
             return super().interrupted(change, stage)
-        return f"Interrupted. {_sent(change)}. {GOES_ON}"
+        return f"Interrupted. {_sent_summary(change)}. {GOES_ON}"
 
     async def apply(self, context: ApplyContext, plan: Plan, change: SendBack) -> Evidence:
         choice = change.choice
         assert choice is not None
-        with contextlib.ExitStack() as held:
+        with contextlib.ExitStack() as stack:
             try:
-                held.enter_context(Journal.lock(choice.journal))
+                stack.enter_context(Journal.lock(choice.journal))
             except BlockingIOError:
-                raise _refused(
+                raise _invalid_request_error(
                     f"Another ktui process on this machine is sending back dead letters from {change.topic}. "
                     "Wait for it to finish."
                 ) from None
@@ -243,16 +247,18 @@ class SendBackOperation(Operation[SendBack]):
                 raise ConfigError(
                     f"Cannot write the send-back journal {choice.journal}: {error.strerror}. Nothing was sent."
                 ) from None
-            sending = Sending(context, change, choice, await asyncio.to_thread(Journal, choice.journal))
+            sender = Sending(context, change, choice, await asyncio.to_thread(Journal, choice.journal))
             context.sent(plan)
             try:
-                await sending.run()
+                await sender.run()
             except AdapterError as error:
-                return _ended_early(change, error, sending.due)
-        return _evidence(change, sending)
+                return _handle_send_error(change, error, sender.due)
+        return _build_evidence(change, sender)
 
 
-async def _chosen(context: PlanContext, change: SendBack, log: TopicLog, *, skips_unwritable: bool) -> Choice:
+async def _select_letters(
+    context: PlanContext, change: SendBack, log: TopicLog, *, skips_unwritable: bool
+) -> Choice:
     """Read the dead-letter topic and the journal of earlier runs, and select the dead letters to send."""
     spans = await log.spans()
     path = journal_path(context.state_folder, context.identity.cluster_id, log.name, log.id)
@@ -274,37 +280,39 @@ async def _chosen(context: PlanContext, change: SendBack, log: TopicLog, *, skip
     return choice
 
 
-def _absent_causes(change: SendBack, choice: Choice) -> list[str]:
+def _missing_cause_warnings(change: SendBack, choice: Choice) -> list[str]:
     """Return a warning about requested cause IDs that match no dead letter.
 
     There is no warning if `first` ended the scan early, since the cause may appear later in the topic.
     """
-    is_read = len(choice.letters) != change.first
+    is_fully_read = len(choice.letters) != change.first
     absent = [cause for cause in change.causes if cause not in choice.met]
     return (
-        [f"{change.topic} has no dead letters with cause {', '.join(absent)}."] if absent and is_read else []
+        [f"{change.topic} has no dead letters with cause {', '.join(absent)}."]
+        if absent and is_fully_read
+        else []
     )
 
 
-def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) -> AdapterError:
+def _nothing_to_send_error(change: SendBack, choice: Choice, faults: tuple[str, ...]) -> AdapterError:
     """Return the error that explains why no dead letter can be sent."""
     if faults:
         return NoResponseError(" ".join(faults))
-    reasons = [*words.staying(choice), *_absent_causes(change, choice)]
+    reasons = [*words.staying(choice), *_missing_cause_warnings(change, choice)]
     if change.only is not None and not choice.met:
         reasons = ["{} has no matching dead letter at {}:{}.".format(change.topic, *change.only)]
     if reasons:
-        return _refused(" ".join(("Nothing can be sent back.", *reasons)))
+        return _invalid_request_error(" ".join(("Nothing can be sent back.", *reasons)))
     if choice.sent_before:
         return NothingToDo(f"Nothing is left to send: {words.already_sent(change, choice)}")
     return NothingToDo(f"{change.topic} contains no dead letters.")
 
 
-def _refused(sentence: str) -> RequestError:
-    return RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), sentence)
+def _invalid_request_error(message: str) -> RequestError:
+    return RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), message)
 
 
-def _sent(change: SendBack, due: int | None = None) -> str:
+def _sent_summary(change: SendBack, due: int | None = None) -> str:
     """Return a phrase such as "Sent 3 of 5 dead letters from orders-dlq back to orders"."""
     assert change.choice is not None
     sent = change.tally.sent
@@ -312,49 +320,54 @@ def _sent(change: SendBack, due: int | None = None) -> str:
     return f"Sent {count} from {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
 
 
-def _ended_early(change: SendBack, error: AdapterError, due: int) -> Evidence:
+def _handle_send_error(change: SendBack, error: AdapterError, due: int) -> Evidence:
     """Return the evidence for a run that an error ended. Re-raises the error if definitely nothing was sent."""
     if isinstance(error, UnknownOutcome):
         return Evidence(
-            f"{_sent(change, due)} before an error occurred: {error}" if change.tally.sent else str(error),
+            f"{_sent_summary(change, due)} before an error occurred: {error}"
+            if change.tally.sent
+            else str(error),
             False,
         )
     if not change.tally.sent:
         raise error
     if change.tally.sent == due:
-        return _all_sent(change, (str(error),))
+        return _all_sent_evidence(change, (str(error),))
     return acknowledged(
-        f"{_sent(change, due)} before an error occurred: {str(error).rstrip('.')}. {GOES_ON}", is_whole=False
+        f"{_sent_summary(change, due)} before an error occurred: {str(error).rstrip('.')}. {GOES_ON}",
+        is_whole=False,
     )
 
 
-def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Evidence:
+def _all_sent_evidence(change: SendBack, notes: tuple[str, ...]) -> Evidence:
     """Return the evidence for a run that sent everything in its plan.
 
     The outcome is still partial if part of the topic could not be read or other dead letters could not be sent.
     """
     assert change.choice is not None
     if change.choice.unread:
-        sentence = f"{_sent(change)}, but there may be more. {' '.join(change.choice.unread)}"
-        return acknowledged(sentence, is_whole=False, notes=notes)
+        message = f"{_sent_summary(change)}, but there may be more. {' '.join(change.choice.unread)}"
+        return acknowledged(message, is_whole=False, notes=notes)
     if change.choice.left and len(change.choice.letters) != change.first:
         others = counted(change.choice.left.total(), "other dead letter")
-        return acknowledged(f"{_sent(change)}. {others} could not be sent.", is_whole=False, notes=notes)
-    return acknowledged(f"{_sent(change)}.", notes=notes)
+        return acknowledged(
+            f"{_sent_summary(change)}. {others} could not be sent.", is_whole=False, notes=notes
+        )
+    return acknowledged(f"{_sent_summary(change)}.", notes=notes)
 
 
-def _evidence(change: SendBack, sending: Sending) -> Evidence:
+def _build_evidence(change: SendBack, sender: Sending) -> Evidence:
     """Return the evidence for a run that ended without an error, explaining any dead letters that were not sent."""
-    tally, notes = change.tally, tuple(sending.notes)
-    sent = f"{_sent(change, sending.due)}."
+    tally, notes = change.tally, tuple(sender.notes)
+    sent = f"{_sent_summary(change, sender.due)}."
     if tally.came_back:
         causes = ", ".join(cause.id for cause in tally.came_back)
-        stay = ", so the rest were skipped" if tally.sent < sending.due else ""
+        consequence = ", so the rest were skipped" if tally.sent < sender.due else ""
         trial = "trial record for cause" if len(tally.came_back) == 1 else "trial records for causes"
-        sentence = f"{sent} The {trial} {causes} failed again{stay}. Fix the failure, then try again."
-        return acknowledged(sentence, is_whole=False, notes=notes)
-    if tally.sent == sending.due:
-        return _all_sent(change, notes)
-    why = "The rest could not be sent." if sending.left else "The rest are no longer in the topic."
-    why = "The run was stopped before the rest were sent." if tally.stop.is_set() else why
-    return acknowledged(f"{sent} {why}", is_whole=False, notes=notes)
+        message = f"{sent} The {trial} {causes} failed again{consequence}. Fix the failure, then try again."
+        return acknowledged(message, is_whole=False, notes=notes)
+    if tally.sent == sender.due:
+        return _all_sent_evidence(change, notes)
+    reason = "The rest could not be sent." if sender.left else "The rest are no longer in the topic."
+    reason = "The run was stopped before the rest were sent." if tally.stop.is_set() else reason
+    return acknowledged(f"{sent} {reason}", is_whole=False, notes=notes)
