@@ -1,6 +1,10 @@
-"""Sending dead letters back: which ones (`choice.py`), where to (`targets.py`), and batch by batch (`sending.py`).
+"""Sends dead letters back to their source topics (redrive).
 
-A batch is one transaction: write its records, note it in the journal, commit, note that. Killed before the first note,
-it was never committed. Killed after it, the next run ends the transaction by taking the same transactional id, and
-reads in the target whether it was committed. So a reader of committed records sees each letter once.
+Start with `selection.py`, which selects the records. `targets.py` chooses their partitions, and `sender.py`
+sends them in batches.
+
+Each batch is one transaction: write the records, add the batch to the journal, commit, then record the commit
+in the journal. If the process is killed before the first journal entry, the batch was never committed. If it is
+killed afterwards, the next run ends the transaction by using the same transactional ID, and reads the target
+topic to find out whether it was committed. A read_committed consumer therefore sees each record once.
 """

@@ -1,4 +1,4 @@
-"""Which dead letters are sent back, as what, and why the others stay."""
+"""Selects the dead letters to send back, builds the records to produce, and explains why others are skipped."""
 
 from __future__ import annotations
 
@@ -48,55 +48,60 @@ _MOST_NAMED: Final = 3
 
 @dataclass
 class Choice:
-    """What a plan has found. Exactly these letters are sent, whatever comes into the topic afterwards."""
+    """The dead letters that a plan selected, with the statistics that the plan reports.
+
+    Exactly these records are sent, regardless of what arrives in the topic later.
+    """
 
     topic_id: bytes | None
     journal: Path
     firsts: Mapping[int, int]
-    """The first offsets of the topic."""
+    """The log start offset of each partition of the dead-letter topic."""
     masks: Masks
     letters: set[LetterId] = field(default_factory=set)
     causes: Counter[Cause] = field(default_factory=Counter)
     by_target: Counter[str] = field(default_factory=Counter)
     targets: dict[str, TargetTopic | None] = field(default_factory=dict)
-    """All that were asked for; None: there is no such topic."""
+    """Every target topic that was looked up, mapped to None if it does not exist."""
     failed_groups: set[str] = field(default_factory=set)
     moved: Counter[str] = field(default_factory=Counter)
-    """By target: letters that go to another partition than they came from."""
+    """The number of records that will go to a different partition than they came from, by target topic."""
     left: Counter[str] = field(default_factory=Counter)
-    """By reason: letters that cannot be sent."""
+    """The number of dead letters that cannot be sent, by reason."""
     without_headers: int = 0
-    """Letters that lack the headers of the application, and whose originals cannot give them."""
+    """The number of dead letters that lack the application's headers and cannot get them from the original."""
     unread: tuple[str, ...] = ()
-    """Why the topic may hold more letters of the kind that was asked for."""
+    """The reasons why the topic may contain more matching dead letters than were read."""
     sent_before: int = 0
     met: set[str] = field(default_factory=set)
-    """Ids of the causes that were asked for and are there."""
+    """The IDs of the requested causes that were found in the topic."""
     broken_off: tuple[int, Ending] | None = None
-    """The size of a batch of an earlier run of which it is not known how it ended, and why not."""
+    """The size and state of an earlier run's last batch, if its outcome is unknown."""
     in_transactions: bool = True
     history: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
-    """The letters of earlier runs, by the topic that they were sent to; None if it was not recorded."""
+    """The dead letters that earlier runs sent, by target topic. The key is None if the topic was not recorded."""
     sent_before_to: Counter[str | None] = field(default_factory=Counter)
-    """The letters of `sent_before`, by the topic that they were sent to."""
+    """The `sent_before` count, broken down by the topic that the records were sent to."""
     sent_elsewhere: int = 0
-    """How many of them went to another topic than this run would use."""
+    """The number of already sent records that went to a different topic than this run would use."""
     resent: dict[LetterId, str | None] = field(default_factory=dict)
-    """Letters that are sent although they were sent before, with their target; None if it already got them."""
+    """The dead letters that will be sent again, mapped to their target, or to None if the target already
+    received them.
+    """
     resent_after: Counter[str | None] = field(default_factory=Counter)
-    """The same letters, by the topic that they were sent to before."""
+    """The number of resent dead letters, by the topic that they were sent to before."""
     undescribable: set[str] = field(default_factory=set)
-    """Targets on which the principal lacks Describe."""
+    """The target topics on which the principal lacks Describe."""
     skips_unwritable: bool = True
     """Whether to skip letters whose target denies Write, so that they do not block the others."""
     payloads_from: Counter[str] = field(default_factory=Counter)
-    """By source topic: incomplete letters whose key and value are copied from there."""
+    """The number of incomplete dead letters whose key and value are copied from the original, by source topic."""
     comparison: Comparison = field(default_factory=Comparison)
     growth: dict[str, EarlierCount | None] = field(default_factory=dict)
     misplaced: Counter[str] = field(default_factory=Counter)
-    """By target: letters whose key belongs in another partition than they came from."""
+    """The number of records whose key maps to a different partition than they came from, by target topic."""
     guessed: Counter[str] = field(default_factory=Counter)
-    """By target: letters whose partition is chosen by a partitioner that is not established."""
+    """The number of records whose partition is chosen by a guessed partitioner, by target topic."""
 
     def unsent(self, sent: Sent) -> set[LetterId]:
         """Return the planned letters that no other run has sent since the plan was made."""
@@ -109,7 +114,7 @@ class Choice:
 
     @property
     def written_to(self) -> list[TargetTopic]:
-        """The targets that get letters, the one with most first."""
+        """Return the target topics that will receive records, starting with the one that gets the most."""
         return [
             target for name, _ in self.by_target.most_common() if (target := self.targets[name]) is not None
         ]
@@ -117,47 +122,47 @@ class Choice:
 
 @dataclass
 class Tally:
-    """Filled while letters are sent."""
+    """The progress of a send-back run, updated while records are sent."""
 
     sent: int = 0
     came_back: list[Cause] = field(default_factory=list)
-    """Causes whose first letter failed again; their other letters stay."""
+    """The causes whose trial record failed again. Their other dead letters are not sent."""
     stop: Event = field(default_factory=Event)
-    """Set on any thread to end it after the batch that is under way."""
+    """An event that any thread can set to stop the run after the current batch."""
 
 
 @frozen
 class SendBack(Change):
-    """Send the dead letters of a topic back that were not sent back yet, the oldest first."""
+    """A request to send back a topic's dead letters that have not been sent yet, oldest first."""
 
     topic: str
     causes: tuple[str, ...] = ()
-    """Ids; none: all."""
+    """The IDs of the causes to send back. If empty, all causes are included."""
     first: int | None = None
     rate: int = RATE
     to: str | None = None
-    """None: each to where it came from."""
+    """The target topic, or None to send each record to its source topic."""
     wait_s: int = WAIT_S
-    """For the first letter of a cause to come back, before the others follow."""
+    """How long to wait for the first record of a cause to fail again before sending the rest."""
     keeps_timestamp: bool = False
     without_transactions: bool = False
     only: tuple[int, int] | None = None
-    """Partition and offset of the one letter that is meant."""
+    """The partition and offset of a single dead letter to send."""
     choice: Choice | None = field(default=None, compare=False)
     tally: Tally = field(default_factory=Tally, compare=False)
     resends: bool = False
-    """Also send letters that went to another topic before; with `only`, even to the same topic."""
+    """Whether to include records that were already sent to another topic, or with `only`, even to the same topic."""
     partitioner: str | None = None
-    """Overrides the partitioner that is inferred from the target's records."""
+    """The partitioner to use instead of the one inferred from the target's records."""
 
     @property
     def transactional_id(self) -> str:
-        """The same for everybody, so that a run ends the open transaction of the one before."""
+        """Return the transactional ID. All users share it, so that each run ends the previous run's open transaction."""
         return f"ktui-send-back-{self.topic}"
 
 
 class Outgoing(NamedTuple):
-    """A letter as it is written."""
+    """A dead letter that is ready to be produced, with its target topic and partition."""
 
     letter: Letter
     topic: str
@@ -170,7 +175,7 @@ class Outgoing(NamedTuple):
 async def choose(
     admin: AdminClient, change: SendBack, choice: Choice, records: AsyncIterable[Record], sent: Set[LetterId]
 ) -> None:
-    """Fill the choice. AdapterError."""
+    """Scan the records and add the matching dead letters that can be sent to `choice`. Raises AdapterError."""
     originals = Originals(admin)
     async for record in records:
         letter = letter_of(record)
@@ -215,6 +220,7 @@ def _skips_as_sent(change: SendBack, choice: Choice, letter: LetterId, target: s
 
 
 async def _add_target(admin: AdminClient, change: SendBack, choice: Choice, name: str) -> None:
+    """Look up a target topic and store it in the selection, as None if it is missing or cannot be described."""
     try:
         topic = await admin.topic(name)
     except AuthorizationError:
@@ -229,6 +235,7 @@ async def _add_target(admin: AdminClient, change: SendBack, choice: Choice, name
 
 
 def _note(choice: Choice, made: Outgoing, *, was_sent: bool) -> None:
+    """Add a record to the selection and update its counters."""
     letter = made.letter
     choice.letters.add(letter.id)
     choice.causes[letter.cause] += 1
@@ -245,6 +252,7 @@ def _note(choice: Choice, made: Outgoing, *, was_sent: bool) -> None:
 
 
 def _note_partition(choice: Choice, made: Outgoing) -> None:
+    """Update the selection's counts of records whose partition is guessed, has moved or does not match their key."""
     target, growth = choice.targets[made.topic], choice.growth.get(made.topic)
     assert target is not None
     key, came_from = made.record.key, _source_partition(made.letter, made.topic)
@@ -256,7 +264,10 @@ def _note_partition(choice: Choice, made: Outgoing) -> None:
 
 
 def _settle_growth(choice: Choice) -> None:
-    """Move a target's letters only if one earlier partition count explains all of them."""
+    """Mark the target topics that have gained partitions, so that their records are repartitioned by key.
+
+    This only happens if a single earlier partition count explains all of a target's records.
+    """
     for target in choice.written_to:
         name = target.topic.name
         growth = choice.growth.get(name)
@@ -269,7 +280,7 @@ def _settle_growth(choice: Choice) -> None:
 
 
 async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: Originals) -> Outgoing | str:
-    """What is written for a letter, or why nothing can be. AdapterError."""
+    """Return the record to produce for a dead letter, or the reason why it cannot be sent. Raises AdapterError."""
     target = _target_for(change, choice, letter)
     if isinstance(target, str):
         return target
@@ -299,6 +310,7 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
 
 
 def _source_partition(letter: Letter, target: str) -> int | None:
+    """Return the partition of `target` that the dead letter came from, or None if it came from another topic."""
     return letter.origin.partition if letter.origin is not None and letter.origin.topic == target else None
 
 
@@ -345,7 +357,7 @@ async def _why_rejected(target: TargetTopic, record: NewRecord, size: int) -> st
 async def _loses_mask(
     masks: Masks, letter: Letter, source: Record, target: str, originals: Originals
 ) -> str | None:
-    """Return a topic whose masked parts of the source record would be readable in the target."""
+    """Return a topic whose masked fields would become readable if the record were sent to the target, or None."""
     if not masks.rules:
         return None
     # A copied original may itself be a dead letter, and it is sent without the headers that mask it.
@@ -366,9 +378,10 @@ async def _loses_mask(
 
 
 async def _source(change: SendBack, letter: Letter, originals: Originals) -> Record | str:
-    """Return the record to send, with the original's timestamp if that is known, or why there is none.
+    """Return the record to send, or the reason why there is none.
 
-    The original replaces the letter only where the letter lacks a part of it.
+    The record has the original's timestamp if that is wanted and known. The original replaces the dead letter
+    only if the dead letter lacks part of it.
     """
     record, timestamp = letter.record, letter.original_timestamp if change.keeps_timestamp else None
     if timestamp is not None:
@@ -389,13 +402,14 @@ async def _source(change: SendBack, letter: Letter, originals: Originals) -> Rec
 
 
 def _matches(letter: Letter, original: Record) -> bool:
-    """Return whether the bytes that the letter has show that this is its original."""
+    """Return whether the dead letter's bytes confirm that `original` is the record that it came from."""
     if letter.is_partial:
         return letter.record.value is not None and letter.record.value == original.value
     return has_same_bytes(letter, original)
 
 
 def _unproven_origin(letter: Letter) -> str:
+    """Return the reason for skipping a dead letter whose source topic cannot be verified."""
     topics = [_shortened(topic) for topic in letter.source_topics]
     names = ", ".join(topics[:_MOST_NAMED]) + (", …" if len(topics) > _MOST_NAMED else "")
     doubt = f"the header that names {names} may be inherited from another record"

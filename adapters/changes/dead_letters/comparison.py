@@ -19,21 +19,24 @@ BUDGET_S: Final = 10.0
 
 @dataclass
 class Comparison:
-    """Only informs the user, so an original that cannot be read never fails the plan."""
+    """A summary of how the selected dead letters differ from their original records.
+
+    It is informational only, so an original that cannot be read never fails the plan.
+    """
 
     different: int = 0
     parts: Counter[str] = field(default_factory=Counter)
-    """How many letters differ in key, in value and in headers."""
+    """The number of dead letters that differ in key, in value and in headers."""
     example: tuple[int, int] | None = None
     """The partition and offset of the first letter that differs."""
     unavailable: int = 0
-    """Letters whose originals were deleted or could not be read."""
+    """The number of dead letters whose originals were deleted or could not be read."""
     skipped: int = 0
-    """Letters that came after the time budget was spent."""
+    """The number of dead letters that were not compared because the time budget ran out."""
     spent_s: float = 0.0
 
     async def add(self, letter: Letter, originals: Originals) -> None:
-        """Compare one letter, if its headers locate an original."""
+        """Compare a dead letter with its original and update the counts, if its headers locate an original."""
         if letter.origin is None or None in letter.origin:
             return
         if self.spent_s >= BUDGET_S:

@@ -22,7 +22,7 @@ _UNKNOWN_OFFSET: Final = -1
 
 @dataclass
 class Delivery:
-    """The result of `deliver`."""
+    """The outcome of writing one batch: which records were stored, rejected or left unacknowledged."""
 
     stored: list[Outgoing] = field(default_factory=list)
     written: Written | None = None
@@ -57,6 +57,7 @@ async def deliver(
 
 
 def _batch_of(group: Sequence[Outgoing], topic: TopicDescription, max_bytes: int) -> ProducerBatch:
+    """Build a producer batch from records that all go to the same partition."""
     records = BatchBuilder()
     for each in group:
         records.append(each.record.key, each.record.value, each.record.headers, each.record.timestamp_ms)

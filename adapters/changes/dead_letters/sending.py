@@ -1,4 +1,4 @@
-"""The letters of a plan on their way back: the first of each cause alone, then the others in batches, at a rate."""
+"""Sends the dead letters of a plan: first one trial record per cause, then the rest in rate-limited batches."""
 
 from __future__ import annotations
 
@@ -41,12 +41,15 @@ _NO_COORDINATOR: Final = (
 
 
 def batch_length(rate: int) -> int:
-    """How many letters a batch has at most."""
+    """Return the maximum number of records per batch at the given rate in records per second."""
     return max(1, min(_MOST_IN_BATCH, rate // _BATCHES_A_SECOND))
 
 
 class Sending:
-    """One run. How far it came is in the tally of the change, also after an error."""
+    """A sender that performs one send-back run.
+
+    It records its progress in the change's `tally`, which remains valid after an error.
+    """
 
     def __init__(self, context: ApplyContext, change: SendBack, choice: Choice, journal: Journal) -> None:
         self._context, self._change, self._choice, self._journal = context, change, choice, journal
@@ -68,13 +71,17 @@ class Sending:
         self._tried: set[Cause] = set()
         self._next_at = 0.0
         self.due = len(choice.letters)
-        """Letters of the plan that no other run has sent."""
+        """The number of planned dead letters that no other run has sent."""
         self.left: Counter[str] = Counter()
-        """By reason: letters of the plan that could not be sent after all."""
+        """The number of planned dead letters that turned out not to be sendable, by reason."""
         self.notes: list[str] = []
 
     async def run(self) -> None:
-        """AdapterError; UnknownOutcome where a batch may be stored or not."""
+        """Send all the planned dead letters that have not been sent yet.
+
+        Raises UnknownOutcome if a batch may or may not have been stored, and another AdapterError for other
+        failures.
+        """
         admin = self._context.admin
         await self._note(partial(self._journal.renew, self._choice.firsts))
         await self._start_producer()
@@ -99,6 +106,7 @@ class Sending:
             raise NoResponseError(" ".join(faults))
 
     async def _start_producer(self) -> None:
+        """Start the producer, adding advice to the error if no transaction coordinator is available."""
         try:
             await self._producer.start()
         except RequestError as error:
@@ -120,7 +128,11 @@ class Sending:
             raise refusal(error.code, " ".join(("Nothing was sent back.", *self.notes)))
 
     async def _settle_last(self) -> None:
-        """Of an earlier run that was broken off."""
+        """Find out whether an interrupted run's last batch was committed, and record the result in the journal.
+
+        Raises NoResponseError if the transaction is still open, or the outcome is unknown and the plan did not
+        warn about that.
+        """
         last = self._journal.sent.last
         if last is None:
             return
@@ -134,10 +146,12 @@ class Sending:
         await self._note(partial(self._journal.end, is_stored=ending is Ending.COMMITTED))
 
     async def _ending_of(self, batch: Batch) -> Ending:
+        """Poll until a batch's transaction is no longer open or the wait times out, and return its state."""
         look = partial(ending_of, self._context.admin, batch)
         return await self._context.patience.until(look, lambda ending: ending is not Ending.OPEN)
 
     async def _take(self, made: Outgoing) -> None:
+        """Add a record to the current batch and flush when it is full, or send the record alone as its cause's trial."""
         cause = made.letter.cause
         is_worth_trying = self._choice.causes[cause] > 1 or self.due == 1
         if self._change.wait_s and is_worth_trying and cause not in self._tried:
@@ -153,7 +167,7 @@ class Sending:
             await self._flush()
 
     async def _try_first(self, made: Outgoing) -> None:
-        """Send one letter, and read what comes into the topic of dead letters for a while."""
+        """Send one record, then watch the dead-letter topic for a while to see if it fails again."""
         watch = await TrialWatch.start(self._context, self._change.topic, self._choice.topic_id)
         self._waiting.append(made)
         written = await self._flush()
@@ -170,7 +184,9 @@ class Sending:
             self.notes.append(f"The record did not fail again within {wait_s}s.")
 
     async def _flush(self) -> Written | None:
-        """Send what waits, as soon as the rate allows; None: nothing was sent."""
+        """Send the buffered records as soon as the rate allows. Return the first one's position, or None if
+        none was stored.
+        """
         batch, self._waiting, self._waiting_bytes = self._waiting, [], 0
         if batch:
             await asyncio.sleep(max(0.0, self._next_at - time.monotonic()))
@@ -181,13 +197,14 @@ class Sending:
         try:
             written = await asyncio.shield(storing)
         except asyncio.CancelledError:
-            # An open transaction would hold up the readers of the target.
+            # An open transaction would block the target's consumers.
             await best_effort(storing, within_s=WITHIN_S)
             raise
         self._context.waiting(f"Sent back {self._tally.sent:,} of {self.due:,}.")
         return written
 
     async def _store(self, batch: Sequence[Outgoing]) -> Written | None:
+        """Write a batch, count its rejected records and return the position of the first stored record."""
         is_plain = self._producer.transactional_id is None
         delivery = await (self._store_plainly if is_plain else self._store_in_transaction)(batch)
         for each, error in delivery.rejected:
@@ -196,6 +213,7 @@ class Sending:
         return delivery.written
 
     async def _store_plainly(self, batch: Sequence[Outgoing]) -> Delivery:
+        """Write a batch without a transaction and record it in the journal."""
         await self._note(partial(self._journal.begin, _journal_batch(batch)))
         delivery = await deliver(self._producer, batch, self._targets)
         self._tally.sent += len(delivery.stored)
@@ -211,6 +229,7 @@ class Sending:
         raise _unknown(delivery.failure[1], delivery.uncertain, advice)
 
     async def _store_in_transaction(self, batch: Sequence[Outgoing]) -> Delivery:
+        """Write and commit a batch as one transaction, with journal entries before and after the commit."""
         try:
             delivery = await deliver(self._producer, batch, self._targets)
             if delivery.failure is not None:
@@ -238,6 +257,7 @@ class Sending:
         return delivery
 
     async def _note(self, write: Callable[[], None]) -> None:
+        """Run a journal write in a thread. Raises ConfigError if it fails."""
         try:
             await asyncio.to_thread(write)
         except OSError as error:
@@ -245,10 +265,12 @@ class Sending:
 
 
 def _journal_batch(batch: Sequence[Outgoing], written: Written | None = None) -> Batch:
+    """Return the journal entry for a batch of records."""
     return Batch(tuple(each.letter.id for each in batch), written, tuple(each.topic for each in batch))
 
 
 def _unknown(error: AdapterError, batch: Sequence[Outgoing], then: str) -> UnknownOutcome:
+    """Return the error for a batch that may or may not have been stored."""
     last = f"the last batch ({counted(len(batch), 'record')})"
     return UnknownOutcome(f"{str(error).rstrip('.')}. It is unknown whether {last} was stored. {then}")
 
@@ -262,12 +284,14 @@ def _failure(failed: Outgoing, error: AdapterError) -> AdapterError:
 
 
 def _positions(letters: Sequence[LetterId]) -> str:
+    """List the partitions and offsets of the first few dead letters."""
     named = [f"partition {partition}, offset {offset}" for partition, offset, _ in letters[:_NAMED_RECORDS]]
     more = len(letters) - len(named)
     return "; ".join(named) + (f"; and {more:,} more" if more else "")
 
 
 def _spans_of(letters: Collection[LetterId]) -> Mapping[int, range]:
+    """Return the smallest offset range in each partition that covers the given dead letters."""
     spans: dict[int, range] = {}
     for partition, offset, _ in letters:
         known = spans.get(partition, range(offset, offset + 1))
@@ -276,7 +300,10 @@ def _spans_of(letters: Collection[LetterId]) -> Mapping[int, range]:
 
 
 def _is_return(letter: Letter, made: Outgoing, written: Written) -> bool:
-    """By the place that it names, or by its bytes where it names none."""
+    """Return whether a new dead letter is the trial record that failed again.
+
+    It is matched by the origin in its headers, or by key and value if the headers give no offset.
+    """
     if letter.origin is not None and letter.origin.offset is not None:
         return letter.origin == written[:3]
     record = letter.record

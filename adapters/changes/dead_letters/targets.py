@@ -1,4 +1,4 @@
-"""A topic that letters are sent back to: what it takes, and which partition each one goes to."""
+"""Describes the topics that dead letters are sent back to: what they accept, and which partition each record goes to."""
 
 from __future__ import annotations
 
@@ -30,19 +30,19 @@ _SAMPLED: Final = 32
 
 @frozen
 class TargetTopic:
-    """As it was when the change was planned."""
+    """A topic that dead letters are sent to, with its limits and partitioner at planning time."""
 
     topic: TopicDescription
     largest_batch: int | None = None
-    """None: its settings could not be read."""
+    """The topic's max.message.bytes, or None if its configs could not be read."""
     is_compacted: bool | None = None
-    """None: its settings could not be read."""
+    """Whether the topic is compacted, or None if its configs could not be read."""
     partitioner: str | None = None
     """The partitioner that the samples establish, or that the user named; None if it is unknown."""
     is_sampled: bool = True
-    """False: its records could not be read, so nothing is known of its keys."""
+    """Whether the topic's records could be read. If not, nothing is known about its keys."""
     is_unreadable: bool = False
-    """Whether the right to read it is known to be missing."""
+    """Whether the Read permission is known to be missing."""
     is_unwritable: bool = False
     """Whether the Write permission is known to be missing."""
     guess: str | None = _DEFAULT_PARTITIONER
@@ -65,7 +65,10 @@ class TargetTopic:
         return replace(self, guess=guess and guess.partitioner, samples=samples)
 
     def growth(self) -> EarlierCount | None:
-        """Start the search for an earlier partition count with the samples; None without a usable partitioner."""
+        """Return a search for the topic's earlier partition count, seeded with the samples.
+
+        Returns None if no partitioner is known or guessed.
+        """
         name = self.partitioner or self.guess
         if name is None:
             return None
@@ -97,6 +100,7 @@ class TargetTopic:
         return is_by_key and self.partitioner is None and key not in self.samples
 
     def _has_moved(self, key: bytes | None, came_from: int | None) -> bool:
+        """Return whether the key mapped to its source partition under the topic's earlier partition count."""
         name = self.partitioner or self.guess
         if not key or name is None or self.grown_from is None:
             return False
@@ -104,7 +108,7 @@ class TargetTopic:
 
 
 async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
-    """With what can be found out in a short time."""
+    """Build a `TargetTopic` from the configs, permissions and newest records that can be read in a short time."""
     ask = partial(describe_topic_configs_all, name=topic.name)
     settings, newest, rights = await asyncio.gather(
         best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, ask)),
@@ -127,6 +131,7 @@ async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
 
 
 async def _newest(admin: AdminClient, topic: TopicDescription) -> Sequence[Record]:
+    """Return the topic's newest records, or none if it has only one partition."""
     return await TopicLog(admin, topic).newest(_SAMPLED) if len(topic.partitions) > 1 else ()
 
 
@@ -136,6 +141,7 @@ def sampled_keys(newest: Iterable[Record]) -> dict[bytes, int]:
 
 
 def _partitions_by_key(newest: Iterable[Record]) -> dict[bytes, int]:
+    """Return the partition of the newest record for each key, given the records newest first."""
     partitions: dict[bytes, int] = {}
     for record in newest:
         if record.key:
@@ -144,7 +150,7 @@ def _partitions_by_key(newest: Iterable[Record]) -> dict[bytes, int]:
 
 
 def best_fit(samples: Mapping[bytes, int], count: int) -> Fit | None:
-    """Return the partitioner that the learner finds for these keys and their partitions."""
+    """Return the partitioner that best explains these keys and their partitions, or None if none does."""
     learner = Learner(count)
     for key, partition in samples.items():
         learner.hear(partition, key)

@@ -1,4 +1,4 @@
-"""The rule that a new version must keep: of one subject, or of all that have none of their own."""
+"""Sets the compatibility level of one subject, or the global level for all subjects without their own."""
 
 from __future__ import annotations
 
@@ -26,24 +26,27 @@ from ktui.frozen import frozen
 
 @frozen
 class SetCompatibility(SchemaChange):
-    """`rule`: one of RULES, or INHERITED."""
+    """A request to set a compatibility level. `rule` is one of `RULES`, or `INHERITED` to use the global level."""
 
     rule: str
     before: str | None = None
-    """The one that it had when it was planned."""
+    """The compatibility level when the plan was made."""
 
     @property
     def text(self) -> str:
+        """Return the subject's name for messages, or "all subjects" for the global level."""
         return self.subject or ALL_SUBJECTS
 
     def now(self) -> str:
-        """For a thread."""
+        """Read the current compatibility level from the registry. This blocks, so run it in a thread."""
         if self.subject is None:
             return self.registry.general_rule()
         return self.registry.own_rule(self.subject) or INHERITED
 
 
 class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
+    """The operation that sets or removes a compatibility level in a schema registry."""
+
     name = "set-compatibility"
     change = SetCompatibility
     uses = (DocumentedChange("set the compatibility level", "schema compatibility"),)
@@ -157,7 +160,10 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
 
 
 async def _refuse_to_lose(change: SetCompatibility) -> None:
-    """What else is set for the subject: before Confluent 8 it is deleted with the rule."""
+    """Raise RequestError if removing the subject's level would also remove its other settings.
+
+    Registries before Confluent 8 delete them together.
+    """
     beside = await in_thread(partial(change.registry.beside_rule, change.subject or ""))
     if beside and not await in_thread(change.registry.resets_rules):
         text = (

@@ -1,4 +1,4 @@
-"""Where a connector that is stopped goes on when it is resumed."""
+"""Sets the offsets from which a stopped connector continues when it is resumed."""
 
 from __future__ import annotations
 
@@ -19,12 +19,14 @@ from ktui.adapters.typed.fields import Field, Values
 
 
 class SetConnectorOffsets(ConnectorOffsetsChange):
-    """Those that are not named stay."""
+    """A request to set some offsets of a stopped connector. The other offsets are unchanged."""
 
     __slots__ = ()
 
 
 class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets]):
+    """The operation that sets the offsets of a stopped connector."""
+
     name = "set-connector-offsets"
     change = SetConnectorOffsets
     uses = (DocumentedChange("set a stopped connector's offsets", "connector set-offsets"),)

@@ -1,4 +1,4 @@
-"""Limits of a user, a client id or an address, set and taken away one by one."""
+"""Sets and removes individual quotas of a user, client ID or IP address."""
 
 from __future__ import annotations
 
@@ -45,10 +45,12 @@ _PRINCIPAL: Final = "User:"
 
 @frozen
 class SetQuota(QuotaChange):
-    """Limits that are not named stay."""
+    """A request to set or remove some quotas of an entity. Its other quotas are unchanged."""
 
 
 class SetQuotaOperation(QuotaOperation[SetQuota]):
+    """The operation that sets client quotas with AlterClientQuotas."""
+
     name = "set-quota"
     change = SetQuota
     uses = (
@@ -112,6 +114,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
 def _warnings(
     entity: Entity, before: Mapping[str, float], new: Limits, quotas: Sequence[Quota]
 ) -> Iterator[str]:
+    """Warn about a `User:` prefix, more specific quotas, immediate throttling and the fallback for removed quotas."""
     user = entity.get(USER) or ""
     if user.startswith(_PRINCIPAL):
         yield f"{user} will not match any user: quotas use user names without the {_PRINCIPAL} prefix."

@@ -1,4 +1,4 @@
-"""A SCRAM user made, or given a new password."""
+"""Creates a SCRAM user or changes its password."""
 
 from __future__ import annotations
 
@@ -33,12 +33,13 @@ from ktui.frozen import frozen
 
 LEAST: Final = 4_096
 MOST: Final = 16_384
-"""What brokers take."""
+"""The highest SCRAM iteration count that brokers accept."""
 _PRINCIPAL: Final = "User:"
 _BOUNDS: Final = f"must be from {LEAST:,} to {MOST:,}"
 
 
 def iterations(text: str, now: Now) -> int:
+    """Parse a SCRAM iteration count. Raises ValueError if it is outside the range that brokers accept."""
     count = whole_number(text, now)
     if not LEAST <= count <= MOST:
         raise ValueError(_BOUNDS)
@@ -46,18 +47,23 @@ def iterations(text: str, now: Now) -> int:
 
 
 def secret(text: str, now: Now) -> Secret:
+    """Wrap a typed password in a `Secret`."""
     del now
     return Secret(text)
 
 
 @frozen
 class SetUser(CredentialsChange):
+    """A request to create a SCRAM user or replace its password."""
+
     password: Secret = field(default=Secret(""))
     iterations: int | None = None
-    """None: as many as before, and the least of a new one."""
+    """The iteration count, or None to keep the current count. New credentials default to the minimum."""
 
 
 class SetUserOperation(CredentialsOperation[SetUser]):
+    """The operation that sets SCRAM credentials with AlterUserScramCredentials."""
+
     name = "set-user"
     change = SetUser
     uses = (
@@ -127,6 +133,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
 
 
 def _facts(before: Iterations, after: Iterations) -> Iterator[str]:
+    """Yield a line per mechanism that says whether its credential is new or replaced, with the iteration count."""
     for name, count in after.items():
         if name not in before:
             yield f"{name}   new, {count:,} iterations"
@@ -137,6 +144,7 @@ def _facts(before: Iterations, after: Iterations) -> Iterator[str]:
 
 
 def _warnings(change: SetUser, before: Iterations, principal: str | None) -> Iterator[str]:
+    """Yield warnings about a new user's missing ACLs, or about what happens to the old password."""
     if not before:
         name = f"{_PRINCIPAL}{change.user}"
         if change.user.startswith(_PRINCIPAL):
@@ -158,6 +166,7 @@ def _warnings(change: SetUser, before: Iterations, principal: str | None) -> Ite
 
 
 def _undo(change: SetUser, context: PlanContext) -> str:
+    """Return the command that deletes the new credentials, or advice if a password is being replaced."""
     before = change.before or {}
     if any(name in before for name in change.mechanisms):
         return "Set the old password again, if you know it. It cannot be read from the cluster."

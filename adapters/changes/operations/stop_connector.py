@@ -1,4 +1,4 @@
-"""A connector without tasks until it is resumed; only then its offsets can be changed."""
+"""Stops a connector and shuts down its tasks until it is resumed. Offsets can only be changed in this state."""
 
 from __future__ import annotations
 
@@ -12,12 +12,14 @@ from ktui.adapters.connectors.model import STOPPED, Connector
 
 
 class StopConnector(ConnectorChange):
-    """Its configuration stays."""
+    """A request to stop a connector, which keeps its configuration."""
 
     __slots__ = ()
 
 
 class StopConnectorOperation(ConnectorOperation[StopConnector]):
+    """The operation that stops a connector and waits until it has no tasks."""
+
     name = "stop-connector"
     change = StopConnector
     uses = (DocumentedChange("stop a connector", "connector stop"),)

@@ -1,7 +1,7 @@
-"""A broker that is not up forgotten by the controllers (KRaft).
+"""Unregisters a broker that is not up from the KRaft controllers.
 
-Whether it lives cannot be told: one that is starting, or cut off from the controllers, is not up either. After this it
-registers itself no more until it is restarted.
+There is no way to know that the broker is really gone: a broker that is starting, or is cut off from the
+controllers, is not up either. Once unregistered, it does not register again until it is restarted.
 """
 
 from __future__ import annotations
@@ -31,10 +31,14 @@ from ktui.frozen import frozen
 
 @frozen
 class UnregisterBroker(Change):
+    """A request to remove a broker's registration from a KRaft cluster."""
+
     broker: int
 
 
 class UnregisterBrokerOperation(Operation[UnregisterBroker]):
+    """The operation that unregisters a broker that is not up."""
+
     name = "unregister-broker"
     change = UnregisterBroker
     uses = (
@@ -75,7 +79,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         return {}
 
     async def recheck(self, admin: AdminClient, change: UnregisterBroker) -> None:
-        """Raises RequestError if it is up, or is not registered, as far as that can be told."""
+        """Raise RequestError if the cluster uses ZooKeeper, or the broker is up or known not to be registered."""
         identity = await admin.identity()
         undone = f"Broker {change.broker} was not unregistered"
         if identity.mode is Mode.ZOOKEEPER:
@@ -103,7 +107,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             lambda: best_effort(_is_registered(context.admin, change.broker)),
             lambda told: told is False or told is None,
         )
-        # Where brokers do not tell of those that are not up, an answer is all that there is.
+        # If brokers do not report fenced brokers, the response is the only evidence.
         return Evidence(
             lost,
             is_registered is False or (is_registered is None and lost is None),
@@ -115,7 +119,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 
 
 async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
-    """None: brokers before 4.0 do not tell of those that are fenced."""
+    """Return whether the broker is registered, or None before Kafka 4.0, which does not report fenced brokers."""
     described = await admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster)
     if not described.tells_fenced:
         return None
@@ -123,6 +127,7 @@ async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
 
 
 def _warnings(change: UnregisterBroker, share: BrokerShare | None) -> Iterator[str]:
+    """Warn that a live broker would need a restart, and about replicas still assigned to the broker."""
     yield (
         f"If broker {change.broker} is only starting up or disconnected, you will have to restart it before it "
         "can rejoin the cluster."
