@@ -42,8 +42,8 @@ RATE: Final = 100
 WAIT_S: Final = 5
 CAME_BACK_TWICE: Final = "already sent back twice, and failed again both times"
 NO_ORIGIN: Final = "no header identifies the source topic. Choose a target topic with --to"
-_LONGEST_NAME: Final = 249
-_MOST_NAMED: Final = 3
+_MAX_TOPIC_NAME_LENGTH: Final = 249
+_MAX_LISTED_TOPICS: Final = 3
 
 
 @dataclass
@@ -184,21 +184,21 @@ async def choose(
             continue
         choice.met |= ids
         name = change.to or letter.cause.topic
-        if letter.id in sent and _skips_as_sent(change, choice, letter.id, name):
+        if letter.id in sent and _skip_if_already_sent(change, choice, letter.id, name):
             continue
         if name is not None and name not in choice.targets:
             await _add_target(admin, change, choice, name)
-        made = await outgoing(change, choice, letter, originals)
-        if isinstance(made, str):
-            choice.left[made] += 1
+        prepared = await outgoing(change, choice, letter, originals)
+        if isinstance(prepared, str):
+            choice.left[prepared] += 1
             continue
-        _note(choice, made, was_sent=letter.id in sent)
-        _note_partition(choice, made)
+        _add_to_selection(choice, prepared, was_sent=letter.id in sent)
+        _count_partition_changes(choice, prepared)
         if not letter.is_partial:
-            await choice.comparison.add(made.letter, originals)
+            await choice.comparison.add(prepared.letter, originals)
         if len(choice.letters) >= min(change.first or MOST_LETTERS, MOST_LETTERS):
             break
-    _settle_growth(choice)
+    _detect_added_partitions(choice)
 
 
 def _previous_target(choice: Choice, letter: LetterId, target: str | None) -> str | None:
@@ -207,7 +207,7 @@ def _previous_target(choice: Choice, letter: LetterId, target: str | None) -> st
     return target if target in topics else next(reversed(topics), None)
 
 
-def _skips_as_sent(change: SendBack, choice: Choice, letter: LetterId, target: str | None) -> bool:
+def _skip_if_already_sent(change: SendBack, choice: Choice, letter: LetterId, target: str | None) -> bool:
     """Return whether a letter that was sent before is skipped, and count it if so."""
     previous = _previous_target(choice, letter, target)
     # Skipping what this target already has makes an interrupted --resend safe to repeat.
@@ -234,36 +234,36 @@ async def _add_target(admin: AdminClient, change: SendBack, choice: Choice, name
     choice.growth[name] = target.growth()
 
 
-def _note(choice: Choice, made: Outgoing, *, was_sent: bool) -> None:
+def _add_to_selection(choice: Choice, prepared: Outgoing, *, was_sent: bool) -> None:
     """Add a record to the selection and update its counters."""
-    letter = made.letter
+    letter = prepared.letter
     choice.letters.add(letter.id)
     choice.causes[letter.cause] += 1
-    choice.by_target[made.topic] += 1
-    choice.without_headers += made.lacks_headers
+    choice.by_target[prepared.topic] += 1
+    choice.without_headers += prepared.lacks_headers
     if (group := letter.group) is not None:
         choice.failed_groups.add(group)
     if letter.is_partial and letter.origin is not None:
         choice.payloads_from[letter.origin.topic] += 1
     if was_sent:
-        previous = _previous_target(choice, letter.id, made.topic)
-        choice.resent[letter.id] = None if previous == made.topic else made.topic
+        previous = _previous_target(choice, letter.id, prepared.topic)
+        choice.resent[letter.id] = None if previous == prepared.topic else prepared.topic
         choice.resent_after[previous] += 1
 
 
-def _note_partition(choice: Choice, made: Outgoing) -> None:
+def _count_partition_changes(choice: Choice, prepared: Outgoing) -> None:
     """Update the selection's counts of records whose partition is guessed, has moved or does not match their key."""
-    target, growth = choice.targets[made.topic], choice.growth.get(made.topic)
+    target, growth = choice.targets[prepared.topic], choice.growth.get(prepared.topic)
     assert target is not None
-    key, came_from = made.record.key, _source_partition(made.letter, made.topic)
-    choice.guessed[made.topic] += target.is_guess(key, came_from)
+    key, came_from = prepared.record.key, _source_partition(prepared.letter, prepared.topic)
+    choice.guessed[prepared.topic] += target.is_guess(key, came_from)
     if came_from is not None and not target.has_partition(came_from):
-        choice.moved[made.topic] += 1
+        choice.moved[prepared.topic] += 1
     elif came_from is not None and key and growth is not None:
-        choice.misplaced[made.topic] += growth.hear(came_from, key)
+        choice.misplaced[prepared.topic] += growth.hear(came_from, key)
 
 
-def _settle_growth(choice: Choice) -> None:
+def _detect_added_partitions(choice: Choice) -> None:
     """Mark the target topics that have gained partitions, so that their records are repartitioned by key.
 
     This only happens if a single earlier partition count explains all of a target's records.
@@ -281,26 +281,28 @@ def _settle_growth(choice: Choice) -> None:
 
 async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: Originals) -> Outgoing | str:
     """Return the record to produce for a dead letter, or the reason why it cannot be sent. Raises AdapterError."""
-    target = _target_for(change, choice, letter)
+    target = _resolve_target(change, choice, letter)
     if isinstance(target, str):
         return target
     name = target.topic.name
     letter = letter.with_origin_in(name)
-    source = await _source(change, letter, originals)
+    source = await _source_record(change, letter, originals)
     if isinstance(source, str):
         return source
-    if masked := await _loses_mask(choice.masks, letter, source, name, originals):
-        return f"{_shortened(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
+    if masked := await _find_lost_mask(choice.masks, letter, source, name, originals):
+        return (
+            f"{_truncate_topic_name(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
+        )
     returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
     if returns >= MOST_RETURNS:
         return CAME_BACK_TWICE
     if source.key is None and target.is_compacted:
         return f"{name} is compacted and rejects records without a key"
     headers = (*own_headers(source.headers), (SENT_BACK, b"%d" % (returns + 1)))
-    at = source.timestamp if change.keeps_timestamp and source.timestamp >= 0 else None
-    record = NewRecord(source.value, source.key, headers, timestamp_ms=at)
+    timestamp = source.timestamp if change.keeps_timestamp and source.timestamp >= 0 else None
+    record = NewRecord(source.value, source.key, headers, timestamp_ms=timestamp)
     size = batch_size(record)
-    if (reason := await _why_rejected(target, record, size)) is not None:
+    if (reason := await _rejection_reason(target, record, size)) is not None:
         return reason
     partition = target.partition_for(source.key, _source_partition(letter, name), letter.record.offset)
     if partition is None:
@@ -314,7 +316,7 @@ def _source_partition(letter: Letter, target: str) -> int | None:
     return letter.origin.partition if letter.origin is not None and letter.origin.topic == target else None
 
 
-def _target_for(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic | str:
+def _resolve_target(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic | str:
     """Return the topic that the letter goes to, or why it cannot go there."""
     name = change.to or letter.cause.topic
     if name is None:
@@ -325,7 +327,7 @@ def _target_for(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic
         return f"not authorized: requires Describe on topic {name}"
     target = choice.targets.get(name)
     if target is None:
-        return f"topic {_shortened(name)} does not exist"
+        return f"topic {_truncate_topic_name(name)} does not exist"
     # For Kafka's own topics, a guard refuses the whole plan.
     if change.to is None and name.startswith("_") and not is_internal_name(name):
         return f"{name} looks like an internal topic. To send records there anyway, specify it with --to"
@@ -334,12 +336,12 @@ def _target_for(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic
     return target
 
 
-def _shortened(name: str) -> str:
+def _truncate_topic_name(name: str) -> str:
     """Return a topic name from a header, cut to the longest name that Kafka allows."""
-    return name if len(name) <= _LONGEST_NAME else f"{name[:_LONGEST_NAME]}…"
+    return name if len(name) <= _MAX_TOPIC_NAME_LENGTH else f"{name[:_MAX_TOPIC_NAME_LENGTH]}…"
 
 
-async def _why_rejected(target: TargetTopic, record: NewRecord, size: int) -> str | None:
+async def _rejection_reason(target: TargetTopic, record: NewRecord, size: int) -> str | None:
     """Return why the target would reject the record's timestamp or size, or None if it would accept both."""
     name, limit = target.topic.name, target.largest_batch or JAVA_LIMIT
     if record.timestamp_ms is not None and (
@@ -354,7 +356,7 @@ async def _why_rejected(target: TargetTopic, record: NewRecord, size: int) -> st
     return f"{too_large}, which is the limit of {name} (max.message.bytes)"
 
 
-async def _loses_mask(
+async def _find_lost_mask(
     masks: Masks, letter: Letter, source: Record, target: str, originals: Originals
 ) -> str | None:
     """Return a topic whose masked fields would become readable if the record were sent to the target, or None."""
@@ -366,18 +368,20 @@ async def _loses_mask(
     returns = target == letter.cause.topic
     if returns and letter.may_inherit_origin:
         original = await originals.of(letter)
-        returns = isinstance(original, Record) and _matches(letter, original)
+        returns = isinstance(original, Record) and _is_original(letter, original)
     if not returns:
         topics.append(letter.record.topic)
     for part in RecordPart:
-        kept = {rule.field for rule in masks.rules_of(target, part)}
+        masked_fields = {rule.field for rule in masks.rules_of(target, part)}
         for topic in topics:
-            if None not in kept and any(rule.field not in kept for rule in masks.rules_of(topic, part)):
+            if None not in masked_fields and any(
+                rule.field not in masked_fields for rule in masks.rules_of(topic, part)
+            ):
                 return topic
     return None
 
 
-async def _source(change: SendBack, letter: Letter, originals: Originals) -> Record | str:
+async def _source_record(change: SendBack, letter: Letter, originals: Originals) -> Record | str:
     """Return the record to send, or the reason why there is none.
 
     The record has the original's timestamp if that is wanted and known. The original replaces the dead letter
@@ -391,9 +395,9 @@ async def _source(change: SendBack, letter: Letter, originals: Originals) -> Rec
     if letter.keeps_headers and not (letter.is_partial or needs_proof or needs_timestamp):
         return record
     original = await originals.of(letter)
-    is_same = isinstance(original, Record) and _matches(letter, original)
+    is_same = isinstance(original, Record) and _is_original(letter, original)
     if needs_proof and not is_same:
-        return _unproven_origin(letter)
+        return _unverified_origin_reason(letter)
     if isinstance(original, str):
         return f"the key or value is missing, and {original}" if letter.is_partial else record
     if letter.is_partial or (is_same and not letter.keeps_headers):
@@ -401,17 +405,17 @@ async def _source(change: SendBack, letter: Letter, originals: Originals) -> Rec
     return record._replace(timestamp=original.timestamp) if is_same and needs_timestamp else record
 
 
-def _matches(letter: Letter, original: Record) -> bool:
+def _is_original(letter: Letter, original: Record) -> bool:
     """Return whether the dead letter's bytes confirm that `original` is the record that it came from."""
     if letter.is_partial:
         return letter.record.value is not None and letter.record.value == original.value
     return has_same_bytes(letter, original)
 
 
-def _unproven_origin(letter: Letter) -> str:
+def _unverified_origin_reason(letter: Letter) -> str:
     """Return the reason for skipping a dead letter whose source topic cannot be verified."""
-    topics = [_shortened(topic) for topic in letter.source_topics]
-    names = ", ".join(topics[:_MOST_NAMED]) + (", …" if len(topics) > _MOST_NAMED else "")
+    topics = [_truncate_topic_name(topic) for topic in letter.source_topics]
+    names = ", ".join(topics[:_MAX_LISTED_TOPICS]) + (", …" if len(topics) > _MAX_LISTED_TOPICS else "")
     doubt = f"the header that names {names} may be inherited from another record"
     doubt = f"the headers name several source topics ({names})" if len(topics) > 1 else doubt
     if letter.is_partial:

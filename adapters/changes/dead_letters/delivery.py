@@ -43,28 +43,28 @@ async def deliver(
     Raises AdapterError only if the producer or its transaction could not be started.
     """
     queues: dict[TopicPartition, list[list[Outgoing]]] = {}
-    for each in letters:
-        queues.setdefault((each.topic, each.partition), [[]])[0].append(each)
+    for item in letters:
+        queues.setdefault((item.topic, item.partition), [[]])[0].append(item)
     delivery, producer_id = Delivery(), await producer.start()
     while queues and delivery.failure is None:
         groups = [queue.pop(0) for queue in queues.values()]
-        batches = [_batch_of(group, *targets[group[0].topic]) for group in groups]
+        batches = [_build_batch(group, *targets[group[0].topic]) for group in groups]
         await producer.send(batches)
         for queue, group, batch in zip(queues.values(), groups, batches, strict=True):
-            queue[:0] = _settle(delivery, group, batch, producer_id.id)
-        queues = {place: queue for place, queue in queues.items() if queue}
+            queue[:0] = _record_batch_result(delivery, group, batch, producer_id.id)
+        queues = {key: queue for key, queue in queues.items() if queue}
     return delivery
 
 
-def _batch_of(group: Sequence[Outgoing], topic: TopicDescription, max_bytes: int) -> ProducerBatch:
+def _build_batch(group: Sequence[Outgoing], topic: TopicDescription, max_bytes: int) -> ProducerBatch:
     """Build a producer batch from records that all go to the same partition."""
     records = BatchBuilder()
-    for each in group:
-        records.append(each.record.key, each.record.value, each.record.headers, each.record.timestamp_ms)
+    for item in group:
+        records.append(item.record.key, item.record.value, item.record.headers, item.record.timestamp_ms)
     return ProducerBatch(topic, group[0].partition, records, max_bytes)
 
 
-def _settle(
+def _record_batch_result(
     delivery: Delivery, group: list[Outgoing], batch: ProducerBatch, producer_id: int
 ) -> list[list[Outgoing]]:
     """Add a batch's result to the delivery, and return the groups of its records that are still to be sent."""
@@ -82,5 +82,5 @@ def _settle(
     if not invalid:  # The broker did not name the record, so bisect.
         return [group[: len(group) // 2], group[len(group) // 2 :]]
     delivery.rejected += [(group[index], error) for index in sorted(invalid)]
-    rest = [each for index, each in enumerate(group) if index not in invalid]
+    rest = [item for index, item in enumerate(group) if index not in invalid]
     return [rest] if rest else []

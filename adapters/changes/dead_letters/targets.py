@@ -25,7 +25,7 @@ from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 from ktui.frozen import frozen
 
 _DEFAULT_PARTITIONER: Final = "murmur2"
-_SAMPLED: Final = 32
+_SAMPLE_SIZE: Final = 32
 
 
 @frozen
@@ -86,7 +86,7 @@ class TargetTopic:
         Return None if the key must decide and the samples contradict every partitioner.
         """
         count, name = len(self.topic.partitions), self.partitioner or self.guess
-        if self.has_partition(came_from) and not self._has_moved(key, came_from):
+        if self.has_partition(came_from) and not self._predates_growth(key, came_from):
             return came_from
         if key is None:
             return turn % count
@@ -99,7 +99,7 @@ class TargetTopic:
         is_by_key = key is not None and not self.has_partition(came_from) and len(self.topic.partitions) > 1
         return is_by_key and self.partitioner is None and key not in self.samples
 
-    def _has_moved(self, key: bytes | None, came_from: int | None) -> bool:
+    def _predates_growth(self, key: bytes | None, came_from: int | None) -> bool:
         """Return whether the key mapped to its source partition under the topic's earlier partition count."""
         name = self.partitioner or self.guess
         if not key or name is None or self.grown_from is None:
@@ -109,15 +109,19 @@ class TargetTopic:
 
 async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     """Build a `TargetTopic` from the configs, permissions and newest records that can be read in a short time."""
-    ask = partial(describe_topic_configs_all, name=topic.name)
-    settings, newest, rights = await asyncio.gather(
-        best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, ask)),
-        best_effort(_newest(admin, topic)),
+    describe_configs = partial(describe_topic_configs_all, name=topic.name)
+    settings, newest, permissions = await asyncio.gather(
+        best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, describe_configs)),
+        best_effort(_sample_newest_records(admin, topic)),
         best_effort(admin.rights(SubjectKind.TOPIC, topic.name)),
     )
-    values = {} if settings is UNKNOWN else {name: each.value or "" for name, each in settings.items()}
+    values = {} if settings is UNKNOWN else {name: config.value or "" for name, config in settings.items()}
     largest, policy = values.get("max.message.bytes", ""), values.get("cleanup.policy")
-    denied = () if rights is UNKNOWN or rights is None else {AclOperation.READ, AclOperation.WRITE} - rights
+    denied = (
+        ()
+        if permissions is UNKNOWN or permissions is None
+        else {AclOperation.READ, AclOperation.WRITE} - permissions
+    )
     target = TargetTopic(
         topic,
         int(largest) if largest.isdecimal() else None,
@@ -130,9 +134,9 @@ async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     return target if newest is UNKNOWN else target.with_samples(newest)
 
 
-async def _newest(admin: AdminClient, topic: TopicDescription) -> Sequence[Record]:
+async def _sample_newest_records(admin: AdminClient, topic: TopicDescription) -> Sequence[Record]:
     """Return the topic's newest records, or none if it has only one partition."""
-    return await TopicLog(admin, topic).newest(_SAMPLED) if len(topic.partitions) > 1 else ()
+    return await TopicLog(admin, topic).newest(_SAMPLE_SIZE) if len(topic.partitions) > 1 else ()
 
 
 def sampled_keys(newest: Iterable[Record]) -> dict[bytes, int]:

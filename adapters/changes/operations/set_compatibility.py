@@ -98,20 +98,20 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         )
 
     async def plan(self, context: PlanContext, change: SetCompatibility) -> Draft:
-        now = await in_thread(change.now)
-        if now == change.rule:
+        current = await in_thread(change.now)
+        if current == change.rule:
             raise NothingToDo(
-                f"Nothing was changed: the compatibility level of {change.text} is already {now}."
+                f"Nothing was changed: the compatibility level of {change.text} is already {current}."
             )
         if change.rule == INHERITED:
-            await _refuse_to_lose(change)
-        general = await in_thread(change.registry.general_rule)
+            await _check_no_settings_are_lost(change)
+        global_level = await in_thread(change.registry.general_rule)
         warnings = []
         if change.rule == NO_RULE:
             warnings.append(
                 "This allows any schema to be registered, including schemas that break consumers."
             )
-        if change.subject is not None and not await _is_there(change):
+        if change.subject is not None and not await _subject_exists(change):
             warnings.append(f"{change.subject} is not in the registry yet.")
         if change.subject is None and context.target.protected_topics:
             topics = ", ".join(context.target.protected_topics)
@@ -120,15 +120,15 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
                 "level of their own."
             )
 
-        def told(rule: str) -> str:
-            return f"{general} (global level)" if rule == INHERITED else rule
+        def describe(rule: str) -> str:
+            return f"{global_level} (global level)" if rule == INHERITED else rule
 
         return Draft(
-            replace(change, before=now),
+            replace(change, before=current),
             request=f"PUT /config{'' if change.subject is None else f'/{change.subject}'}: {change.rule}",
             receiver=change.registry.url,
-            undo=ktui_line(self.words(replace(change, rule=now)), context.target),
-            facts=(f"{change.text}   {told(now)} → {told(change.rule)}",),
+            undo=ktui_line(self.words(replace(change, rule=current)), context.target),
+            facts=(f"{change.text}   {describe(current)} → {describe(change.rule)}",),
             warnings=tuple(warnings),
         )
 
@@ -138,13 +138,13 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: SetCompatibility) -> Evidence:
         context.sent(plan)
-        own = None if change.rule == INHERITED else change.rule
+        level = None if change.rule == INHERITED else change.rule
         try:
-            _, lost = await context.told(in_thread(partial(change.registry.set_rule, change.subject, own)))
+            _, lost = await context.told(in_thread(partial(change.registry.set_rule, change.subject, level)))
         except (RegistryDeclined, NotInRegistry) as error:
             hint = (
                 ""
-                if own
+                if level
                 else " Before Confluent 7, a subject's compatibility level cannot be removed. Set an explicit "
                 "level instead."
             )
@@ -153,27 +153,27 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         return Evidence(
             lost,
             await context.sees(Proof(change.rule, lambda: in_thread(change.now))),
-            done=f"Set the compatibility level of {change.text} to {own or 'the global level'}.",
+            done=f"Set the compatibility level of {change.text} to {level or 'the global level'}.",
             unknown=f"It is unknown whether {change.text} was changed.",
             unseen=f"The registry accepted {change.rule}, but does not report it yet.",
         )
 
 
-async def _refuse_to_lose(change: SetCompatibility) -> None:
+async def _check_no_settings_are_lost(change: SetCompatibility) -> None:
     """Raise RequestError if removing the subject's level would also remove its other settings.
 
     Registries before Confluent 8 delete them together.
     """
-    beside = await in_thread(partial(change.registry.beside_rule, change.subject or ""))
-    if beside and not await in_thread(change.registry.resets_rules):
+    other_settings = await in_thread(partial(change.registry.beside_rule, change.subject or ""))
+    if other_settings and not await in_thread(change.registry.resets_rules):
         text = (
             f"{change.text} was not changed: before Confluent 8, removing a compatibility level also removes "
-            f"{', '.join(beside)}. Set an explicit level instead."
+            f"{', '.join(other_settings)}. Set an explicit level instead."
         )
         raise RequestError(0, "MORE_THAN_A_RULE", text)
 
 
-async def _is_there(change: SetCompatibility) -> bool:
+async def _subject_exists(change: SetCompatibility) -> bool:
     try:
         await in_thread(partial(change.registry.numbers, change.subject or ""))
     except NotInRegistry:

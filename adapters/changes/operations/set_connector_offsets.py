@@ -51,19 +51,21 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
             raise ConfigError("No offsets specified. Pass a FILE or --offset TOPIC:PARTITION=OFFSET.")
 
     def words(self, change: SetConnectorOffsets) -> tuple[str, ...]:
-        own = [word for each in change.offsets for word in ("--offset", f"{each.where}={each.told}")]
-        return (*super().words(change), *own)
+        offset_args = [
+            word for entry in change.offsets for word in ("--offset", f"{entry.where}={entry.told}")
+        ]
+        return (*super().words(change), *offset_args)
 
     def steps(self, change: SetConnectorOffsets) -> Iterator[str]:
-        before = {each.place: each for each in change.before}
-        for each in change.offsets:
-            now = before.get(each.place)
-            if not each.is_at(now):
-                yield f"{each.where}   {'none' if now is None else now.told} → {each.told}"
+        before = {entry.place: entry for entry in change.before}
+        for entry in change.offsets:
+            current = before.get(entry.place)
+            if not entry.is_at(current):
+                yield f"{entry.where}   {'none' if current is None else current.told} → {entry.told}"
 
     def body(self, change: SetConnectorOffsets) -> Secret:
-        return Secret(json.dumps({"offsets": [each.document for each in change.offsets]}))
+        return Secret(json.dumps({"offsets": [entry.document for entry in change.offsets]}))
 
     def are_so(self, change: SetConnectorOffsets, offsets: Offsets) -> bool:
-        now = {each.place: each for each in offsets}
-        return all(each.is_at(now.get(each.place)) for each in change.offsets)
+        current = {entry.place: entry for entry in offsets}
+        return all(entry.is_at(current.get(entry.place)) for entry in change.offsets)

@@ -40,7 +40,7 @@ from ktui.adapters.common.errors import ConfigError, NothingToDo
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
-_PRINCIPAL: Final = "User:"
+_PRINCIPAL_PREFIX: Final = "User:"
 
 
 @frozen
@@ -70,8 +70,8 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         is_address = ADDRESS in change.entity
         for key in change.limits:
             if key in BY_KEY and BY_KEY[key].is_of_addresses is not is_address:
-                whose = "IP addresses" if is_address else "users or clients"
-                raise ConfigError(f"The {name_of(key)} quota does not apply to {whose}.")
+                entity_kind = "IP addresses" if is_address else "users or clients"
+                raise ConfigError(f"The {name_of(key)} quota does not apply to {entity_kind}.")
 
     def confirmation(self, change: SetQuota) -> Confirmation:
         return YES
@@ -95,29 +95,29 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         if not new:
             raise NothingToDo(f"{self.undone(change)}: it already has these quotas.")
         planned = replace(change, limits=new, before=before)
-        back = replace(change, limits={key: before.get(key) for key in new})
-        reach = reach_text(change.entity)
+        inverse = replace(change, limits={key: before.get(key) for key in new})
+        scope = reach_text(change.entity)
         is_default = is_for_others(change.entity)
         return Draft(
             planned,
             request=f"AlterClientQuotas: {self.subject(change).text}",
-            undo=ktui_line(self.words(back), context.target),
+            undo=ktui_line(self.words(inverse), context.target),
             facts=(
                 *difference(before, new),
-                *(() if is_default else (reach,)),
+                *(() if is_default else (scope,)),
                 *share_text(new, len(context.identity.brokers)),
             ),
-            warnings=(*((reach,) if is_default else ()), *_warnings(change.entity, before, new, quotas)),
+            warnings=(*((scope,) if is_default else ()), *_plan_warnings(change.entity, before, new, quotas)),
         )
 
 
-def _warnings(
+def _plan_warnings(
     entity: Entity, before: Mapping[str, float], new: Limits, quotas: Sequence[Quota]
 ) -> Iterator[str]:
     """Warn about a `User:` prefix, more specific quotas, immediate throttling and the fallback for removed quotas."""
     user = entity.get(USER) or ""
-    if user.startswith(_PRINCIPAL):
-        yield f"{user} will not match any user: quotas use user names without the {_PRINCIPAL} prefix."
+    if user.startswith(_PRINCIPAL_PREFIX):
+        yield f"{user} will not match any user: quotas use user names without the {_PRINCIPAL_PREFIX} prefix."
     for key, value in new.items():
         others = [] if value is None else list(closer(entity, key, quotas))
         if others:

@@ -34,15 +34,15 @@ from ktui.frozen import frozen
 LEAST: Final = 4_096
 MOST: Final = 16_384
 """The highest SCRAM iteration count that brokers accept."""
-_PRINCIPAL: Final = "User:"
-_BOUNDS: Final = f"must be from {LEAST:,} to {MOST:,}"
+_PRINCIPAL_PREFIX: Final = "User:"
+_RANGE_MESSAGE: Final = f"must be from {LEAST:,} to {MOST:,}"
 
 
 def iterations(text: str, now: Now) -> int:
     """Parse a SCRAM iteration count. Raises ValueError if it is outside the range that brokers accept."""
     count = whole_number(text, now)
     if not LEAST <= count <= MOST:
-        raise ValueError(_BOUNDS)
+        raise ValueError(_RANGE_MESSAGE)
     return count
 
 
@@ -89,7 +89,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
         if not change.password:
             raise ConfigError("A password is required.")
         if change.iterations is not None and not LEAST <= change.iterations <= MOST:
-            raise ConfigError(f"The iteration count {_BOUNDS}, not {change.iterations:,}.")
+            raise ConfigError(f"The iteration count {_RANGE_MESSAGE}, not {change.iterations:,}.")
 
     def confirmation(self, change: SetUser) -> Confirmation:
         return YES
@@ -101,8 +101,8 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     def kafka_words(self, change: SetUser) -> tuple[str, ...]:
         after = self.after(change, change.mechanisms)
         settings = ",".join(f"{name}=[iterations={count},password=***]" for name, count in after.items())
-        whose = ("--entity-type", "users", "--entity-name", change.user)
-        return ("kafka-configs.sh", "--alter", *whose, "--add-config", settings)
+        entity_args = ("--entity-type", "users", "--entity-name", change.user)
+        return ("kafka-configs.sh", "--alter", *entity_args, "--add-config", settings)
 
     async def plan(self, context: PlanContext, change: SetUser) -> Draft:
         before = await credentials_now(context.admin, change.user)
@@ -112,9 +112,9 @@ class SetUserOperation(CredentialsOperation[SetUser]):
         return Draft(
             change,
             request=f"AlterUserScramCredentials: set {change.user}",
-            undo=_undo(change, context),
-            facts=tuple(_facts(before, after)),
-            warnings=tuple(_warnings(change, before, context.principal)),
+            undo=_undo_text(change, context),
+            facts=tuple(_plan_lines(before, after)),
+            warnings=tuple(_plan_warnings(change, before, context.principal)),
         )
 
     def after(self, change: SetUser, mechanisms: Collection[str]) -> Iterations:
@@ -132,7 +132,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
         return f"Set the password of {change.user}." if change.before else f"Created user {change.user}."
 
 
-def _facts(before: Iterations, after: Iterations) -> Iterator[str]:
+def _plan_lines(before: Iterations, after: Iterations) -> Iterator[str]:
     """Yield a line per mechanism that says whether its credential is new or replaced, with the iteration count."""
     for name, count in after.items():
         if name not in before:
@@ -143,32 +143,34 @@ def _facts(before: Iterations, after: Iterations) -> Iterator[str]:
             yield f"{name}   password replaced, {before[name]:,} → {count:,} iterations"
 
 
-def _warnings(change: SetUser, before: Iterations, principal: str | None) -> Iterator[str]:
+def _plan_warnings(change: SetUser, before: Iterations, principal: str | None) -> Iterator[str]:
     """Yield warnings about a new user's missing ACLs, or about what happens to the old password."""
     if not before:
-        name = f"{_PRINCIPAL}{change.user}"
-        if change.user.startswith(_PRINCIPAL):
-            yield f"This user's principal will be {name}. SCRAM user names normally omit the {_PRINCIPAL} prefix."
+        name = f"{_PRINCIPAL_PREFIX}{change.user}"
+        if change.user.startswith(_PRINCIPAL_PREFIX):
+            yield f"This user's principal will be {name}. SCRAM user names normally omit the {_PRINCIPAL_PREFIX} prefix."
         yield (
             f"If the cluster uses ACLs, {change.user} has no access until an ACL grants it (ktui acl create "
             f"--allow-principal {shlex.quote(name)} …)."
         )
         return
-    if kept := [name for name in before if name not in change.mechanisms]:
-        yield f"The old password will still work with {' and '.join(kept)}."
+    if unchanged := [name for name in before if name not in change.mechanisms]:
+        yield f"The old password will still work with {' and '.join(unchanged)}."
     if any(name in before for name in change.mechanisms):
         yield (
             "Clients will no longer be able to authenticate with the old password. Existing connections stay "
             "open."
         )
-        if principal == f"{_PRINCIPAL}{change.user}":
+        if principal == f"{_PRINCIPAL_PREFIX}{change.user}":
             yield "ktui itself is authenticated as this user. Update the password in its configuration too."
 
 
-def _undo(change: SetUser, context: PlanContext) -> str:
+def _undo_text(change: SetUser, context: PlanContext) -> str:
     """Return the command that deletes the new credentials, or advice if a password is being replaced."""
     before = change.before or {}
     if any(name in before for name in change.mechanisms):
         return "Set the old password again, if you know it. It cannot be read from the cluster."
-    made = mechanism_words(change.mechanisms) if before else ()
-    return ktui_line(("user", "delete", change.user, *made, "--confirm", change.user), context.target)
+    mechanism_args = mechanism_words(change.mechanisms) if before else ()
+    return ktui_line(
+        ("user", "delete", change.user, *mechanism_args, "--confirm", change.user), context.target
+    )

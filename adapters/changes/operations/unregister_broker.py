@@ -72,7 +72,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             request=f"UnregisterBroker: {change.broker}",
             undo=f"Start or restart broker {change.broker}. It will register again automatically.",
             facts=(f"broker {change.broker}   not up   → not registered",),
-            warnings=tuple(_warnings(change, context.snapshot.shares.get(change.broker))),
+            warnings=tuple(_plan_warnings(change, context.snapshot.shares.get(change.broker))),
         )
 
     def parameters(self, plan: Plan, change: UnregisterBroker) -> Mapping[str, object]:
@@ -98,14 +98,14 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:
         context.sent(plan)
         send = partial(unregister_broker, broker_id=change.broker)
-        answer, lost = await context.answer(context.admin.client.on_controller(send, context.timeout_s))
-        if answer is not None and answer.code:
+        result, lost = await context.answer(context.admin.client.on_controller(send, context.timeout_s))
+        if result is not None and result.code:
             raise refusal_error(
-                answer, f"Broker {change.broker} was not unregistered", needs="Alter on Cluster"
+                result, f"Broker {change.broker} was not unregistered", needs="Alter on Cluster"
             )
         is_registered = await context.patience.until(
             lambda: best_effort(_is_registered(context.admin, change.broker)),
-            lambda told: told is False or told is None,
+            lambda registered: registered is False or registered is None,
         )
         # If brokers do not report fenced brokers, the response is the only evidence.
         return Evidence(
@@ -123,10 +123,10 @@ async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
     described = await admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster)
     if not described.tells_fenced:
         return None
-    return any(one.id == broker for one in described.brokers)
+    return any(node.id == broker for node in described.brokers)
 
 
-def _warnings(change: UnregisterBroker, share: BrokerShare | None) -> Iterator[str]:
+def _plan_warnings(change: UnregisterBroker, share: BrokerShare | None) -> Iterator[str]:
     """Warn that a live broker would need a restart, and about replicas still assigned to the broker."""
     yield (
         f"If broker {change.broker} is only starting up or disconnected, you will have to restart it before it "
