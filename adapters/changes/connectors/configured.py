@@ -1,4 +1,4 @@
-"""What a connector says of a configuration before it gets it, and that it has it afterwards."""
+"""Validates a connector configuration before it is sent, and verifies it afterwards."""
 
 from __future__ import annotations
 
@@ -9,13 +9,18 @@ from ktui.adapters.connectors.worker import Worker
 
 
 async def refuse_invalid(worker: Worker, connector: str, values: Values, undone: str) -> None:
-    """InvalidConfiguration, which begins with `undone`."""
+    """Have the worker validate a configuration.
+
+    Raises InvalidConfiguration, with `undone` at the start of its message, if any value is invalid.
+    """
     wrong = [setting for setting in await worker.check(connector, values) if setting.complaint is not None]
     if wrong:
         raise InvalidConfiguration(undone, wrong)
 
 
 def has_values(change: ConnectorChange, values: Values) -> Proof[Values]:
+    """Return a `Proof` that reads the connector's configuration back and compares it with `values`."""
+
     async def read() -> Values:
         return _without_name((await change.worker.configuration(change.connector)).values)
 
@@ -23,5 +28,5 @@ def has_values(change: ConnectorChange, values: Values) -> Proof[Values]:
 
 
 def _without_name(values: Values) -> Values:
-    """Workers add it."""
+    """Return the values without `name`, which workers add by themselves."""
     return {name: value for name, value in values.items() if name != "name"}

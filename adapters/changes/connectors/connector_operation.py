@@ -1,7 +1,7 @@
-"""One connector told to do something by a worker, and looked at until it does.
+"""The base operation for connectors: send a request to a Connect worker, then poll until it takes effect.
 
-Workers know no rights of Kafka's. What guards a connector is what guards its cluster: so a worker that belongs to
-another cluster is refused.
+Kafka ACLs do not apply to workers. A connector is protected by the guards of its cluster, so a worker that
+belongs to another cluster is refused.
 """
 
 from __future__ import annotations
@@ -36,6 +36,8 @@ from ktui.frozen import frozen
 
 @frozen
 class ConnectorChange(Change):
+    """The base class for changes to one connector through a Connect worker."""
+
     worker: Worker
     connector: str
 
@@ -46,17 +48,20 @@ NAME_AGAIN: Final = ("NAME", "Confirm without a prompt by repeating the connecto
 
 
 class ConnectorOperation(Operation[C]):
-    """`asked` needs `worker` beside the values of the fields."""
+    """The base class for operations on one connector.
+
+    The values that a change is built from must include `worker` as well as the fields.
+    """
 
     fields: ClassVar[tuple[AnyField, ...]] = (CONNECTOR,)
     verb: ClassVar[str]
-    """Of the command: `pause`."""
+    """The name of the CLI subcommand, such as `pause`."""
     request: ClassVar[tuple[str, str]]
-    """Method, and what follows the connector in the path."""
+    """The HTTP method, and the part of the path after the connector name."""
     undone_by: ClassVar[str] = ""
-    """The verb that takes it back."""
+    """The subcommand that undoes this operation, if any."""
     no_undo: ClassVar[str] = ""
-    """What the plan says where none does."""
+    """The plan's undo text if no subcommand undoes this operation."""
 
     def subject(self, change: C) -> Subject:
         return Subject(SubjectKind.CONNECTOR, (change.connector,))
@@ -80,12 +85,13 @@ class ConnectorOperation(Operation[C]):
         )
 
     def refuse(self, found: Connector) -> None:
-        """Raises RequestError if there is nothing to do."""
+        """Raise RequestError if the operation does not apply to the connector in its current state."""
 
     def confirmation(self, change: C) -> Confirmation:
         return Confirmation.name(change.connector) if self.typed_again == NAME_AGAIN else NO_CONFIRMATION
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
+        """Return the plan's text on how to undo the change."""
         return again(self.undone_by, change, target) if self.undone_by else self.no_undo
 
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
@@ -98,7 +104,10 @@ class ConnectorOperation(Operation[C]):
         return await self.ending(context, change, await self.send(context, plan, change))
 
     async def ending(self, context: ApplyContext, change: C, lost: str | None) -> Evidence:
-        """`lost`: why there is no answer, although it was sent."""
+        """Wait for the change to take effect and return the evidence.
+
+        `lost` is the reason why the request got no response, or None if it got one.
+        """
         return Evidence(
             lost,
             await context.sees(Proof(True, partial(self.has_come, change))),
@@ -108,19 +117,19 @@ class ConnectorOperation(Operation[C]):
         )
 
     async def send(self, context: ApplyContext, plan: Plan, change: C) -> str | None:
-        """Why there is no answer, although it was sent."""
+        """Send the request to the worker. Return the reason if the response was lost, or None."""
         context.sent(plan)
         method, action = self.request
         _, lost = await context.told(change.worker.send(method, change.connector, action, self.body(change)))
         return lost
 
     def body(self, change: C) -> Secret | None:
-        """JSON that goes with the request."""
+        """Return the JSON body of the request, or None if it has none."""
         del change
         return None
 
     async def has_come(self, change: C) -> bool:
-        """Whether the worker tells of it."""
+        """Query the worker and return whether the change has taken effect."""
         try:
             return self.has_taken_effect(await change.worker.connector(change.connector))
         except RequestError as refused:
@@ -130,19 +139,21 @@ class ConnectorOperation(Operation[C]):
 
     @abstractmethod
     def has_taken_effect(self, found: Connector | None) -> bool:
-        """Whether it does what it was told; None: it is gone."""
+        """Return whether the connector's status reflects the change. `found` is None if the connector does not exist."""
 
 
 def again(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:
-    """The command that takes a change back."""
+    """Return the `ktui connector` command line that undoes a change with the given subcommand."""
     return ktui_line(("connector", verb, change.connector, *change.worker.words), target)
 
 
 def _tasks(connector: Connector) -> str:
+    """Return a phrase such as "2 of 3 tasks running"."""
     return f"{connector.running} of {len(connector.tasks)} tasks running"
 
 
 async def refuse_other_cluster(worker: Worker, cluster_id: str | None) -> None:
+    """Raise GuardRefused if the worker is known to belong to a different Kafka cluster."""
     own = await worker.cluster_id()
     if own is not None and cluster_id is not None and own != cluster_id:
         raise GuardRefused(

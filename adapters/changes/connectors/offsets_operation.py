@@ -1,4 +1,4 @@
-"""Offsets of a connector that is stopped, the only ones that workers let be changed."""
+"""The base operation for changing a connector's offsets, which workers only allow while it is stopped."""
 
 from __future__ import annotations
 
@@ -29,19 +29,24 @@ Offsets = tuple[SourceOffset, ...]
 
 @frozen
 class ConnectorOffsetsChange(ConnectorChange):
+    """The base class for changes to the offsets of a stopped connector."""
+
     offsets: Offsets = ()
-    """Those that shall be; the others stay, or are forgotten."""
+    """The offsets to set. Depending on the operation, the others are kept or deleted."""
     before: Offsets = ()
-    """All of them when it was planned."""
+    """All the connector's offsets when the plan was made."""
 
 
 C = TypeVar("C", bound=ConnectorOffsetsChange)
 
 
 class ConnectorOffsetsOperation(ConnectorOperation[C]):
+    """The base class for operations that change the offsets of a stopped connector."""
+
     typed_again = NAME_AGAIN
 
     def refuse(self, found: Connector) -> None:
+        """Raise RequestError unless the connector is stopped."""
         if found.state != STOPPED:
             how = f"the connector is {found.state.lower()}. Stop it first"
             raise RequestError(0, "NOT_STOPPED", f"Cannot change the offsets of {found.name}: {how}.")
@@ -64,7 +69,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
 
     @abstractmethod
     def steps(self, change: C) -> Iterator[str]:
-        """Each offset of now and what becomes of it."""
+        """Yield an "old → new" plan line for each offset that changes."""
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         context.sent(plan)
@@ -80,7 +85,8 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         return self.are_so(change, await change.worker.offsets(change.connector))
 
     @abstractmethod
-    def are_so(self, change: C, offsets: Offsets) -> bool: ...
+    def are_so(self, change: C, offsets: Offsets) -> bool:
+        """Return whether the connector's current offsets reflect the change."""
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         return found is not None and found.state == STOPPED

@@ -1,4 +1,4 @@
-"""A connector that shall run afterwards: it is looked at until its states no longer change."""
+"""The base operation for changes after which a connector should run. It is polled until its state settles."""
 
 from __future__ import annotations
 
@@ -17,16 +17,24 @@ from ktui.adapters.connectors.model import BETWEEN, RUNNING, Connector
 
 C = TypeVar("C", bound=ConnectorChange)
 _HOLDS: Final = 0.2
-"""A state counts when it has lasted this share of the wait: a record that cannot be read fails a task again."""
+"""The fraction of the wait for which a state must last to count as settled.
+
+A restarted task may fail again on the same unreadable record.
+"""
 
 
 class RunningOperation(ConnectorOperation[C]):
+    """The base class for operations that wait for a connector's state to settle, and report whether it runs."""
+
     fails = "failed"
-    """What is said of a connector that does not run."""
+    """The phrase used in the outcome if the connector has failed."""
 
     @abstractmethod
     def proof(self, change: C) -> Proof[Any]:
-        """Of the change itself, where its answer was lost: a connector runs on with what it had, too."""
+        """Return a `Proof` that the change was applied, for use after a lost response.
+
+        A running connector is not proof, because it also keeps running if the request never arrived.
+        """
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         lost = await self.send(context, plan, change)
@@ -39,10 +47,14 @@ class RunningOperation(ConnectorOperation[C]):
         return Evidence(lost, True, done=self._trouble(change.connector, found), is_whole=False)
 
     def has_taken_effect(self, found: Connector | None) -> bool:
-        """One that is paused or stopped stays so."""
+        """Return whether the connector exists and nothing in it is failed or in transition.
+
+        A paused or stopped connector stays in that state, which counts as success.
+        """
         return found is not None and not found.has_failed and not BETWEEN.intersection(_states(found))
 
     def _trouble(self, name: str, found: Connector | None) -> str:
+        """Return a message that explains why the connector is not running after the change."""
         if found is None:
             return f"The Connect worker accepted the request, but no longer reports the status of {name}."
         if not found.has_failed:
@@ -55,6 +67,7 @@ class RunningOperation(ConnectorOperation[C]):
 
 
 def _nothing(found: Connector) -> bool:
+    """Return False for every connector. This is the default early-exit predicate when waiting for a stable state."""
     del found
     return False
 
@@ -62,7 +75,10 @@ def _nothing(found: Connector) -> bool:
 async def settled(
     context: ApplyContext, change: ConnectorChange, is_sure: Callable[[Connector], bool] = _nothing
 ) -> Connector | None:
-    """As it is when its states no longer change, or `is_sure`; the last look when the time is up."""
+    """Poll the connector until its state stops changing or `is_sure` accepts it, and return its status.
+
+    On timeout, returns the last result, which is None if the status could not be read.
+    """
     since = time.monotonic()
     states: tuple[str, ...] = ()
 
@@ -82,4 +98,5 @@ async def settled(
 
 
 def _states(found: Connector) -> tuple[str, ...]:
+    """Return the state of the connector, followed by the state of each of its tasks."""
     return (found.state, *(task.state for task in found.tasks))

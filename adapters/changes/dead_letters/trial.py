@@ -20,7 +20,10 @@ _POLL_S: Final = 0.25
 
 
 class TrialWatch:
-    """Reads what arrives after `start`. A trial passes only if everything that arrived in time was read."""
+    """A watcher that reads new records in a dead-letter topic to see whether a trial record fails again.
+
+    A trial passes only if every record that arrived in time was read.
+    """
 
     def __init__(self, context: ApplyContext, log: TopicLog, positions: dict[int, int]) -> None:
         self._context = context
@@ -31,12 +34,12 @@ class TrialWatch:
 
     @classmethod
     async def start(cls, context: ApplyContext, topic: str, topic_id: bytes | None) -> TrialWatch:
-        """Note where the topic ends now. Raises AdapterError."""
+        """Create a watcher that starts at the topic's current end offsets. Raises AdapterError."""
         log = TopicLog(context.admin, await topic_there(context.admin, topic, topic_id))
         return cls(context, log, {partition: span.stop for partition, span in (await log.spans()).items()})
 
     async def sees(self, is_return: Callable[[Letter], bool], wait_s: float, stop: Event) -> bool:
-        """Return whether the record arrives within `wait_s`. Raises NoResponseError if that is unknown."""
+        """Return whether the trial record reappears within `wait_s`. Raises NoResponseError if that is unknown."""
         deadline = time.monotonic() + wait_s
         due: dict[int, int] | None = (
             None  # The high watermarks at the deadline, where a transaction was open.
@@ -91,4 +94,5 @@ class TrialWatch:
 
 
 def _unknown(reason: str) -> NoResponseError:
+    """Return the error for a trial whose result cannot be determined."""
     return NoResponseError(f"Cannot tell if the first record failed again: {reason}")

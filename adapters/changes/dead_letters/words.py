@@ -1,4 +1,4 @@
-"""What the plan of sending back says."""
+"""Builds the facts and warnings shown in a send-back plan."""
 
 from __future__ import annotations
 
@@ -17,18 +17,19 @@ from ktui.adapters.dead_letters.causes import MOST_LETTERS
 from ktui.adapters.dead_letters.journal import Ending
 
 Readers = Mapping[str, Sequence[ReadingGroup] | None]
-"""By target; None: not known."""
+"""The consumer groups of each target topic, or None if they could not be listed."""
 _MINUTE_S: Final = 60
 _NAMED: Final = 5
 _RETRY_ENDS: Final = ("-retry", "-retry-0", ".retry", "_retry")
 
 
 def letters(count: int) -> str:
+    """Return a count such as "3 dead letters"."""
     return counted(count, "dead letter")
 
 
 def facts(change: SendBack, choice: Choice) -> Iterator[str]:
-    """What is sent, and how."""
+    """Yield the plan lines that describe what is sent and how."""
     for name, count in choice.by_target.most_common():
         yield f"Sends {letters(count)} from {change.topic} to {name}, with the failure headers removed."
     if choice.sent_before:
@@ -48,7 +49,7 @@ def facts(change: SendBack, choice: Choice) -> Iterator[str]:
 
 
 def already_sent(change: SendBack, choice: Choice) -> str:
-    """Say where the skipped letters were sent before, and how to send them again."""
+    """Return a message that says where the skipped dead letters were sent before, and how to send them again."""
     sentences = [f"{_sent_to(topic, count)}." for topic, count in choice.sent_before_to.most_common()]
     if change.only is not None:
         sentences.append("Use --resend to send it again.")
@@ -62,7 +63,10 @@ def already_sent(change: SendBack, choice: Choice) -> str:
 
 
 def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
-    """Only the application that failed reads its own, so no other group would see the records twice."""
+    """Yield a suggestion for each target that has a retry topic.
+
+    Only the failed application reads its retry topic, so no other group would see the records twice.
+    """
     for name in choice.by_target:
         retry = next((name + end for end in _RETRY_ENDS if topics.get(name + end) is not None), None)
         if retry is not None:
@@ -70,7 +74,7 @@ def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
 
 
 def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str]:
-    """What one would regret not to have known."""
+    """Yield all the warnings for a send-back plan."""
     yield from _of_content(choice)
     yield from _of_selection(change, choice)
     for target in choice.written_to:
@@ -96,7 +100,7 @@ def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str
 
 
 def staying(choice: Choice) -> Iterator[str]:
-    """Those that cannot be sent, the most frequent reasons first."""
+    """Yield the reasons why dead letters cannot be sent, most frequent first."""
     for why, count in choice.left.most_common(_NAMED):
         yield f"{letters(count)} cannot be sent: {why}."
     others = sum(count for _, count in choice.left.most_common()[_NAMED:])
@@ -105,11 +109,13 @@ def staying(choice: Choice) -> Iterator[str]:
 
 
 def _sent_to(topic: str | None, count: int) -> str:
+    """Return a phrase such as "3 dead letters were already sent to orders"."""
     where = "(target topic not recorded)" if topic is None else f"to {topic}"
     return f"{letters(count)} {'was' if count == 1 else 'were'} already sent {where}"
 
 
 def _not_compared(comparison: Comparison) -> Iterator[str]:
+    """Yield notes about dead letters that were not compared with their originals."""
     if count := comparison.unavailable:
         originals = "the original record, which is" if count == 1 else "the original records, which are"
         yield f"{letters(count)} could not be compared with {originals} deleted or unreadable."
@@ -118,6 +124,7 @@ def _not_compared(comparison: Comparison) -> Iterator[str]:
 
 
 def _of_content(choice: Choice) -> Iterator[str]:
+    """Warn about dead letters that differ from their originals, or lack their payload or headers."""
     comparison = choice.comparison
     if comparison.example is not None:
         parts = ", ".join(f"{part}: {count:,}" for part, count in comparison.parts.items())
@@ -140,6 +147,7 @@ def _of_content(choice: Choice) -> Iterator[str]:
 
 
 def _of_selection(change: SendBack, choice: Choice) -> Iterator[str]:
+    """Warn about dead letters that will be resent, and about cause IDs that match several causes."""
     for topic, count in choice.resent_after.most_common():
         yield f"{_sent_to(topic, count)} and will be resent."
     for wanted in change.causes:
@@ -152,6 +160,7 @@ def _of_selection(change: SendBack, choice: Choice) -> Iterator[str]:
 def _of_readers(
     name: str, count: int, groups: Sequence[ReadingGroup] | None, choice: Choice
 ) -> Iterator[str]:
+    """Warn about the consumer groups that will receive the records again, or that there are none."""
     records = "this record" if count == 1 else f"these {count:,} records"
     if groups is None:
         yield f"Every consumer group of {name} will receive {records} again. The groups could not be listed."
@@ -169,11 +178,13 @@ def _of_readers(
 
 
 def _named(groups: Sequence[ReadingGroup]) -> str:
+    """Return a phrase such as "Consumer groups billing, audit (not running)"."""
     names = ", ".join(each.group if each.members else f"{each.group} (not running)" for each in groups)
     return f"Consumer group {names}" if len(groups) == 1 else f"Consumer groups {names}"
 
 
 def _of_partitions(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
+    """Warn about records whose partition changes, does not match their key or is a guess."""
     name, count = target.topic.name, len(target.topic.partitions)
     moved = f"{letters(choice.moved[name])} will go to a different partition than before"
     if target.grown_from is not None:
@@ -199,6 +210,7 @@ def _of_partitions(change: SendBack, target: TargetTopic, choice: Choice) -> Ite
 
 
 def _of_target(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
+    """Warn about the target topic's compaction, missing Read permission, offline partitions and retention."""
     name = target.topic.name
     if target.is_compacted:
         yield f"{name} is compacted: each record sent back replaces any newer record with the same key."

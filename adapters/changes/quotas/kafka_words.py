@@ -1,4 +1,4 @@
-"""The same change of a quota as a command of Kafka's own tools."""
+"""Builds the `kafka-configs.sh` command that is equivalent to a quota change."""
 
 from __future__ import annotations
 
@@ -13,10 +13,12 @@ _TYPES: Final = {USER: "users", CLIENT: "clients", ADDRESS: "ips"}
 
 
 def kafka_quota_words(entity: Entity, limits: Limits) -> tuple[str, ...]:
+    """Return the `kafka-configs.sh` command line that applies these quotas to an entity."""
     return ("kafka-configs.sh", "--alter", *_words(entity, limits))
 
 
 def _words(entity: Entity, limits: Limits) -> Iterator[str]:
+    """Yield the `kafka-configs.sh` arguments that select the entity and add or delete its quotas."""
     for kind in KINDS:
         if kind in entity:
             name = entity[kind]

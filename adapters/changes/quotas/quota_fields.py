@@ -1,4 +1,4 @@
-"""What changes of quotas ask for: whom one is for, and its limits."""
+"""The input fields of quota changes, which select an entity and its quotas, and conversions to and from their values."""
 
 from __future__ import annotations
 
@@ -24,11 +24,12 @@ NAMED: Final = "named"
 OTHERS: Final = "default"
 ANY: Final = "any"
 NONE: Final = "none"
-"""As a value: the limit is taken away."""
+"""The value that removes a quota."""
 _MILLION: Final = 1_000_000
 
 
 def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint: str) -> OneOf:
+    """Return the field that selects either a named entity of one type or that type's defaults."""
     return OneOf(
         kind,
         label,
@@ -64,13 +65,13 @@ _OPTIONS: Final = {USER: "--user", CLIENT: "--client", ADDRESS: "--ip"}
 
 
 def entity_of(values: Values) -> Entity:
-    """What the fields of `WHOSE` say."""
+    """Return the quota entity that the values of the entity fields select."""
     chosen = {kind: values[kind] for kind in KINDS if values[kind] is not None}
     return {kind: None if way.endswith("default") else name for kind, (way, name) in chosen.items()}
 
 
 def entity_values(entity: Entity) -> dict[str, object]:
-    """The same the other way round."""
+    """Return the values of the entity fields that select the given quota entity."""
 
     def value(kind: str) -> object:
         if kind not in entity:
@@ -83,7 +84,7 @@ def entity_values(entity: Entity) -> dict[str, object]:
 
 
 def entity_words(entity: Entity) -> tuple[str, ...]:
-    """The options that name it."""
+    """Return the command-line arguments that select a quota entity, such as `--user alice`."""
 
     def words() -> Iterator[str]:
         for kind in KINDS:
@@ -95,7 +96,7 @@ def entity_words(entity: Entity) -> tuple[str, ...]:
 
 
 def check_entity(entity: Entity) -> None:
-    """ConfigError for whom no quota can be for."""
+    """Raise ConfigError if the entity is empty, has an unknown type, or combines an IP address with another type."""
     if not entity:
         raise ConfigError("Specify a user, a client ID, both, or an IP address.")
     if ADDRESS in entity and len(entity) > 1:
@@ -105,6 +106,7 @@ def check_entity(entity: Entity) -> None:
 
 
 def _number(text: str, now: Now) -> float:
+    """Parse a finite number greater than 0, with an optional `%` suffix. Raises ValueError otherwise."""
     del now
     try:
         value = float(text.removesuffix("%"))
@@ -116,13 +118,18 @@ def _number(text: str, now: Now) -> float:
 
 
 def _rate(text: str, now: Now) -> float:
-    """A plain number may be as long as the largest that Kafka has, which some set so that nothing is limited."""
+    """Parse a rate in bytes per second, such as `20M`.
+
+    A plain number may be as large as Kafka's maximum, which some operators use to mean unlimited.
+    """
     return _number(text, now) if text.isdecimal() else bytes_a_second(text, now)
 
 
 def _or_none(read: Read) -> Callable[[str, Now], float]:
+    """Wrap a parser so that it also accepts `none`, which it returns as infinity."""
+
     def limit(text: str, now: Now) -> float:
-        """Without an end where there is no limit."""
+        """Parse a quota value, returning infinity for `none`."""
         return inf if text.lower() == NONE else float(read(text, now))
 
     return limit
@@ -131,6 +138,7 @@ def _or_none(read: Read) -> Callable[[str, Now], float]:
 def _limit(
     limit: Limit, text: str, metavar: str, read: Read = _number, *, label: str = "", hint: str
 ) -> Field:
+    """Return the input field for one type of quota."""
     return Field(
         limit.key,
         label or limit.name.capitalize(),
@@ -159,33 +167,33 @@ TO_SET: Final = (
 
 
 def limits_of(values: Values) -> Mapping[str, float | None]:
-    """What the fields of `TO_SET` say, by Kafka's keys."""
+    """Return the quotas entered in the quota fields, by Kafka key. A quota to remove maps to None."""
     given = {limit.key: values[limit.key] for limit in LIMITS if values.get(limit.key) is not None}
     return {key: None if value == inf else value for key, value in given.items()}
 
 
 def limit_words(limits: Mapping[str, float | None]) -> tuple[str, ...]:
-    """The options that set them."""
+    """Return the command-line arguments that set these quotas."""
     known = [limit for limit in LIMITS if limit.key in limits]
     return tuple(word for limit in known for word in (f"--{limit.word}", exact_text(limits[limit.key])))
 
 
 def exact_text(value: float | None) -> str:
-    """As it can be typed again."""
+    """Format a quota value without rounding, so that it can be parsed again. None becomes `none`."""
     if value is None:
         return NONE
     return str(int(value)) if value.is_integer() else repr(value)
 
 
 def typed_text(key: str, value: float) -> str:
-    """As people would type it: `20M`."""
+    """Format a quota value as a user would type it, such as `20M`."""
     if BY_KEY[key].unit == "" and value >= _MILLION and value % _MILLION == 0:
         return f"{value / _MILLION:.0f}M"
     return exact_text(value)
 
 
 def named_limit(text: str, now: Now) -> str:
-    """Kafka's key, of our name or of itself."""
+    """Return the Kafka key for a quota given by its ktui name or its Kafka key. Raises ValueError if it is unknown."""
     del now
     word = text.lower().replace("_", "-")
     found = next((each for each in LIMITS if word in (each.word, each.key.replace("_", "-"))), None)

@@ -1,4 +1,4 @@
-"""What setting and deleting limits share: whom they are for, the rights, and the way from sending to seeing them."""
+"""The base operation for setting and deleting client quotas, and the text of their plans."""
 
 from __future__ import annotations
 
@@ -30,20 +30,24 @@ Limits = Mapping[str, float | None]
 
 @frozen
 class QuotaChange(Change):
+    """The base class for changes to the quotas of a user, client ID or IP address."""
+
     entity: Entity
     limits: Limits = field(default_factory=dict)
-    """By Kafka's keys; None takes one away. Once it is planned only those that become others."""
+    """The new quotas by Kafka key, where None removes a quota. Planning keeps only those that change."""
     before: Mapping[str, float] | None = None
-    """All limits of it when it was planned."""
+    """All the entity's quotas when the plan was made."""
 
 
 Q = TypeVar("Q", bound=QuotaChange)
 
 
 class QuotaOperation(Operation[Q]):
+    """The base class for operations that send AlterClientQuotas and read the quotas back to verify."""
+
     can_be_tried = True
     did: ClassVar[str]
-    """`Set`"""
+    """The past-tense verb that starts the success message, such as `Set`."""
 
     def check(self, change: Q) -> None:
         check_entity(change.entity)
@@ -56,14 +60,17 @@ class QuotaOperation(Operation[Q]):
 
     @abstractmethod
     def told(self, change: Q) -> str:
-        """Its limits in words."""
+        """Return the changed quotas as text for the success message."""
 
     @abstractmethod
     async def limits(self, admin: AdminClient, change: Q) -> Limits:
-        """What is sent, also where it was not planned."""
+        """Return the quota values to send, even for a change that has not been planned."""
 
     async def recheck(self, admin: AdminClient, change: Q) -> None:
-        """What would be lost, and the way back, must be what was shown."""
+        """Raise RequestError if the quotas have changed since planning.
+
+        The values that are overwritten, and the undo command, must be those that the plan showed.
+        """
         now = limits_now(await quotas_now(admin), change.entity)
         if change.before is not None and now != change.before:
             text = (
@@ -95,19 +102,22 @@ class QuotaOperation(Operation[Q]):
         )
 
     def _refusal(self, change: Q, answer: ChangeResult) -> RequestError:
+        """Convert a failed AlterClientQuotas result into a RequestError."""
         return refusal_error(answer, self.undone(change), needs="AlterConfigs on Cluster")
 
 
 async def quotas_now(admin: AdminClient) -> tuple[Quota, ...]:
-    """AuthorizationError needs DescribeConfigs on Cluster."""
+    """Return all client quotas of the cluster. Raises AuthorizationError without DescribeConfigs on the cluster."""
     return await admin.client.on_any_broker(ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas)
 
 
 def limits_now(quotas: Sequence[Quota], entity: Entity) -> Mapping[str, float]:
+    """Return the quota values that are set for exactly this entity, or an empty mapping."""
     return next((quota.limits for quota in quotas if quota.entity == entity), {})
 
 
 async def _look(admin: AdminClient, change: QuotaChange) -> Limits:
+    """Read the current value of each quota in the change, with None for those that are not set."""
     now = limits_now(await quotas_now(admin), change.entity)
     return {key: now.get(key) for key in change.limits}
 
@@ -115,12 +125,13 @@ async def _look(admin: AdminClient, change: QuotaChange) -> Limits:
 async def _ask(
     admin: AdminClient, entity: Entity, limits: Limits, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
+    """Send AlterClientQuotas to the controller and return its result."""
     send = partial(alter_quota, entity=entity, limits=limits, validate_only=validate_only)
     return await admin.client.on_controller(send, timeout_s)
 
 
 def difference(before: Mapping[str, float], limits: Limits) -> tuple[str, ...]:
-    """`producer rate   10 MB/s → 20 MB/s`"""
+    """Return a plan line for each quota, such as `producer rate   10 MB/s → 20 MB/s`."""
     width = max(len(name_of(key)) for key in limits)
     return tuple(
         f"{name_of(key):<{width}}   {value_text(key, before.get(key))} → {value_text(key, value)}"
@@ -129,7 +140,7 @@ def difference(before: Mapping[str, float], limits: Limits) -> tuple[str, ...]:
 
 
 def reach_text(entity: Entity) -> str:
-    """Whom it is for, and who shares it."""
+    """Return a sentence that says which clients a quota applies to, and whether they share it."""
     if ADDRESS in entity:
         if entity[ADDRESS] is None:
             return "The quota applies to each IP address that has no quota of its own."
@@ -151,7 +162,7 @@ def reach_text(entity: Entity) -> str:
 
 
 def share_text(limits: Limits, brokers: int) -> Iterator[str]:
-    """A quota is not a limit of the cluster."""
+    """Yield a note that the quota is enforced per broker and not cluster-wide, where that applies."""
     is_counted_apart = any(
         value is not None and (key not in BY_KEY or BY_KEY[key].is_by_broker) for key, value in limits.items()
     )
@@ -160,7 +171,7 @@ def share_text(limits: Limits, brokers: int) -> Iterator[str]:
 
 
 def what_holds_then(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> Iterator[str]:
-    """Where limits are taken away: what others say instead."""
+    """Yield warnings that say which other quotas, if any, apply once these quotas are removed."""
     gone = [key for key, value in limits.items() if value is None]
     others = {key: list(instead(entity, key, quotas)) for key in gone}
     for key, found in others.items():
@@ -171,7 +182,7 @@ def what_holds_then(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> 
 
 
 def quotas_text(key: str, quotas: Sequence[Quota]) -> str:
-    """`user alice (5 MB/s), user bob (1 MB/s) and 3 more`"""
+    """List entities with their value for one quota, as in `user alice (5 MB/s), user bob (1 MB/s) and 3 more`."""
     told = [f"{entity_text(one.entity)} ({value_text(key, one.limits[key])})" for one in quotas[:_SEEN]]
     more = f" and {len(quotas) - _SEEN:,} more" if len(quotas) > _SEEN else ""
     return f"{', '.join(told)}{more}"

@@ -1,1 +1,1 @@
-"""What changes of schemas share."""
+"""The base classes for operations that change a schema registry, defined in `schema_operation.py`."""

@@ -1,7 +1,7 @@
-"""One subject of a schema registry changed, or all.
+"""The base operation for changing one subject, or all subjects, of a schema registry.
 
-A registry knows no rights of Kafka's. What guards it is what guards the cluster that it is used with, and the topic
-that the subject is named after.
+Kafka ACLs do not apply to a registry. It is protected by the guards of the cluster that it is used with, and of
+the topic that the subject is named after.
 """
 
 from __future__ import annotations
@@ -21,12 +21,15 @@ ALL_SUBJECTS = "all subjects"
 
 @frozen
 class SchemaChange(Change):
+    """The base class for changes to a schema registry."""
+
     registry: SubjectRegistry
     subject: str | None
-    """None: all of them."""
+    """The subject to change, or None for all subjects."""
 
 
 def changed_meanwhile(subject: str, undone: str) -> RequestError:
+    """Return the error for a subject that was modified after the plan was made."""
     text = (
         f"{subject} was not {undone}: it has been modified since the plan was made. Review it and try again."
     )
@@ -37,13 +40,16 @@ C = TypeVar("C", bound=SchemaChange)
 
 
 class SchemaOperation(Operation[C]):
-    """`asked` needs `registry` beside the values of the fields."""
+    """The base class for operations on a schema registry.
+
+    The values that a change is built from must include `registry` as well as the fields.
+    """
 
     def subject(self, change: C) -> Subject:
         return Subject(SubjectKind.SCHEMA, (change.subject or ALL_SUBJECTS,))
 
     def topics(self, change: C) -> Collection[str]:
-        """Where the name does not say where the topic ends, all that it may be named after."""
+        """Return the topic that the subject is named after, or every candidate if the name is ambiguous."""
         if change.subject is None:
             return ()
         topic = topic_of(change.subject)

@@ -1,1 +1,1 @@
-"""What changes of SCRAM users share."""
+"""The base classes for operations that change SCRAM users, defined in `credentials.py`."""

@@ -1,4 +1,4 @@
-"""What setting and deleting SCRAM credentials share. Each mechanism is a request of its own, with its own end."""
+"""The base operation for setting and deleting SCRAM credentials. Each mechanism has its own request and outcome."""
 
 from __future__ import annotations
 
@@ -24,10 +24,11 @@ from ktui.frozen import frozen
 
 MECHANISMS: Final = (SHA_256, SHA_512)
 Iterations = Mapping[str, int]
-"""By mechanism."""
+"""The SCRAM iteration count for each mechanism."""
 
 
 def mechanism(text: str, now: Now) -> str:
+    """Return a SCRAM mechanism name in upper case. Raises ValueError if it is not supported."""
     del now
     if text.upper() not in MECHANISMS:
         raise ValueError(f"must be {' or '.join(MECHANISMS)}")
@@ -39,23 +40,30 @@ USER: Final = Field("user", "User", metavar="NAME", is_needed=True)
 
 @frozen
 class CredentialsChange(Change):
-    """Without mechanisms those that the user has are meant; a plan names them."""
+    """The base class for changes to a user's SCRAM credentials.
+
+    If `mechanisms` is empty, planning fills in the mechanisms that the user has.
+    """
 
     user: str
     mechanisms: tuple[str, ...] = ()
     before: Iterations | None = None
-    """What the user has; known once it is planned."""
+    """The user's current credentials. Set during planning."""
 
 
 C = TypeVar("C", bound=CredentialsChange)
 
 
 def mechanism_words(mechanisms: Collection[str]) -> tuple[str, ...]:
+    """Return a `--mechanism` command-line argument for each mechanism."""
     return tuple(word for name in mechanisms for word in ("--mechanism", name))
 
 
 async def credentials_now(admin: AdminClient, user: str) -> Iterations:
-    """Empty: there is no such user. AuthorizationError needs Describe on Cluster."""
+    """Return a user's iteration count for each mechanism, or an empty mapping if the user does not exist.
+
+    Raises AuthorizationError without Describe on the cluster.
+    """
     users = await admin.client.on_any_broker(
         ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, partial(describe_scram_users, names=(user,))
     )
@@ -63,8 +71,10 @@ async def credentials_now(admin: AdminClient, user: str) -> Iterations:
 
 
 class CredentialsOperation(Operation[C]):
+    """The base class for operations that change SCRAM credentials, with one request per mechanism."""
+
     unknown: ClassVar[str]
-    """What is told after a lost answer that nothing proves; `{}` is the user."""
+    """The message for a lost response whose outcome cannot be verified. `{}` stands for the user name."""
 
     def check(self, change: C) -> None:
         if not change.user:
@@ -81,17 +91,21 @@ class CredentialsOperation(Operation[C]):
 
     @abstractmethod
     def after(self, change: C, mechanisms: Collection[str]) -> Iterations:
-        """What the user has of these afterwards."""
+        """Return the iteration counts that the user will have for these mechanisms after the change."""
 
     @abstractmethod
-    async def send(self, link: Link, change: C, mechanism: str) -> ChangeResult: ...
+    async def send(self, link: Link, change: C, mechanism: str) -> ChangeResult:
+        """Send the request for one mechanism and return its result."""
 
     @abstractmethod
     def told(self, change: C, mechanisms: Collection[str]) -> str:
-        """That these are done."""
+        """Return the message that reports the change as done for these mechanisms."""
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
-        """What is there now would be lost, or would be taken for a proof."""
+        """Raise RequestError if the credentials have changed since planning.
+
+        The newer credentials would be overwritten, or mistaken for proof that this change was applied.
+        """
         if await credentials_now(admin, change.user) != change.before:
             text = (
                 f"{self.undone(change)}: the user's credentials have changed since the plan was made. Review them "
@@ -130,16 +144,18 @@ class CredentialsOperation(Operation[C]):
         )
 
     async def _send(self, link: Link, change: C, name: str) -> ChangeResult:
+        """Send the request for one mechanism, treating RESOURCE_NOT_FOUND as success."""
         told = await self.send(link, change, name)
-        # Deleted by whoever was quicker.
+        # Another client deleted the credential first.
         return ChangeResult() if told.code == ErrorCode.RESOURCE_NOT_FOUND else told
 
     async def _is_seen(
         self, context: ApplyContext, change: C, sent: Collection[str], lost: Collection[str]
     ) -> bool:
+        """Read the credentials back until they match the change, and return whether that proves it was applied."""
         asked, before = self.after(change, sent), change.before or {}
         if any(asked.get(name) == before.get(name) for name in lost):
-            return False  # It looks the same with and without the change.
+            return False  # The credentials look the same with and without the change.
 
         async def read() -> Iterations:
             now = await credentials_now(context.admin, change.user)
