@@ -13,9 +13,9 @@ async def refuse_invalid(worker: Worker, connector: str, values: Values, undone:
 
     Raises InvalidConfiguration, with `undone` at the start of its message, if any value is invalid.
     """
-    wrong = [setting for setting in await worker.check(connector, values) if setting.complaint is not None]
-    if wrong:
-        raise InvalidConfiguration(undone, wrong)
+    invalid = [setting for setting in await worker.check(connector, values) if setting.complaint is not None]
+    if invalid:
+        raise InvalidConfiguration(undone, invalid)
 
 
 def has_values(change: ConnectorChange, values: Values) -> Proof[Values]:

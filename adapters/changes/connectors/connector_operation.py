@@ -81,7 +81,7 @@ class ConnectorOperation(Operation[C]):
             request=f"{method} /connectors/{change.connector}{action}",
             receiver=f"{change.worker.url}, which forwards it to the leader worker",
             undo=self.undo(change, context.target),
-            facts=(f"{found.kind} {found.name}   {found.state.lower()}, {_tasks(found)}",),
+            facts=(f"{found.kind} {found.name}   {found.state.lower()}, {_task_summary(found)}",),
         )
 
     def refuse(self, found: Connector) -> None:
@@ -132,8 +132,8 @@ class ConnectorOperation(Operation[C]):
         """Query the worker and return whether the change has taken effect."""
         try:
             return self.has_taken_effect(await change.worker.connector(change.connector))
-        except RequestError as refused:
-            if refused.code != NOT_FOUND:
+        except RequestError as error:
+            if error.code != NOT_FOUND:
                 raise
             return self.has_taken_effect(None)
 
@@ -147,16 +147,16 @@ def again(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:
     return ktui_line(("connector", verb, change.connector, *change.worker.words), target)
 
 
-def _tasks(connector: Connector) -> str:
+def _task_summary(connector: Connector) -> str:
     """Return a phrase such as "2 of 3 tasks running"."""
     return f"{connector.running} of {len(connector.tasks)} tasks running"
 
 
 async def refuse_other_cluster(worker: Worker, cluster_id: str | None) -> None:
     """Raise GuardRefused if the worker is known to belong to a different Kafka cluster."""
-    own = await worker.cluster_id()
-    if own is not None and cluster_id is not None and own != cluster_id:
+    worker_cluster_id = await worker.cluster_id()
+    if worker_cluster_id is not None and cluster_id is not None and worker_cluster_id != cluster_id:
         raise GuardRefused(
             GuardName.CLUSTER,
-            f"{worker.url} belongs to cluster {own}, not {cluster_id}. Nothing was changed.",
+            f"{worker.url} belongs to cluster {worker_cluster_id}, not {cluster_id}. Nothing was changed.",
         )

@@ -21,7 +21,7 @@ from ktui.adapters.connectors.model import STOPPED, Connector
 from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.frozen import frozen
 
-_KEPT_ELSEWHERE: Final = (
+_EXTERNAL_OFFSETS_NOTE: Final = (
     "This connector may also store offsets in an external system. Change those separately."
 )
 Offsets = tuple[SourceOffset, ...]
@@ -48,8 +48,8 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     def refuse(self, found: Connector) -> None:
         """Raise RequestError unless the connector is stopped."""
         if found.state != STOPPED:
-            how = f"the connector is {found.state.lower()}. Stop it first"
-            raise RequestError(0, "NOT_STOPPED", f"Cannot change the offsets of {found.name}: {how}.")
+            reason = f"the connector is {found.state.lower()}. Stop it first"
+            raise RequestError(0, "NOT_STOPPED", f"Cannot change the offsets of {found.name}: {reason}.")
 
     async def plan(self, context: PlanContext, change: C) -> Draft:
         draft = await super().plan(context, change)
@@ -65,7 +65,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         del target
         if not change.before:
             return "run `ktui connector reset-offsets` (the connector currently has no offsets)."
-        return f"restore the previous offsets: {', '.join(f'{each.where}={each.told}' for each in change.before)}."
+        return f"restore the previous offsets: {', '.join(f'{entry.where}={entry.told}' for entry in change.before)}."
 
     @abstractmethod
     def steps(self, change: C) -> Iterator[str]:
@@ -74,11 +74,11 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         context.sent(plan)
         method, action = self.request
-        told, lost = await context.told(
+        response, lost = await context.told(
             change.worker.send(method, change.connector, action, self.body(change))
         )
         outcome = await self.ending(context, change, lost)
-        notes = (_KEPT_ELSEWHERE,) if "externally" in str(told) else ()
+        notes = (_EXTERNAL_OFFSETS_NOTE,) if "externally" in str(response) else ()
         return replace(outcome, notes=(*outcome.notes, *notes))
 
     async def has_come(self, change: C) -> bool:

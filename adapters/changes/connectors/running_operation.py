@@ -16,7 +16,7 @@ from ktui.adapters.connectors.causes import cause_of
 from ktui.adapters.connectors.model import BETWEEN, RUNNING, Connector
 
 C = TypeVar("C", bound=ConnectorChange)
-_HOLDS: Final = 0.2
+_STABLE_FRACTION: Final = 0.2
 """The fraction of the wait for which a state must last to count as settled.
 
 A restarted task may fail again on the same unreadable record.
@@ -42,9 +42,9 @@ class RunningOperation(ConnectorOperation[C]):
             return Evidence(lost, False, unknown=f"It is unknown whether {change.connector} was {self.done}.")
         found = await settled(context, change)
         if found is not None and self.has_taken_effect(found):
-            runs = "is running" if found.state == RUNNING else f"is still {found.state.lower()}"
-            return Evidence(lost, True, done=f"{change.connector} was {self.done} and {runs}.")
-        return Evidence(lost, True, done=self._trouble(change.connector, found), is_whole=False)
+            state_text = "is running" if found.state == RUNNING else f"is still {found.state.lower()}"
+            return Evidence(lost, True, done=f"{change.connector} was {self.done} and {state_text}.")
+        return Evidence(lost, True, done=self._describe_failure(change.connector, found), is_whole=False)
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         """Return whether the connector exists and nothing in it is failed or in transition.
@@ -53,7 +53,7 @@ class RunningOperation(ConnectorOperation[C]):
         """
         return found is not None and not found.has_failed and not BETWEEN.intersection(_states(found))
 
-    def _trouble(self, name: str, found: Connector | None) -> str:
+    def _describe_failure(self, name: str, found: Connector | None) -> str:
         """Return a message that explains why the connector is not running after the change."""
         if found is None:
             return f"The Connect worker accepted the request, but no longer reports the status of {name}."
@@ -66,14 +66,14 @@ class RunningOperation(ConnectorOperation[C]):
         return f"{name} was {self.done} and {self.fails}: {cause}"
 
 
-def _nothing(found: Connector) -> bool:
+def _never(found: Connector) -> bool:
     """Return False for every connector. This is the default early-exit predicate when waiting for a stable state."""
     del found
     return False
 
 
 async def settled(
-    context: ApplyContext, change: ConnectorChange, is_sure: Callable[[Connector], bool] = _nothing
+    context: ApplyContext, change: ConnectorChange, is_sure: Callable[[Connector], bool] = _never
 ) -> Connector | None:
     """Poll the connector until its state stops changing or `is_sure` accepts it, and return its status.
 
@@ -82,19 +82,19 @@ async def settled(
     since = time.monotonic()
     states: tuple[str, ...] = ()
 
-    async def look() -> Connector | None:
+    async def poll() -> Connector | None:
         return or_none(await best_effort(change.worker.connector(change.connector)))
 
-    def is_over(found: Connector | None) -> bool:
+    def is_settled(found: Connector | None) -> bool:
         nonlocal since, states
-        now = () if found is None else _states(found)
-        if now != states:
-            states, since = now, time.monotonic()
-        if found is None or BETWEEN.intersection(now):
+        current = () if found is None else _states(found)
+        if current != states:
+            states, since = current, time.monotonic()
+        if found is None or BETWEEN.intersection(current):
             return False
-        return is_sure(found) or time.monotonic() - since >= _HOLDS * context.patience.wait_s
+        return is_sure(found) or time.monotonic() - since >= _STABLE_FRACTION * context.patience.wait_s
 
-    return await context.patience.until(look, is_over)
+    return await context.patience.until(poll, is_settled)
 
 
 def _states(found: Connector) -> tuple[str, ...]:

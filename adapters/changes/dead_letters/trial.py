@@ -16,7 +16,7 @@ from ktui.adapters.dead_letters.letter import Letter, letter_of
 from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.reading.partition_cursor import named
 
-_POLL_S: Final = 0.25
+_POLL_INTERVAL_S: Final = 0.25
 
 
 class TrialWatch:
@@ -45,14 +45,16 @@ class TrialWatch:
             None  # The high watermarks at the deadline, where a transaction was open.
         )
         while not stop.is_set():
-            await asyncio.sleep(_POLL_S)
+            await asyncio.sleep(_POLL_INTERVAL_S)
             overdue_s = time.monotonic() - deadline
             try:
                 if await asyncio.wait_for(self._poll(is_return), self._context.timeout_s):
                     return True
             except (AdapterError, TimeoutError) as error:
                 if overdue_s >= 0:
-                    raise _unknown(str(error) or f"{self._log.name} could not be read in time.") from None
+                    raise _inconclusive_trial_error(
+                        str(error) or f"{self._log.name} could not be read in time."
+                    ) from None
             if overdue_s < 0:
                 continue
             if due is None:
@@ -61,28 +63,30 @@ class TrialWatch:
                 self._check_nothing_was_missed()
                 return False
             if overdue_s >= min(WITHIN_S, self._context.timeout_s):  # A healthy transaction has ended by now.
-                raise _unknown(f"an open transaction holds back the newest records of {self._log.name}.")
+                raise _inconclusive_trial_error(
+                    f"an open transaction holds back the newest records of {self._log.name}."
+                )
         return False
 
     def _check_nothing_was_missed(self) -> None:
         """Raise NoResponseError if the record may have arrived where it could not be seen."""
         if self._unwatched:
             partitions = sorted(self._unwatched)
-            raise _unknown(
+            raise _inconclusive_trial_error(
                 f"{named(partitions).lower()} of {self._log.name} could not be read when the trial started: "
                 f"{self._unwatched[partitions[0]]}"
             )
         if self._log.damage:
-            raise _unknown(" ".join(self._log.fault_sentences()))
+            raise _inconclusive_trial_error(" ".join(self._log.fault_sentences()))
 
     async def _poll(self, is_return: Callable[[Letter], bool]) -> bool:
         """Read the new records, and return whether the trial record is among them."""
         log, positions = self._log, self._positions
         log.faults.clear()
         spans = {
-            one: range(positions[one], span.stop)
-            for one, span in (await log.spans()).items()
-            if one in positions
+            index: range(positions[index], span.stop)
+            for index, span in (await log.spans()).items()
+            if index in positions
         }
         async for record in log.records(spans):
             if is_return(letter_of(record)):
@@ -93,6 +97,6 @@ class TrialWatch:
         return False
 
 
-def _unknown(reason: str) -> NoResponseError:
+def _inconclusive_trial_error(reason: str) -> NoResponseError:
     """Return the error for a trial whose result cannot be determined."""
     return NoResponseError(f"Cannot tell if the first record failed again: {reason}")

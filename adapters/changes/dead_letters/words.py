@@ -19,8 +19,8 @@ from ktui.adapters.dead_letters.journal import Ending
 Readers = Mapping[str, Sequence[ReadingGroup] | None]
 """The consumer groups of each target topic, or None if they could not be listed."""
 _MINUTE_S: Final = 60
-_NAMED: Final = 5
-_RETRY_ENDS: Final = ("-retry", "-retry-0", ".retry", "_retry")
+_MAX_LISTED: Final = 5
+_RETRY_SUFFIXES: Final = ("-retry", "-retry-0", ".retry", "_retry")
 
 
 def letters(count: int) -> str:
@@ -34,23 +34,25 @@ def facts(change: SendBack, choice: Choice) -> Iterator[str]:
         yield f"Sends {letters(count)} from {change.topic} to {name}, with the failure headers removed."
     if choice.sent_before:
         yield f"Not included: {already_sent(change, choice)}"
-    yield from _not_compared(choice.comparison)
-    tried = sum(count > 1 for count in choice.causes.values()) if change.wait_s else 0
-    if tried:
+    yield from _uncompared_notes(choice.comparison)
+    trial_count = sum(count > 1 for count in choice.causes.values()) if change.wait_s else 0
+    if trial_count:
         first = "One record" if len(choice.causes) == 1 else "One record per cause"
         rest = "the rest" if len(choice.causes) == 1 else "the rest of that cause"
         yield f"{first} is sent first as a trial. If it fails again within {change.wait_s}s, ktui skips {rest}."
     if len(choice.letters) > 1:
-        seconds = ceil(len(choice.letters) / change.rate) + tried * change.wait_s
-        takes = f"{seconds}s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
-        yield f"At {counted(change.rate, 'record')} per second, this takes about {takes}."
+        seconds = ceil(len(choice.letters) / change.rate) + trial_count * change.wait_s
+        duration = f"{seconds}s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
+        yield f"At {counted(change.rate, 'record')} per second, this takes about {duration}."
     if choice.in_transactions and not any(target.is_unreadable for target in choice.written_to):
         yield "Batches are transactional: read_committed consumers see each record once, even after an interruption."
 
 
 def already_sent(change: SendBack, choice: Choice) -> str:
     """Return a message that says where the skipped dead letters were sent before, and how to send them again."""
-    sentences = [f"{_sent_to(topic, count)}." for topic, count in choice.sent_before_to.most_common()]
+    sentences = [
+        f"{_already_sent_text(topic, count)}." for topic, count in choice.sent_before_to.most_common()
+    ]
     if change.only is not None:
         sentences.append("Use --resend to send it again.")
     elif choice.sent_elsewhere:
@@ -68,25 +70,27 @@ def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
     Only the failed application reads its retry topic, so no other group would see the records twice.
     """
     for name in choice.by_target:
-        retry = next((name + end for end in _RETRY_ENDS if topics.get(name + end) is not None), None)
+        retry = next(
+            (name + suffix for suffix in _RETRY_SUFFIXES if topics.get(name + suffix) is not None), None
+        )
         if retry is not None:
             yield f"The retry topic {retry} exists. Use --to {retry} so that other consumer groups get no duplicates."
 
 
 def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str]:
     """Yield all the warnings for a send-back plan."""
-    yield from _of_content(choice)
-    yield from _of_selection(change, choice)
+    yield from _content_warnings(choice)
+    yield from _selection_warnings(change, choice)
     for target in choice.written_to:
         name = target.topic.name
-        yield from _of_readers(name, choice.by_target[name], readers[name], choice)
-        yield from _of_partitions(change, target, choice)
-        yield from _of_target(change, target, choice)
+        yield from _consumer_warnings(name, choice.by_target[name], readers[name], choice)
+        yield from _partition_warnings(change, target, choice)
+        yield from _target_warnings(change, target, choice)
     if not choice.in_transactions:
-        most = counted(min(len(choice.letters), batch_length(change.rate)), "record")
-        why = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
-        why = "" if change.without_transactions else why
-        yield f"Transactions are disabled{why}. After an interruption, the last batch (up to {most}) may be duplicated."
+        max_duplicates = counted(min(len(choice.letters), batch_length(change.rate)), "record")
+        reason = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
+        reason = "" if change.without_transactions else reason
+        yield f"Transactions are disabled{reason}. After an interruption, the last batch (up to {max_duplicates}) may be duplicated."
     if choice.broken_off is not None:
         count, ending = choice.broken_off
         batch = f"An earlier run was interrupted during a batch of {counted(count, 'record')}"
@@ -101,20 +105,20 @@ def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str
 
 def staying(choice: Choice) -> Iterator[str]:
     """Yield the reasons why dead letters cannot be sent, most frequent first."""
-    for why, count in choice.left.most_common(_NAMED):
-        yield f"{letters(count)} cannot be sent: {why}."
-    others = sum(count for _, count in choice.left.most_common()[_NAMED:])
+    for reason, count in choice.left.most_common(_MAX_LISTED):
+        yield f"{letters(count)} cannot be sent: {reason}."
+    others = sum(count for _, count in choice.left.most_common()[_MAX_LISTED:])
     if others:
         yield f"{others:,} more cannot be sent for other reasons."
 
 
-def _sent_to(topic: str | None, count: int) -> str:
+def _already_sent_text(topic: str | None, count: int) -> str:
     """Return a phrase such as "3 dead letters were already sent to orders"."""
     where = "(target topic not recorded)" if topic is None else f"to {topic}"
     return f"{letters(count)} {'was' if count == 1 else 'were'} already sent {where}"
 
 
-def _not_compared(comparison: Comparison) -> Iterator[str]:
+def _uncompared_notes(comparison: Comparison) -> Iterator[str]:
     """Yield notes about dead letters that were not compared with their originals."""
     if count := comparison.unavailable:
         originals = "the original record, which is" if count == 1 else "the original records, which are"
@@ -123,16 +127,16 @@ def _not_compared(comparison: Comparison) -> Iterator[str]:
         yield f"The comparison with the originals timed out after {BUDGET_S:g}s, leaving {letters(count)} unchecked."
 
 
-def _of_content(choice: Choice) -> Iterator[str]:
+def _content_warnings(choice: Choice) -> Iterator[str]:
     """Warn about dead letters that differ from their originals, or lack their payload or headers."""
     comparison = choice.comparison
     if comparison.example is not None:
         parts = ", ".join(f"{part}: {count:,}" for part, count in comparison.parts.items())
-        place = "{}:{}".format(*comparison.example)
+        position = "{}:{}".format(*comparison.example)
         if comparison.different == 1:
-            found = f"Dead letter {place} differs from the original record ({', '.join(comparison.parts)})"
+            found = f"Dead letter {position} differs from the original record ({', '.join(comparison.parts)})"
         else:
-            found = f"{letters(comparison.different)} differ from the original records ({parts}; for example {place})"
+            found = f"{letters(comparison.different)} differ from the original records ({parts}; for example {position})"
         yield f"{found}. ktui sends the dead letter's content, not the original's."
     for topic, count in choice.payloads_from.most_common():
         yield (
@@ -146,18 +150,18 @@ def _of_content(choice: Choice) -> Iterator[str]:
         )
 
 
-def _of_selection(change: SendBack, choice: Choice) -> Iterator[str]:
+def _selection_warnings(change: SendBack, choice: Choice) -> Iterator[str]:
     """Warn about dead letters that will be resent, and about cause IDs that match several causes."""
     for topic, count in choice.resent_after.most_common():
-        yield f"{_sent_to(topic, count)} and will be resent."
+        yield f"{_already_sent_text(topic, count)} and will be resent."
     for wanted in change.causes:
         ids = sorted(cause.id for cause in choice.causes if wanted in (cause.id, cause.outer_id))
         if len(ids) > 1:
-            names = ", ".join(ids[:_NAMED]) + (", …" if len(ids) > _NAMED else "")
+            names = ", ".join(ids[:_MAX_LISTED]) + (", …" if len(ids) > _MAX_LISTED else "")
             yield f"Cause ID {wanted} matches {len(ids):,} causes with the same outer exception: {names}."
 
 
-def _of_readers(
+def _consumer_warnings(
     name: str, count: int, groups: Sequence[ReadingGroup] | None, choice: Choice
 ) -> Iterator[str]:
     """Warn about the consumer groups that will receive the records again, or that there are none."""
@@ -168,22 +172,22 @@ def _of_readers(
     if not groups:
         yield f"No consumer group that you can describe reads {name}, so {records} may never be processed."
         return
-    failed = [each for each in groups if each.group in choice.failed_groups]
-    others = [each for each in groups if each.group not in choice.failed_groups]
+    failed = [group for group in groups if group.group in choice.failed_groups]
+    others = [group for group in groups if group.group not in choice.failed_groups]
     if failed:
-        yield f"{_named(failed)} failed to process records from {name} and will receive {records} again."
+        yield f"{_format_groups(failed)} failed to process records from {name} and will receive {records} again."
     if others:
         reads = f"{'also ' if failed else ''}{'reads' if len(others) == 1 else 'read'}"
-        yield f"{_named(others)} {reads} {name} and will receive {records} a second time."
+        yield f"{_format_groups(others)} {reads} {name} and will receive {records} a second time."
 
 
-def _named(groups: Sequence[ReadingGroup]) -> str:
+def _format_groups(groups: Sequence[ReadingGroup]) -> str:
     """Return a phrase such as "Consumer groups billing, audit (not running)"."""
-    names = ", ".join(each.group if each.members else f"{each.group} (not running)" for each in groups)
+    names = ", ".join(group.group if group.members else f"{group.group} (not running)" for group in groups)
     return f"Consumer group {names}" if len(groups) == 1 else f"Consumer groups {names}"
 
 
-def _of_partitions(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
+def _partition_warnings(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
     """Warn about records whose partition changes, does not match their key or is a guess."""
     name, count = target.topic.name, len(target.topic.partitions)
     moved = f"{letters(choice.moved[name])} will go to a different partition than before"
@@ -196,20 +200,20 @@ def _of_partitions(change: SendBack, target: TargetTopic, choice: Choice) -> Ite
         yield f"{name} now has only {counted(count, 'partition')}, so {moved}."
     elif not target.is_sampled and change.to is None:
         yield f"{name} could not be read to check for added partitions. Each record keeps its original partition."
-    if target.partitioner is not None and (kept := choice.misplaced[name]):
+    if target.partitioner is not None and (misplaced := choice.misplaced[name]):
         yield (
-            f"{letters(kept)} will keep the original partition, although {target.partitioner} would choose a "
+            f"{letters(misplaced)} will keep the original partition, although {target.partitioner} would choose a "
             f"different one. There is not enough evidence that partitions were added to {name}."
         )
     if guessed := choice.guessed[name]:
-        why = "has too few keys to identify" if target.is_sampled else "could not be read to identify"
+        reason = "has too few keys to identify" if target.is_sampled else "could not be read to identify"
         yield (
-            f"The partition of {letters(guessed)} is a guess ({target.guess}), because {name} {why} its "
+            f"The partition of {letters(guessed)} is a guess ({target.guess}), because {name} {reason} its "
             "partitioner. A wrong guess splits a key across two partitions. Use --partitioner to choose one."
         )
 
 
-def _of_target(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
+def _target_warnings(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
     """Warn about the target topic's compaction, missing Read permission, offline partitions and retention."""
     name = target.topic.name
     if target.is_compacted:

@@ -9,20 +9,20 @@ from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, KINDS, USER, Entity
 from ktui.adapters.changes.quotas.quota_fields import exact_text
 from ktui.adapters.changes.quotas.quota_operation import Limits
 
-_TYPES: Final = {USER: "users", CLIENT: "clients", ADDRESS: "ips"}
+_ENTITY_TYPES: Final = {USER: "users", CLIENT: "clients", ADDRESS: "ips"}
 
 
 def kafka_quota_words(entity: Entity, limits: Limits) -> tuple[str, ...]:
     """Return the `kafka-configs.sh` command line that applies these quotas to an entity."""
-    return ("kafka-configs.sh", "--alter", *_words(entity, limits))
+    return ("kafka-configs.sh", "--alter", *_quota_args(entity, limits))
 
 
-def _words(entity: Entity, limits: Limits) -> Iterator[str]:
+def _quota_args(entity: Entity, limits: Limits) -> Iterator[str]:
     """Yield the `kafka-configs.sh` arguments that select the entity and add or delete its quotas."""
     for kind in KINDS:
         if kind in entity:
             name = entity[kind]
-            yield from ("--entity-type", _TYPES[kind])
+            yield from ("--entity-type", _ENTITY_TYPES[kind])
             yield from ("--entity-default",) if name is None else ("--entity-name", name)
     added = [f"{key}={exact_text(value)}" for key, value in limits.items() if value is not None]
     if added:

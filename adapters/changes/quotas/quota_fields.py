@@ -28,7 +28,7 @@ NONE: Final = "none"
 _MILLION: Final = 1_000_000
 
 
-def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint: str) -> OneOf:
+def _entity_field(kind: str, label: str, option: str, metavar: str, text: str, *, hint: str) -> OneOf:
     """Return the field that selects either a named entity of one type or that type's defaults."""
     return OneOf(
         kind,
@@ -57,9 +57,11 @@ def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint:
 
 
 WHOSE: Final = (
-    _whose(USER, "User", "user", "NAME", "user", hint="principal name, without User:"),
-    _whose(CLIENT, "Client ID", "client", "ID", "client ID", hint="the client's client.id"),
-    _whose(ADDRESS, "Address", "ip", "ADDRESS", "IP address", hint="the address that clients connect from"),
+    _entity_field(USER, "User", "user", "NAME", "user", hint="principal name, without User:"),
+    _entity_field(CLIENT, "Client ID", "client", "ID", "client ID", hint="the client's client.id"),
+    _entity_field(
+        ADDRESS, "Address", "ip", "ADDRESS", "IP address", hint="the address that clients connect from"
+    ),
 )
 _OPTIONS: Final = {USER: "--user", CLIENT: "--client", ADDRESS: "--ip"}
 
@@ -67,7 +69,9 @@ _OPTIONS: Final = {USER: "--user", CLIENT: "--client", ADDRESS: "--ip"}
 def entity_of(values: Values) -> Entity:
     """Return the quota entity that the values of the entity fields select."""
     chosen = {kind: values[kind] for kind in KINDS if values[kind] is not None}
-    return {kind: None if way.endswith("default") else name for kind, (way, name) in chosen.items()}
+    return {
+        kind: None if field_name.endswith("default") else name for kind, (field_name, name) in chosen.items()
+    }
 
 
 def entity_values(entity: Entity) -> dict[str, object]:
@@ -86,13 +90,13 @@ def entity_values(entity: Entity) -> dict[str, object]:
 def entity_words(entity: Entity) -> tuple[str, ...]:
     """Return the command-line arguments that select a quota entity, such as `--user alice`."""
 
-    def words() -> Iterator[str]:
+    def args() -> Iterator[str]:
         for kind in KINDS:
             if kind in entity:
                 name = entity[kind]
                 yield from (f"{_OPTIONS[kind]}-defaults",) if name is None else (_OPTIONS[kind], name)
 
-    return tuple(words())
+    return tuple(args())
 
 
 def check_entity(entity: Entity) -> None:
@@ -105,7 +109,7 @@ def check_entity(entity: Entity) -> None:
         raise ConfigError(f"Quota entity type {unknown[0]!r} is not supported.")
 
 
-def _number(text: str, now: Now) -> float:
+def _parse_positive_number(text: str, now: Now) -> float:
     """Parse a finite number greater than 0, with an optional `%` suffix. Raises ValueError otherwise."""
     del now
     try:
@@ -117,15 +121,15 @@ def _number(text: str, now: Now) -> float:
     return value
 
 
-def _rate(text: str, now: Now) -> float:
+def _parse_byte_rate(text: str, now: Now) -> float:
     """Parse a rate in bytes per second, such as `20M`.
 
     A plain number may be as large as Kafka's maximum, which some operators use to mean unlimited.
     """
-    return _number(text, now) if text.isdecimal() else bytes_a_second(text, now)
+    return _parse_positive_number(text, now) if text.isdecimal() else bytes_a_second(text, now)
 
 
-def _or_none(read: Read) -> Callable[[str, Now], float]:
+def _allow_none(read: Read) -> Callable[[str, Now], float]:
     """Wrap a parser so that it also accepts `none`, which it returns as infinity."""
 
     def limit(text: str, now: Now) -> float:
@@ -135,8 +139,8 @@ def _or_none(read: Read) -> Callable[[str, Now], float]:
     return limit
 
 
-def _limit(
-    limit: Limit, text: str, metavar: str, read: Read = _number, *, label: str = "", hint: str
+def _quota_field(
+    limit: Limit, text: str, metavar: str, read: Read = _parse_positive_number, *, label: str = "", hint: str
 ) -> Field:
     """Return the input field for one type of quota."""
     return Field(
@@ -145,7 +149,7 @@ def _limit(
         text,
         option=f"--{limit.word}",
         metavar=metavar,
-        read=_or_none(read),
+        read=_allow_none(read),
         emptied=NONE,
         hint=hint,
         when=(ADDRESS, frozenset({NAMED, OTHERS} if limit.is_of_addresses else {ANY})),
@@ -153,15 +157,15 @@ def _limit(
 
 
 TO_SET: Final = (
-    _limit(PRODUCER,
-          "Produce quota in bytes per second, e.g. 20M or 500k. Set any quota to 'none' to remove it.", "RATE", _rate,
+    _quota_field(PRODUCER,
+          "Produce quota in bytes per second, e.g. 20M or 500k. Set any quota to 'none' to remove it.", "RATE", _parse_byte_rate,
            hint="bytes per second, e.g. 20M or 500k"),
-    _limit(CONSUMER, "Fetch quota in bytes per second.", "RATE", _rate, hint="bytes per second"),
-    _limit(REQUESTS, "Request quota as a percentage of one thread's time. 200 means two full threads.", "PERCENT",
+    _quota_field(CONSUMER, "Fetch quota in bytes per second.", "RATE", _parse_byte_rate, hint="bytes per second"),
+    _quota_field(REQUESTS, "Request quota as a percentage of one thread's time. 200 means two full threads.", "PERCENT",
            hint="% of one thread's time; 200 is two threads"),
-    _limit(MUTATIONS, "Partitions created or deleted per second, cluster-wide.", "RATE",
+    _quota_field(MUTATIONS, "Partitions created or deleted per second, cluster-wide.", "RATE",
            label="Topic changes", hint="partitions created or deleted per second"),
-    _limit(CONNECTIONS, "New connections per second. This is the only quota for IP addresses.", "RATE",
+    _quota_field(CONNECTIONS, "New connections per second. This is the only quota for IP addresses.", "RATE",
            hint="new connections per second"),
 )  # fmt: skip
 
@@ -196,7 +200,7 @@ def named_limit(text: str, now: Now) -> str:
     """Return the Kafka key for a quota given by its ktui name or its Kafka key. Raises ValueError if it is unknown."""
     del now
     word = text.lower().replace("_", "-")
-    found = next((each for each in LIMITS if word in (each.word, each.key.replace("_", "-"))), None)
+    found = next((limit for limit in LIMITS if word in (limit.word, limit.key.replace("_", "-"))), None)
     if found is None:
-        raise ValueError(f"must be one of {', '.join(each.word for each in LIMITS)}")
+        raise ValueError(f"must be one of {', '.join(limit.word for limit in LIMITS)}")
     return found.key

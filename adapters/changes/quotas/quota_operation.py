@@ -24,7 +24,7 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
 from ktui.frozen import frozen
 
-_SEEN: Final = 5
+_MAX_LISTED_QUOTAS: Final = 5
 Limits = Mapping[str, float | None]
 
 
@@ -71,8 +71,8 @@ class QuotaOperation(Operation[Q]):
 
         The values that are overwritten, and the undo command, must be those that the plan showed.
         """
-        now = limits_now(await quotas_now(admin), change.entity)
-        if change.before is not None and now != change.before:
+        current = limits_now(await quotas_now(admin), change.entity)
+        if change.before is not None and current != change.before:
             text = (
                 f"{self.undone(change)}: its quotas have changed since the plan was made. Review them and try "
                 "again."
@@ -81,29 +81,31 @@ class QuotaOperation(Operation[Q]):
 
     async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
         limits = await self.limits(admin, change)
-        answer = await _ask(admin, change.entity, limits, timeout_s, validate_only=True)
-        if answer.code:
-            raise self._refusal(change, answer)
-        return answer
+        result = await _send_request(admin, change.entity, limits, timeout_s, validate_only=True)
+        if result.code:
+            raise self._request_error(change, result)
+        return result
 
     async def apply(self, context: ApplyContext, plan: Plan, change: Q) -> Evidence:
         context.sent(plan)
-        sending = _ask(context.admin, change.entity, change.limits, context.timeout_s, validate_only=False)
-        answer, lost = await context.answer(sending)
-        if answer is not None and answer.code:
-            raise self._refusal(change, answer)
-        who = entity_text(change.entity)
+        sending = _send_request(
+            context.admin, change.entity, change.limits, context.timeout_s, validate_only=False
+        )
+        result, lost = await context.answer(sending)
+        if result is not None and result.code:
+            raise self._request_error(change, result)
+        entity = entity_text(change.entity)
         return Evidence(
             lost,
-            await context.sees(Proof(change.limits, partial(_look, context.admin, change))),
-            done=f"{self.did} quotas for {who}: {self.told(change)}.",
-            unknown=f"It is unknown whether the quotas for {who} were changed.",
-            unseen=f"The quota change for {who} was accepted, but the broker does not report it yet.",
+            await context.sees(Proof(change.limits, partial(_read_changed_limits, context.admin, change))),
+            done=f"{self.did} quotas for {entity}: {self.told(change)}.",
+            unknown=f"It is unknown whether the quotas for {entity} were changed.",
+            unseen=f"The quota change for {entity} was accepted, but the broker does not report it yet.",
         )
 
-    def _refusal(self, change: Q, answer: ChangeResult) -> RequestError:
+    def _request_error(self, change: Q, result: ChangeResult) -> RequestError:
         """Convert a failed AlterClientQuotas result into a RequestError."""
-        return refusal_error(answer, self.undone(change), needs="AlterConfigs on Cluster")
+        return refusal_error(result, self.undone(change), needs="AlterConfigs on Cluster")
 
 
 async def quotas_now(admin: AdminClient) -> tuple[Quota, ...]:
@@ -116,13 +118,13 @@ def limits_now(quotas: Sequence[Quota], entity: Entity) -> Mapping[str, float]:
     return next((quota.limits for quota in quotas if quota.entity == entity), {})
 
 
-async def _look(admin: AdminClient, change: QuotaChange) -> Limits:
+async def _read_changed_limits(admin: AdminClient, change: QuotaChange) -> Limits:
     """Read the current value of each quota in the change, with None for those that are not set."""
-    now = limits_now(await quotas_now(admin), change.entity)
-    return {key: now.get(key) for key in change.limits}
+    current = limits_now(await quotas_now(admin), change.entity)
+    return {key: current.get(key) for key in change.limits}
 
 
-async def _ask(
+async def _send_request(
     admin: AdminClient, entity: Entity, limits: Limits, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     """Send AlterClientQuotas to the controller and return its result."""
@@ -150,39 +152,42 @@ def reach_text(entity: Entity) -> str:
         for name in (entity.get(USER, ""), entity.get(CLIENT, ""))
     )
     if not is_for_others(entity):
-        by = f" with client ID {client}" if client else ""
-        of = f" of user {user}" if user else ""
-        return f"The quota is shared by all clients{of}{by}."
-    each = "each client ID" if client is None else f"client ID {client}" if client else ""
-    whose = "each user" if user is None else f"user {user}" if user else ""
+        client_clause = f" with client ID {client}" if client else ""
+        user_clause = f" of user {user}" if user else ""
+        return f"The quota is shared by all clients{user_clause}{client_clause}."
+    client_text = "each client ID" if client is None else f"client ID {client}" if client else ""
+    user_text = "each user" if user is None else f"user {user}" if user else ""
     return (
-        f"The quota applies separately to {' of '.join(filter(None, (each, whose)))}, unless a more specific "
+        f"The quota applies separately to {' of '.join(filter(None, (client_text, user_text)))}, unless a more specific "
         "quota exists."
     )
 
 
 def share_text(limits: Limits, brokers: int) -> Iterator[str]:
     """Yield a note that the quota is enforced per broker and not cluster-wide, where that applies."""
-    is_counted_apart = any(
+    is_per_broker = any(
         value is not None and (key not in BY_KEY or BY_KEY[key].is_by_broker) for key, value in limits.items()
     )
-    if is_counted_apart and brokers > 1:
+    if is_per_broker and brokers > 1:
         yield f"Quotas are enforced per broker, so {brokers} brokers allow up to {brokers} times this rate in total."
 
 
 def what_holds_then(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> Iterator[str]:
     """Yield warnings that say which other quotas, if any, apply once these quotas are removed."""
-    gone = [key for key, value in limits.items() if value is None]
-    others = {key: list(instead(entity, key, quotas)) for key in gone}
-    for key, found in others.items():
+    removed = [key for key, value in limits.items() if value is None]
+    fallbacks = {key: list(instead(entity, key, quotas)) for key in removed}
+    for key, found in fallbacks.items():
         if found:
             yield f"After this change, its {name_of(key)} is limited only by {quotas_text(key, found)}."
-    if gone and not any(others.values()):
+    if removed and not any(fallbacks.values()):
         yield "No other quota will apply."
 
 
 def quotas_text(key: str, quotas: Sequence[Quota]) -> str:
     """List entities with their value for one quota, as in `user alice (5 MB/s), user bob (1 MB/s) and 3 more`."""
-    told = [f"{entity_text(one.entity)} ({value_text(key, one.limits[key])})" for one in quotas[:_SEEN]]
-    more = f" and {len(quotas) - _SEEN:,} more" if len(quotas) > _SEEN else ""
-    return f"{', '.join(told)}{more}"
+    entries = [
+        f"{entity_text(quota.entity)} ({value_text(key, quota.limits[key])})"
+        for quota in quotas[:_MAX_LISTED_QUOTAS]
+    ]
+    more = f" and {len(quotas) - _MAX_LISTED_QUOTAS:,} more" if len(quotas) > _MAX_LISTED_QUOTAS else ""
+    return f"{', '.join(entries)}{more}"

@@ -67,7 +67,7 @@ async def credentials_now(admin: AdminClient, user: str) -> Iterations:
     users = await admin.client.on_any_broker(
         ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, partial(describe_scram_users, names=(user,))
     )
-    return next((one.mechanisms for one in users if one.name == user), {})
+    return next((entry.mechanisms for entry in users if entry.name == user), {})
 
 
 class CredentialsOperation(Operation[C]):
@@ -119,46 +119,46 @@ class CredentialsOperation(Operation[C]):
         failed: dict[str, AdapterError] = {}
         for name in change.mechanisms:
             sending = context.admin.client.on_controller(
-                partial(self._send, change=change, name=name), context.timeout_s
+                partial(self._send_for_mechanism, change=change, name=name), context.timeout_s
             )
             try:
-                answer, why = await context.answer(sending)
+                result, reason = await context.answer(sending)
             except AdapterError as error:
                 failed[name] = error
                 continue
-            if answer is None:
-                lost[name] = why or ""
-            elif answer.code:
-                failed[name] = refusal_error(answer, self.undone(change), needs="Alter on Cluster")
+            if result is None:
+                lost[name] = reason or ""
+            elif result.code:
+                failed[name] = refusal_error(result, self.undone(change), needs="Alter on Cluster")
         sent = tuple(name for name in change.mechanisms if name not in failed)
         if not sent:
             raise next(iter(failed.values()))
-        why = next(iter(lost.values()), None)
+        reason = next(iter(lost.values()), None)
         return Evidence(
-            why,
-            await self._is_seen(context, change, sent, lost),
+            reason,
+            await self._verify(context, change, sent, lost),
             done=self.told(change, sent),
             unknown=self.unknown.format(change.user),
             is_whole=not failed,
             notes=tuple(f"{name}: {error}" for name, error in failed.items()),
         )
 
-    async def _send(self, link: Link, change: C, name: str) -> ChangeResult:
+    async def _send_for_mechanism(self, link: Link, change: C, name: str) -> ChangeResult:
         """Send the request for one mechanism, treating RESOURCE_NOT_FOUND as success."""
-        told = await self.send(link, change, name)
+        result = await self.send(link, change, name)
         # Another client deleted the credential first.
-        return ChangeResult() if told.code == ErrorCode.RESOURCE_NOT_FOUND else told
+        return ChangeResult() if result.code == ErrorCode.RESOURCE_NOT_FOUND else result
 
-    async def _is_seen(
+    async def _verify(
         self, context: ApplyContext, change: C, sent: Collection[str], lost: Collection[str]
     ) -> bool:
         """Read the credentials back until they match the change, and return whether that proves it was applied."""
-        asked, before = self.after(change, sent), change.before or {}
-        if any(asked.get(name) == before.get(name) for name in lost):
+        expected, before = self.after(change, sent), change.before or {}
+        if any(expected.get(name) == before.get(name) for name in lost):
             return False  # The credentials look the same with and without the change.
 
         async def read() -> Iterations:
-            now = await credentials_now(context.admin, change.user)
-            return {name: count for name, count in now.items() if name in sent}
+            current = await credentials_now(context.admin, change.user)
+            return {name: count for name, count in current.items() if name in sent}
 
-        return await context.sees(Proof(asked, read))
+        return await context.sees(Proof(expected, read))
