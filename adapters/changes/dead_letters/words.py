@@ -90,7 +90,10 @@ def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str
         max_duplicates = counted(min(len(choice.letters), batch_length(change.rate)), "record")
         reason = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
         reason = "" if change.without_transactions else reason
-        yield f"Transactions are disabled{reason}. After an interruption, the last batch (up to {max_duplicates}) may be duplicated."
+        yield (
+            f"Transactions are disabled{reason}. After an interruption, the last batch (up to {max_duplicates}) may "
+            "be duplicated."
+        )
     if choice.broken_off is not None:
         count, ending = choice.broken_off
         batch = f"An earlier run was interrupted during a batch of {counted(count, 'record')}"
@@ -136,7 +139,10 @@ def _content_warnings(choice: Choice) -> Iterator[str]:
         if comparison.different == 1:
             found = f"Dead letter {position} differs from the original record ({', '.join(comparison.parts)})"
         else:
-            found = f"{letters(comparison.different)} differ from the original records ({parts}; for example {position})"
+            found = (
+                f"{letters(comparison.different)} differ from the original records ({parts}; for example "
+                f"{position})"
+            )
         yield f"{found}. ktui sends the dead letter's content, not the original's."
     for topic, count in choice.payloads_from.most_common():
         yield (

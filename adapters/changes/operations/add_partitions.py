@@ -102,18 +102,18 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     async def plan(self, context: PlanContext, change: AddPartitions) -> Draft:
         topic = await topic_there(context.admin, change.topic, change.topic_id)
-        current_count = len(topic.partitions)
-        if change.count == current_count:
+        current = len(topic.partitions)
+        if change.count == current:
             raise NothingToDo(
-                f"{change.topic} was not changed: it already has {counted(current_count, 'partition')}."
+                f"{change.topic} was not changed: it already has {counted(current, 'partition')}."
             )
-        if change.count < current_count:
+        if change.count < current:
             text = (
-                f"{change.topic} was not changed: it has {counted(current_count, 'partition')}, and partitions cannot be "
+                f"{change.topic} was not changed: it has {counted(current, 'partition')}, and partitions cannot be "
                 "removed."
             )
             raise RequestError(ErrorCode.INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
-        added = change.count - current_count
+        added = change.count - current
         if change.assignment is not None and len(change.assignment) != added:
             raise ConfigError(
                 f"The replica assignment covers {counted(len(change.assignment), 'partition')}, but "
@@ -123,11 +123,11 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         factor = factors.pop() if len(factors) == 1 else None
         return Draft(
             AddPartitions(change.topic, change.count, change.assignment, topic.id),
-            request=f"CreatePartitions: {change.topic}, from {current_count:,} to {counted(change.count, 'partition')}",
+            request=f"CreatePartitions: {change.topic}, from {current:,} to {counted(change.count, 'partition')}",
             undo="not possible. Partitions cannot be removed.",
-            facts=(f"partitions   {current_count:,} → {change.count:,}",),
+            facts=(f"partitions   {current:,} → {change.count:,}",),
             warnings=(_KEY_MAPPING_WARNING,),
-            impact=Impact(current_count, factor, topic_id=topic.id, is_internal=topic.is_internal),
+            impact=Impact(current, factor, topic_id=topic.id, is_internal=topic.is_internal),
         )
 
     def parameters(self, plan: Plan, change: AddPartitions) -> Mapping[str, object]:

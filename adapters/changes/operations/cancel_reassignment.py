@@ -133,15 +133,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: CancelReassignment) -> Evidence:
         context.sent(plan)
-        moves: dict[str, dict[int, Replicas | None]] = {
-            topic: dict.fromkeys(indexes) for topic, indexes in change.partitions.items()
-        }
-        timeout_s = context.timeout_s * SERVER_SHARE
-        results, lost = await context.told(
-            context.admin.client.on_controller(
-                lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
-            )
-        )
+        results, lost = await _send_request(context, change)
         results = {} if results is None else results
         requested = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
         not_running = {
@@ -186,6 +178,21 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             else "Nothing was cancelled."
         )
         return Evidence(lost, True, done=text, is_whole=not rejected, notes=notes)
+
+
+async def _send_request(
+    context: ApplyContext, change: CancelReassignment
+) -> tuple[dict[TopicPartition, ChangeResult] | None, str | None]:
+    """Send the cancellation, and return the per-partition results or the reason why the response was lost."""
+    moves: dict[str, dict[int, Replicas | None]] = {
+        topic: dict.fromkeys(indexes) for topic, indexes in change.partitions.items()
+    }
+    timeout_s = context.timeout_s * SERVER_SHARE
+    return await context.told(
+        context.admin.client.on_controller(
+            lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
+        )
+    )
 
 
 def _failure_message(key: TopicPartition, result: ChangeResult) -> str:
@@ -247,8 +254,8 @@ def _plan_lines(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
     """Yield a line per partition with the brokers that it stops copying to and those that it stays on."""
     for (topic, index), move in moves.items():
         staying = tuple(broker for broker in move.replicas if broker not in move.adding)
-        yield f"{topic}-{index}   stops copying to {_format_broker_ids(move.adding)}   stays on {_format_broker_ids(staying)}"
+        yield f"{topic}-{index}   stops copying to {_format_ids(move.adding)}   stays on {_format_ids(staying)}"
 
 
-def _format_broker_ids(brokers: Replicas) -> str:
+def _format_ids(brokers: Replicas) -> str:
     return ", ".join(map(str, brokers)) or "none"

@@ -291,10 +291,8 @@ async def _compute_target_offsets(
     skipped: dict[TopicPartition, Record] = {}
     if change.aim is ResetTarget.SKIP:
         for key in keys:
-            position = max(offsets[key], first[key]) if key in offsets else None
-            skipped[key] = await record_to_skip(
-                admin, change.group, topics[key[0]], key[1], position, end[key]
-            )
+            start = max(offsets[key], first[key]) if key in offsets else None
+            skipped[key] = await record_to_skip(admin, change.group, topics[key[0]], key[1], start, end[key])
     targets: dict[TopicPartition, int] = {}
     clamped: list[str] = []
     for key in keys:

@@ -148,7 +148,10 @@ def _plan_warnings(change: SetUser, before: Iterations, principal: str | None) -
     if not before:
         name = f"{_PRINCIPAL_PREFIX}{change.user}"
         if change.user.startswith(_PRINCIPAL_PREFIX):
-            yield f"This user's principal will be {name}. SCRAM user names normally omit the {_PRINCIPAL_PREFIX} prefix."
+            yield (
+                f"This user's principal will be {name}. SCRAM user names normally omit the {_PRINCIPAL_PREFIX} "
+                "prefix."
+            )
         yield (
             f"If the cluster uses ACLs, {change.user} has no access until an ACL grants it (ktui acl create "
             f"--allow-principal {shlex.quote(name)} …)."

@@ -158,8 +158,8 @@ def _quota_field(
 
 TO_SET: Final = (
     _quota_field(PRODUCER,
-          "Produce quota in bytes per second, e.g. 20M or 500k. Set any quota to 'none' to remove it.", "RATE", _parse_byte_rate,
-           hint="bytes per second, e.g. 20M or 500k"),
+          "Produce quota in bytes per second, e.g. 20M or 500k. Set any quota to 'none' to remove it.", "RATE",
+          _parse_byte_rate, hint="bytes per second, e.g. 20M or 500k"),
     _quota_field(CONSUMER, "Fetch quota in bytes per second.", "RATE", _parse_byte_rate, hint="bytes per second"),
     _quota_field(REQUESTS, "Request quota as a percentage of one thread's time. 200 means two full threads.", "PERCENT",
            hint="% of one thread's time; 200 is two threads"),

@@ -158,8 +158,8 @@ def reach_text(entity: Entity) -> str:
     client_text = "each client ID" if client is None else f"client ID {client}" if client else ""
     user_text = "each user" if user is None else f"user {user}" if user else ""
     return (
-        f"The quota applies separately to {' of '.join(filter(None, (client_text, user_text)))}, unless a more specific "
-        "quota exists."
+        f"The quota applies separately to {' of '.join(filter(None, (client_text, user_text)))}, unless a more "
+        "specific quota exists."
     )
 
 
