@@ -95,9 +95,11 @@ class ConnectorOperation(Operation[C]):
         return again(self.undone_by, change, target) if self.undone_by else self.no_undo
 
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
+        """Return the worker's URL and the plan's facts for the audit log."""
         return {"worker": change.worker.url, "facts": list(plan.facts)}
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
+        """Raise GuardRefused if the worker belongs to a different Kafka cluster."""
         await refuse_other_cluster(change.worker, (await admin.identity()).cluster_id)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
@@ -139,7 +141,7 @@ class ConnectorOperation(Operation[C]):
 
     @abstractmethod
     def has_taken_effect(self, found: Connector | None) -> bool:
-        """Return whether the connector's status reflects the change. `found` is None if the connector does not exist."""
+        """Return whether the connector's status reflects the change. `found` is None if it does not exist."""
 
 
 def again(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:

@@ -62,6 +62,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         )
 
     def undo(self, change: C, target: ConnectionConfig) -> str:
+        """Return the plan's text on how to restore the previous offsets."""
         del target
         if not change.before:
             return "run `ktui connector reset-offsets` (the connector currently has no offsets)."
@@ -82,6 +83,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         return replace(outcome, notes=(*outcome.notes, *notes))
 
     async def has_come(self, change: C) -> bool:
+        """Read the connector's offsets and return whether they reflect the change."""
         return self.are_so(change, await change.worker.offsets(change.connector))
 
     @abstractmethod
@@ -89,4 +91,5 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
         """Return whether the connector's current offsets reflect the change."""
 
     def has_taken_effect(self, found: Connector | None) -> bool:
+        """Return whether the connector exists and is stopped."""
         return found is not None and found.state == STOPPED

@@ -157,7 +157,7 @@ class SendBack(Change):
 
     @property
     def transactional_id(self) -> str:
-        """Return the transactional ID. All users share it, so that each run ends the previous run's open transaction."""
+        """Return the transactional ID, which all runs share so that each ends the previous open transaction."""
         return f"ktui-send-back-{self.topic}"
 
 

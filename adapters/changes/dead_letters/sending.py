@@ -151,7 +151,7 @@ class Sending:
         return await self._context.patience.until(poll, lambda ending: ending is not Ending.OPEN)
 
     async def _enqueue(self, prepared: Outgoing) -> None:
-        """Add a record to the current batch and flush when it is full, or send the record alone as its cause's trial."""
+        """Add a record to the batch and flush when it is full, or send the record alone as its cause's trial."""
         cause = prepared.letter.cause
         is_worth_trying = self._choice.causes[cause] > 1 or self.due == 1
         if self._change.wait_s and is_worth_trying and cause not in self._tried_causes:

@@ -1,4 +1,4 @@
-"""Describes the topics that dead letters are sent back to: what they accept, and which partition each record goes to."""
+"""Describes the topics that dead letters are sent back to, and chooses each record's partition."""
 
 from __future__ import annotations
 

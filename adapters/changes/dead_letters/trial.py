@@ -30,7 +30,10 @@ class TrialWatch:
         self._log = log
         self._positions = positions
         self._unwatched = dict(log.faults)
-        """Why a partition's end was unknown at the start. Its new records cannot be told from its old ones."""
+        """The error for each partition whose end offset was unknown at the start.
+
+        New records in these partitions cannot be distinguished from old ones.
+        """
 
     @classmethod
     async def start(cls, context: ApplyContext, topic: str, topic_id: bytes | None) -> TrialWatch:

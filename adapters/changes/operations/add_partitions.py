@@ -83,6 +83,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return {"count": f"must be more than {topic.partition_count}: partitions cannot be removed"}
 
     def check(self, change: AddPartitions) -> None:
+        """Raise ConfigError if the partition count is out of range."""
         if not 1 <= change.count <= MAX_INT32:
             raise ConfigError(
                 f"The number of partitions must be from 1 to {MAX_INT32:,}, not {change.count:,}."
@@ -131,14 +132,17 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         )
 
     def parameters(self, plan: Plan, change: AddPartitions) -> Mapping[str, object]:
+        """Return the old and new partition counts and the assignment for the audit log."""
         before = None if plan.impact is None else plan.impact.partitions
         assignment = None if change.assignment is None else format_assignment(change.assignment)
         return {"partitions": change.count, "before": before, "assignment": assignment}
 
     async def recheck(self, admin: AdminClient, change: AddPartitions) -> None:
+        """Raise RequestError if the topic has been deleted or recreated since planning."""
         await still_the_same(admin, change.topic, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeResult:
+        """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         result = await _send_request(admin, change, timeout_s, validate_only=True)
         if result.code:
             raise _request_error(change, result)

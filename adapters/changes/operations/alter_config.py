@@ -105,6 +105,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
     done = "changed"
 
     def check(self, change: AlterConfig) -> None:
+        """Raise ConfigError if the change is empty, or both sets and deletes a key."""
         if not change.sets and not change.deletes:
             raise ConfigError(
                 "No changes specified. Pass NAME=VALUE to set a config, or a config name to delete."
@@ -141,13 +142,16 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return (await draft_and_way_back(context, change))[0]
 
     def parameters(self, plan: Plan, change: AlterConfig) -> Mapping[str, object]:
+        """Return the set and deleted configs for the audit log, with secrets hidden."""
         return {"set": _redacted_values(change), "delete": list(change.deletes)}
 
     async def recheck(self, admin: AdminClient, change: AlterConfig) -> None:
+        """Raise RequestError if the change is for a topic that has been deleted or recreated since planning."""
         if change.owner.kind is ResourceType.TOPIC:
             await still_the_same(admin, change.owner.name, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
+        """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         result = await _send_request(admin, change, timeout_s, validate_only=True)
         if result.code:
             raise refusal_of(change, result)
@@ -235,7 +239,7 @@ def proof_of(
 async def _send_request(
     admin: AdminClient, change: AlterConfig, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
-    """Send IncrementalAlterConfigs to the affected broker, or to the controller for topics and cluster-wide defaults."""
+    """Send IncrementalAlterConfigs to the affected broker, or else to the controller."""
     owner = change.owner
 
     async def send(link: Link) -> ChangeResult:

@@ -86,6 +86,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         return alter_configs_of(owners_of(*values["whose"]), parse_configs(values["sets"]), values["deletes"])
 
     def check(self, change: AlterConfigs) -> None:
+        """Raise ConfigError unless one valid change applies to an allowed number of topics."""
         if not 2 <= len(change.topics) <= MOST:
             raise ConfigError(f"A bulk change requires 2 to {MOST} topics, not {len(change.topics)}.")
         first = change.topics[0]
@@ -124,6 +125,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         )
 
     def parameters(self, plan: Plan, change: AlterConfigs) -> Mapping[str, object]:
+        """Return the set and deleted configs for the audit log, with secrets hidden."""
         return _SINGLE_OPERATION.parameters(plan, change.topics[0])
 
     async def recheck(self, admin: AdminClient, change: AlterConfigs) -> None:
@@ -131,6 +133,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         await asyncio.gather(*(_SINGLE_OPERATION.recheck(admin, topic) for topic in change.topics))
 
     async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
+        """Send the request in validate-only mode. Raises RequestError if any topic is rejected."""
         results = await _send_request(admin, change, timeout_s, validate_only=True)
         errors = _errors_by_topic(change, results)
         if errors:

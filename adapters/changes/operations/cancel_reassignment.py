@@ -87,6 +87,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         return CancelReassignment(dict(values["partitions"]))
 
     def check(self, change: CancelReassignment) -> None:
+        """Raise ConfigError if no partitions are given."""
         if not any(change.partitions.values()):
             raise ConfigError("No partitions were specified, or no reassignment is in progress.")
 
@@ -129,6 +130,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         )
 
     def parameters(self, plan: Plan, change: CancelReassignment) -> Mapping[str, object]:
+        """Return the affected partitions for the audit log."""
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: CancelReassignment) -> Evidence:

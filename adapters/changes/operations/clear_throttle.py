@@ -104,6 +104,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         )
 
     def parameters(self, plan: Plan, change: ClearThrottle) -> Mapping[str, object]:
+        """Return the throttled brokers and topics for the audit log."""
         return {"brokers": list(change.brokers), "topics": list(change.topics)}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: ClearThrottle) -> Evidence:

@@ -83,6 +83,7 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         return await create_acls(link, entries)
 
     def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
+        """Return whether all the entries are among the cluster's current ACLs, given in `there`."""
         return set(entries) <= set(there)
 
 

@@ -81,6 +81,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         )
 
     async def send(self, context: ApplyContext, plan: Plan, change: CreateConnector) -> str | None:
+        """Ask the worker to create the connector. Return the reason if the response was lost, or None."""
         context.sent(plan)
         _, lost = await context.told(
             change.worker.create(change.connector, change.values, change.initial_state)
@@ -88,6 +89,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         return lost
 
     def proof(self, change: CreateConnector) -> Proof[Values]:
+        """Return a `Proof` that the connector exists with the requested configuration."""
         return has_values(change, change.values)
 
 

@@ -60,9 +60,11 @@ class CreateTopicOperation(Operation[CreateTopic]):
         return topic_asked(values)
 
     def faults(self, snapshot: ClusterSnapshot, change: CreateTopic) -> Mapping[str, str]:
+        """Return the form's error messages by field, using what is already known about the cluster."""
         return {**dict(cluster_faults(snapshot, change)), **create_faults(change)}
 
     def check(self, change: CreateTopic) -> None:
+        """Raise ConfigError if the requested name or settings are invalid."""
         check_create(change)
 
     def subject(self, change: CreateTopic) -> Subject:
@@ -98,6 +100,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         )
 
     def parameters(self, plan: Plan, change: CreateTopic) -> Mapping[str, object]:
+        """Return the requested topic settings for the audit log."""
         return {
             "partitions": change.partitions,
             "replication_factor": change.replication_factor,

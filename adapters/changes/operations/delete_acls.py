@@ -75,12 +75,14 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
         )
 
     async def recheck(self, admin: AdminClient, change: DeleteAcls) -> None:
+        """Raise RequestError if any of the ACLs no longer exists."""
         _check_acls_exist(change, await rules_now(admin))
 
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
         return await delete_acls(link, entries)
 
     def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
+        """Return whether none of the entries is among the cluster's current ACLs, given in `there`."""
         return set(there).isdisjoint(entries)
 
 

@@ -33,4 +33,5 @@ class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
     )
 
     def has_taken_effect(self, found: Connector | None) -> bool:
+        """Return whether the connector no longer exists."""
         return found is None

@@ -60,6 +60,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         return Subject(SubjectKind.GROUP, (change.group,))
 
     def topics(self, change: DeleteGroup) -> Collection[str]:
+        """Return the topics on which the group has committed offsets."""
         return change.topics
 
     def confirmation(self, change: DeleteGroup) -> Confirmation:
@@ -91,6 +92,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         )
 
     def parameters(self, plan: Plan, change: DeleteGroup) -> Mapping[str, object]:
+        """Return the plan's facts for the audit log."""
         return {"facts": list(plan.facts)}
 
     async def recheck(self, admin: AdminClient, change: DeleteGroup) -> None:

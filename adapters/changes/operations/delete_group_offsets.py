@@ -60,6 +60,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     did = "deleted"
 
     def check(self, change: DeleteGroupOffsets) -> None:
+        """Raise ConfigError if no topics are given."""
         if not change.topics:
             raise ConfigError("Specify the topics whose offsets you want to delete.")
 
@@ -96,9 +97,11 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         )
 
     def parameters(self, plan: Plan, change: DeleteGroupOffsets) -> Mapping[str, object]:
+        """Return the topics and the deleted offsets for the audit log."""
         return {"topics": list(change.topics), "offsets": [list(entry) for entry in change.offsets]}
 
     async def recheck(self, admin: AdminClient, change: DeleteGroupOffsets) -> None:
+        """Raise RequestError if the group has started to consume any of the topics."""
         _check_topics_not_consumed(
             await group_there(admin, change.group), change, f"{change.group} was not changed"
         )
@@ -114,6 +117,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return await delete_offsets(link, change.group, self.keys(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
+        """Return whether the group no longer has any of the deleted offsets."""
         state = await group_there(admin, change.group)
         return state.offsets.keys().isdisjoint(self.keys(change))
 

@@ -94,6 +94,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         return DeleteRecords(values["topic"], time_ms=until.ms, partitions=partitions, zone=until.zone)
 
     def check(self, change: DeleteRecords) -> None:
+        """Raise ConfigError unless there is exactly one cutoff: a non-negative offset or a time."""
         if (change.offset is None) == (change.time_ms is None):
             raise ConfigError("Specify the offset or time before which to delete records.")
         if change.offset is not None and change.offset < 0:
@@ -146,6 +147,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         )
 
     def parameters(self, plan: Plan, change: DeleteRecords) -> Mapping[str, object]:
+        """Return the requested cutoff and each partition's new start offset for the audit log."""
         return {
             "offset": change.offset,
             "time_ms": change.time_ms,
@@ -153,6 +155,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         }
 
     async def recheck(self, admin: AdminClient, change: DeleteRecords) -> None:
+        """Raise RequestError if the topic has been deleted or recreated since planning."""
         await still_the_same(admin, change.topic, change.topic_id)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteRecords) -> Evidence:

@@ -114,6 +114,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
     typed_again = ("SUBJECT", "Confirm without a prompt by repeating the subject name.")
 
     def check(self, change: DeleteSchema) -> None:
+        """Raise ConfigError if the version is 0."""
         if change.version == 0:
             raise ConfigError("Version 0 does not exist. Versions start at 1.")
 

@@ -107,6 +107,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         )
 
     def parameters(self, plan: Plan, change: DeleteTopic) -> Mapping[str, object]:
+        """Return the topic's ID, partition count, replication factor and size for the audit log."""
         assert plan.impact is not None
         return {
             "topic_id": topic_id_text(change.topic_id),

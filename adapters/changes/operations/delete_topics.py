@@ -54,6 +54,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return DeleteTopics(tuple(map(DeleteTopic, values["topics"])))
 
     def check(self, change: DeleteTopics) -> None:
+        """Raise ConfigError if there are too few or too many topics for a bulk deletion."""
         if not 2 <= len(change.topics) <= MOST:
             raise ConfigError(f"A bulk deletion requires 2 to {MOST} topics, not {len(change.topics)}.")
 
@@ -91,6 +92,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         )
 
     def parameters(self, plan: Plan, change: DeleteTopics) -> Mapping[str, object]:
+        """Return the topic IDs, total partition count and total size for the audit log."""
         return {
             "topic_ids": {topic.name: topic_id_text(topic.topic_id) for topic in change.topics},
             "partitions": None if plan.impact is None else plan.impact.partitions,

@@ -76,6 +76,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         return EditConnector(values["worker"], values["connector"], sets, values["deletes"])
 
     def check(self, change: EditConnector) -> None:
+        """Raise ConfigError if the change neither sets nor removes a config."""
         if not change.sets and not change.deletes:
             raise ConfigError("No changes specified. Set or remove at least one config.")
 
@@ -133,9 +134,11 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     def body(self, change: EditConnector) -> Secret:
+        """Return the complete new configuration as the JSON request body."""
         return configured(change.after)
 
     def proof(self, change: EditConnector) -> Proof[Values]:
+        """Return a `Proof` that the connector has the new configuration."""
         return has_values(change, change.after)
 
 

@@ -1,4 +1,4 @@
-"""Runs a preferred leader election, which makes each partition's first replica its leader if that replica is in sync."""
+"""Runs a preferred leader election, which moves leadership to each partition's first replica if it is in sync."""
 
 from __future__ import annotations
 
@@ -67,6 +67,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     )  # fmt: skip
 
     def check(self, change: ElectLeaders) -> None:
+        """Raise ConfigError if there are no partitions or too many."""
         count = sum(map(len, change.partitions.values()))
         if not count:
             raise ConfigError(
@@ -117,6 +118,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         )
 
     def parameters(self, plan: Plan, change: ElectLeaders) -> Mapping[str, object]:
+        """Return the affected partitions for the audit log."""
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: ElectLeaders) -> Evidence:

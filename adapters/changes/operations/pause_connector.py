@@ -25,4 +25,5 @@ class PauseConnectorOperation(ConnectorOperation[PauseConnector]):
     undone_by = "resume"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
+        """Return whether the connector is paused and none of its tasks is running."""
         return found is not None and found.state == PAUSED and not found.running

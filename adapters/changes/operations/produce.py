@@ -164,6 +164,7 @@ class ProduceOperation(Operation[Produce]):
         )
 
     def parameters(self, plan: Plan, change: Produce) -> Mapping[str, object]:
+        """Return the source of the records for the audit log."""
         return {"origin": change.origin}
 
     async def recheck(self, admin: AdminClient, change: Produce) -> None:

@@ -103,6 +103,7 @@ class ReassignOperation(Operation[Reassign]):
         return Reassign({}, values["throttle"], wanted=wanted)
 
     def check(self, change: Reassign) -> None:
+        """Raise ConfigError if there are no moves or too many, or if the throttle or a replica list is invalid."""
         if not change.moves and change.drained is None and change.wanted is NOTHING_WANTED:
             raise ConfigError(_NOTHING_TO_REASSIGN)
         if len(change.moves) > MOST:
@@ -191,10 +192,12 @@ class ReassignOperation(Operation[Reassign]):
         )
 
     def parameters(self, plan: Plan, change: Reassign) -> Mapping[str, object]:
+        """Return the new replica assignments and the throttle for the audit log."""
         moves = {f"{topic}-{index}": list(new) for (topic, index), new in change.moves.items()}
         return {"moves": moves, "throttle": change.throttle}
 
     async def recheck(self, admin: AdminClient, change: Reassign) -> None:
+        """Raise RequestError if any partition's replicas have changed since planning."""
         if change.before is not None:
             await refuse_other_replicas(admin, change.before)
 
@@ -239,7 +242,7 @@ class ReassignOperation(Operation[Reassign]):
     async def _send(
         self, context: ApplyContext, change: Reassign
     ) -> tuple[dict[TopicPartition, ChangeResult] | None, str | None]:
-        """Send AlterPartitionReassignments, and return the per-partition results or the reason the response was lost."""
+        """Send AlterPartitionReassignments, and return the results or the reason why the response was lost."""
         moves: dict[str, dict[int, Replicas | None]] = {}
         for (topic, index), new in change.moves.items():
             moves.setdefault(topic, {})[index] = new

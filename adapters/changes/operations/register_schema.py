@@ -120,6 +120,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         )
 
     def parameters(self, plan: Plan, change: RegisterSchema) -> Mapping[str, object]:
+        """Return the registry's URL, the plan's facts and the schema's file name for the audit log."""
         return {**super().parameters(plan, change), "file": change.file}
 
     async def apply(self, context: ApplyContext, plan: Plan, change: RegisterSchema) -> Evidence:

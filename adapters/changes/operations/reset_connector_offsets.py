@@ -32,5 +32,6 @@ class ResetConnectorOffsetsOperation(ConnectorOffsetsOperation[ResetConnectorOff
         return (f"{entry.where}   {entry.told} → none" for entry in change.before)
 
     def are_so(self, change: ResetConnectorOffsets, offsets: Offsets) -> bool:
+        """Return whether all the connector's offsets have been cleared."""
         del change
         return all(entry.offset is None for entry in offsets)

@@ -106,6 +106,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         )
 
     def check(self, change: ResetOffsets) -> None:
+        """Raise ConfigError if the group name is empty, the target is negative or a skip names no partition."""
         if not change.group:
             raise ConfigError("Specify a group name.")
         if change.aim is not ResetTarget.SHIFT and change.value < 0:
@@ -171,6 +172,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         )
 
     def parameters(self, plan: Plan, change: ResetOffsets) -> Mapping[str, object]:
+        """Return the reset target and each partition's old and new offset for the audit log."""
         return {
             "aim": change.aim.value,
             "value": change.value if change.aim in NEEDS_VALUE else None,
@@ -185,6 +187,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return replace(change, only=tuple((topic, None) for topic in topics))
 
     async def recheck(self, admin: AdminClient, change: ResetOffsets) -> None:
+        """Raise RequestError if the group now has active members."""
         refuse_live(await _describe_group(admin, change), f"{change.group} was not changed")
 
     def topics(self, change: ResetOffsets) -> Collection[str]:
@@ -198,6 +201,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         return await commit_offsets(link, change.group, _new_offsets(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: ResetOffsets) -> bool:
+        """Return whether the group's committed offsets match the planned ones."""
         return _new_offsets(change).items() <= (await _fetch_committed_offsets(admin, change.group)).items()
 
     def sentence(self, change: ResetOffsets) -> str:

@@ -33,6 +33,7 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
     undone_by = "pause"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
+        """Return whether the connector has left the paused or stopped state and no task is paused."""
         if found is None or found.state in (PAUSED, STOPPED, *BETWEEN):
             return False
         return all(task.state != PAUSED for task in found.tasks)

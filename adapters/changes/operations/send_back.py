@@ -112,6 +112,7 @@ class SendBackOperation(Operation[SendBack]):
     )  # fmt: skip
 
     def check(self, change: SendBack) -> None:
+        """Raise ConfigError if a cause ID, the limit, rate, wait, partitioner or target topic is invalid."""
         for cause in change.causes:
             if not _CAUSE_ID_PATTERN.fullmatch(cause):
                 raise ConfigError(
@@ -149,6 +150,7 @@ class SendBackOperation(Operation[SendBack]):
         return YES
 
     def undone(self, change: SendBack) -> str:
+        """Return the phrase that reports that no dead letters were sent back."""
         return f"No dead letters from {change.topic} were sent back"
 
     def words(self, change: SendBack) -> tuple[str, ...]:
@@ -212,6 +214,7 @@ class SendBackOperation(Operation[SendBack]):
         )
 
     def parameters(self, plan: Plan, change: SendBack) -> Mapping[str, object]:
+        """Return the topics, record counts, causes, rate and transactional ID for the audit log."""
         assert change.choice is not None
         return {
             "from": change.topic,
@@ -223,11 +226,13 @@ class SendBackOperation(Operation[SendBack]):
         }
 
     async def recheck(self, admin: AdminClient, change: SendBack) -> None:
+        """Raise RequestError if a target topic has been deleted or recreated since planning."""
         assert change.choice is not None
         for target in change.choice.written_to:
             await topic_there(admin, target.topic.name, target.topic.id)
 
     def interrupted(self, change: SendBack, stage: ChangeStage) -> str:
+        """Return a message that says how many records were sent before the interruption."""
         if stage is ChangeStage.CHECKING:
             return super().interrupted(change, stage)
         return f"Interrupted. {_sent_summary(change)}. {GOES_ON}"

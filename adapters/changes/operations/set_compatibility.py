@@ -70,6 +70,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         )
 
     def check(self, change: SetCompatibility) -> None:
+        """Raise ConfigError if the level is not valid for this subject or registry."""
         known = RULES if change.subject is None else (*RULES, INHERITED)
         if change.rule not in known:
             raise ConfigError(
@@ -133,6 +134,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         )
 
     async def recheck(self, admin: AdminClient, change: SetCompatibility) -> None:
+        """Raise RequestError if the level has changed since planning."""
         if await in_thread(change.now) != change.before:
             raise changed_meanwhile(change.text, "changed")
 

@@ -47,6 +47,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
         return SetConnectorOffsets(values["worker"], values["connector"], offsets)
 
     def check(self, change: SetConnectorOffsets) -> None:
+        """Raise ConfigError if no offsets are given."""
         if not change.offsets:
             raise ConfigError("No offsets specified. Pass a FILE or --offset TOPIC:PARTITION=OFFSET.")
 
@@ -64,6 +65,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
                 yield f"{entry.where}   {'none' if current is None else current.told} → {entry.told}"
 
     def body(self, change: SetConnectorOffsets) -> Secret:
+        """Return the new offsets as the JSON request body."""
         return Secret(json.dumps({"offsets": [entry.document for entry in change.offsets]}))
 
     def are_so(self, change: SetConnectorOffsets, offsets: Offsets) -> bool:

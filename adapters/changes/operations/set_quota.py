@@ -64,6 +64,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         return SetQuota(entity_of(values), limits_of(values))
 
     def check(self, change: SetQuota) -> None:
+        """Raise ConfigError if the entity is invalid, no quota is given or a quota does not apply to the entity."""
         super().check(change)
         if not change.limits:
             raise ConfigError("Specify at least one quota to set.")
@@ -86,6 +87,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         return limits_text(change.limits)
 
     async def limits(self, admin: AdminClient, change: SetQuota) -> Limits:
+        """Return the requested quota values."""
         return change.limits
 
     async def plan(self, context: PlanContext, change: SetQuota) -> Draft:

@@ -85,6 +85,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     unknown = "It is unknown whether the password of {} was set. It is safe to set it again."
 
     def check(self, change: SetUser) -> None:
+        """Raise ConfigError if the user name, a mechanism, the password or the iteration count is invalid."""
         super().check(change)
         if not change.password:
             raise ConfigError("A password is required.")

@@ -30,4 +30,5 @@ class StopConnectorOperation(ConnectorOperation[StopConnector]):
     undone_by = "resume"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
+        """Return whether the connector is stopped and has no tasks."""
         return found is not None and found.state == STOPPED and not found.tasks

@@ -76,6 +76,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         )
 
     def parameters(self, plan: Plan, change: UnregisterBroker) -> Mapping[str, object]:
+        """Return no extra audit details, since the subject already names the broker."""
         return {}
 
     async def recheck(self, admin: AdminClient, change: UnregisterBroker) -> None:

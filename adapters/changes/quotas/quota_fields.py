@@ -1,4 +1,4 @@
-"""The input fields of quota changes, which select an entity and its quotas, and conversions to and from their values."""
+"""The input fields of quota changes, and conversions between their values and quota entities or limits."""
 
 from __future__ import annotations
 

@@ -50,12 +50,14 @@ class QuotaOperation(Operation[Q]):
     """The past-tense verb that starts the success message, such as `Set`."""
 
     def check(self, change: Q) -> None:
+        """Raise ConfigError if the quota entity is invalid."""
         check_entity(change.entity)
 
     def subject(self, change: Q) -> Subject:
         return Subject(SubjectKind.QUOTA, (entity_text(change.entity),))
 
     def parameters(self, plan: Plan, change: Q) -> Mapping[str, object]:
+        """Return the new and previous quotas for the audit log."""
         return {"limits": dict(change.limits), "before": dict(change.before or {})}
 
     @abstractmethod
@@ -80,6 +82,7 @@ class QuotaOperation(Operation[Q]):
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
+        """Send the request in validate-only mode. Raises RequestError if it is rejected."""
         limits = await self.limits(admin, change)
         result = await _send_request(admin, change.entity, limits, timeout_s, validate_only=True)
         if result.code:

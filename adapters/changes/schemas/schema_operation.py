@@ -56,4 +56,5 @@ class SchemaOperation(Operation[C]):
         return possible_topics(change.subject) if topic is None else (topic,)
 
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
+        """Return the registry's URL and the plan's facts for the audit log."""
         return {"registry": change.registry.url, "facts": list(plan.facts)}

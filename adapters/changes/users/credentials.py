@@ -77,6 +77,7 @@ class CredentialsOperation(Operation[C]):
     """The message for a lost response whose outcome cannot be verified. `{}` stands for the user name."""
 
     def check(self, change: C) -> None:
+        """Raise ConfigError if the user name is empty or a mechanism is unknown."""
         if not change.user:
             raise ConfigError("A user name is required.")
         for name in change.mechanisms:
@@ -87,6 +88,7 @@ class CredentialsOperation(Operation[C]):
         return Subject(SubjectKind.USER, (change.user,))
 
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
+        """Return the iteration counts before and after the change for the audit log."""
         return {"before": dict(change.before or {}), "after": dict(self.after(change, change.mechanisms))}
 
     @abstractmethod
