@@ -60,12 +60,12 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         return ("connector", self.verb, change.connector, change.file, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: CreateConnector) -> Draft:
-        worker, undone = change.worker, f"{change.connector} was not created"
+        worker, prefix = change.worker, f"{change.connector} was not created"
         await refuse_other_cluster(worker, context.identity.cluster_id)
         await _check_name_is_free(change)
         configuration = await worker.declared(change.values)
         values = configuration.meant(change.values)
-        await refuse_invalid(worker, change.connector, values, undone)
+        await refuse_invalid(worker, change.connector, values, prefix)
         initial_state = (
             () if change.initial_state is None else (f"initial state: {change.initial_state.lower()}",)
         )

@@ -100,11 +100,11 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
         Other clients can commit offsets for a group even while it has no members.
         """
-        state, undone = await group_there(admin, change.group), f"{change.group} was not deleted"
-        refuse_live(state, undone)
+        state, prefix = await group_there(admin, change.group), f"{change.group} was not deleted"
+        refuse_live(state, prefix)
         if new_topics := sorted(set(_committed_topics(state)) - set(change.topics)):
             text = (
-                f"{undone}: it has gained offsets on {new_topics[0]} since the plan was made. Review the group and try "
+                f"{prefix}: it has gained offsets on {new_topics[0]} since the plan was made. Review the group and try "
                 "again."
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
@@ -153,6 +153,6 @@ async def _is_deleted(admin: AdminClient, group: str) -> bool:
 
 def _request_error(change: DeleteGroup, result: ChangeResult) -> RequestError:
     """Convert a failed DeleteGroups result into a RequestError."""
-    undone = f"{change.group} was not deleted"
-    message = f"{undone}: it now has active members." if result.code in LIVE else None
-    return refusal_error(result, undone, message, needs=f"Delete on group {change.group}")
+    prefix = f"{change.group} was not deleted"
+    message = f"{prefix}: it now has active members." if result.code in LIVE else None
+    return refusal_error(result, prefix, message, needs=f"Delete on group {change.group}")

@@ -77,15 +77,15 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     async def plan(self, context: PlanContext, change: DeleteGroupOffsets) -> Draft:
         state = await group_there(context.admin, change.group)
-        undone = f"{change.group} was not changed"
-        refuse_share(state, undone)
-        _check_topics_not_consumed(state, change, undone)
-        await refuse_hidden(context.admin, state, change.topics, undone)
+        prefix = f"{change.group} was not changed"
+        refuse_share(state, prefix)
+        _check_topics_not_consumed(state, change, prefix)
+        await refuse_hidden(context.admin, state, change.topics, prefix)
         chosen = tuple(
             (*key, offset) for key, offset in sorted(state.offsets.items()) if key[0] in change.topics
         )
         if not chosen:
-            text = f"{undone}: it has no offsets for {', '.join(change.topics)}."
+            text = f"{prefix}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
         return Draft(
             replace(change, offsets=chosen),

@@ -122,8 +122,8 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         if change.time_ms is not None:
             emptied = {(topic.name, i): bound for i, bound in bounds.items() if bound[1] == bound[2]}
             firsts, lasts = ({key: bound[position] for key, bound in emptied.items()} for position in (0, 2))
-            undone = f"{change.topic} was not changed"
-            await refuse_without_times(context.admin, {topic.name: topic}, firsts, lasts, undone)
+            prefix = f"{change.topic} was not changed"
+            await refuse_without_times(context.admin, {topic.name: topic}, firsts, lasts, prefix)
         before = {i: cutoff for i, (first, cutoff, end) in bounds.items() if cutoff > first}
         overrides = or_none(await best_effort(context.admin.overrides(change.topic))) or {}
         policy = overrides.get("cleanup.policy", "")

@@ -132,24 +132,24 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 
         In any registry, deleting a referenced schema would leave the schemas that use it unreadable.
         """
-        undone = f"{change.text} was not deleted"
+        prefix = f"{change.text} was not deleted"
         active = await in_thread(partial(change.left, with_deleted=False))
         versions = await change.kept()
         if not versions:
-            raise RequestError(404, "NOT_IN_REGISTRY", f"{undone}: it is not in the registry.")
+            raise RequestError(404, "NOT_IN_REGISTRY", f"{prefix}: it is not in the registry.")
         if not active and not change.for_good:
-            raise NothingToDo(f"{undone}: it is already soft-deleted and can only be deleted permanently.")
+            raise NothingToDo(f"{prefix}: it is already soft-deleted and can only be deleted permanently.")
         referrer = await best_effort(change.user_of(versions), within_s=context.target.timeout_s)
         if referrer is not UNKNOWN and referrer is not None:
-            raise RequestError(422, "REFERENCE_EXISTS", f"{undone}: it is referenced by {referrer}.")
+            raise RequestError(422, "REFERENCE_EXISTS", f"{prefix}: it is referenced by {referrer}.")
         if change.registry.deletes_for_good_only and not change.for_good:
             text = (
-                f"{undone}: this registry only supports permanent deletion (--permanent), after which records "
+                f"{prefix}: this registry only supports permanent deletion (--permanent), after which records "
                 "written with the schema can no longer be decoded."
             )
             raise RequestError(0, "ONLY_FOR_GOOD", text)
         if referrer is UNKNOWN and change.for_good:
-            text = f"{undone}: the registry did not report whether other schemas reference it."
+            text = f"{prefix}: the registry did not report whether other schemas reference it."
             raise RequestError(0, "REFERENCES_UNKNOWN", text)
         warnings = (
             ["Records written with this schema can no longer be decoded once it is deleted."]

@@ -89,13 +89,13 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         return ("connector", self.verb, change.connector, *pairs, *deletes, *change.worker.words)
 
     async def plan(self, context: PlanContext, change: EditConnector) -> Draft:
-        worker, undone = change.worker, f"{change.connector} was not changed"
+        worker, prefix = change.worker, f"{change.connector} was not changed"
         await refuse_other_cluster(worker, context.identity.cluster_id)
         current = await worker.configuration(change.connector)
         after = current.changed(change.sets, change.deletes)
         if after == current.values:
-            raise NothingToDo(f"{undone}: it already has these values.")
-        await refuse_invalid(worker, change.connector, after, undone)
+            raise NothingToDo(f"{prefix}: it already has these values.")
+        await refuse_invalid(worker, change.connector, after, prefix)
         sets = {name: value for name, value in after.items() if current.values.get(name) != value}
         deletes = tuple(name for name in current.values if name not in after)
         change = replace(change, sets=sets, deletes=deletes, before=current, after=after)

@@ -99,16 +99,16 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
 
     async def plan(self, context: PlanContext, change: RegisterSchema) -> Draft:
         """Plan the registration. Raises RequestError if the schema is already registered or is incompatible."""
-        undone = f"{change.file} was not registered"
+        prefix = f"{change.file} was not registered"
         latest = await _latest_version(change)
         existing_version = await _find_version(change, latest)
         if existing_version is not None:
-            raise NothingToDo(f"{undone}: it is already version {existing_version} of {change.subject}.")
+            raise NothingToDo(f"{prefix}: it is already version {existing_version} of {change.subject}.")
         candidate = Candidate(change.text, change.kind, change.uses)
         found = await in_thread(partial(check, change.registry, change.subject, candidate))
         if found.reason is not None:
             raise RequestError(
-                409, "INCOMPATIBLE", f"{undone}: it violates {found.rule} compatibility: {found.reason}."
+                409, "INCOMPATIBLE", f"{prefix}: it violates {found.rule} compatibility: {found.reason}."
             )
         summary = "new subject" if latest is None else f"follows version {latest.number} ({found.rule})"
         return Draft(

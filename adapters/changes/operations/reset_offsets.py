@@ -133,19 +133,19 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         )  # fmt: skip
 
     async def plan(self, context: PlanContext, change: ResetOffsets) -> Draft:
-        undone = f"{change.group} was not changed"
+        prefix = f"{change.group} was not changed"
         state = await _describe_group(context.admin, change)
-        refuse_share(state, undone)
-        refuse_live(state, undone)
+        refuse_share(state, prefix)
+        refuse_live(state, prefix)
         topics = await _describe_topics(context.admin, change, state.offsets)
         keys, warnings = _select_partitions(change, state.offsets, topics)
         if not keys:
             known = state.unseen or "it has no committed offsets"
-            text = f"{undone}: {known}. Specify a topic to set offsets for."
+            text = f"{prefix}: {known}. Specify a topic to set offsets for."
             raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
         targets = await _compute_target_offsets(context.admin, change, keys, topics, state.offsets)
         if change.aim is ResetTarget.OFFSET:
-            refuse_moment(change.value, targets.ends.values(), undone, "--to-time")
+            refuse_moment(change.value, targets.ends.values(), prefix, "--to-time")
         moves = tuple(
             Move(*key, state.offsets.get(key), offset)
             for key, offset in targets.offsets.items()

@@ -82,18 +82,18 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     async def recheck(self, admin: AdminClient, change: UnregisterBroker) -> None:
         """Raise RequestError if the cluster uses ZooKeeper, or the broker is up or known not to be registered."""
         identity = await admin.identity()
-        undone = f"Broker {change.broker} was not unregistered"
+        prefix = f"Broker {change.broker} was not unregistered"
         if identity.mode is Mode.ZOOKEEPER:
-            text = f"{undone}: in ZooKeeper mode, a broker is unregistered automatically when it stops."
+            text = f"{prefix}: in ZooKeeper mode, a broker is unregistered automatically when it stops."
             raise RequestError(ErrorCode.UNSUPPORTED_VERSION, "UNSUPPORTED_VERSION", text)
         if change.broker in identity.brokers:
-            text = f"{undone}: it is still up. Reassign its partitions and stop it first."
+            text = f"{prefix}: it is still up. Reassign its partitions and stop it first."
             raise RequestError(ErrorCode.INVALID_REQUEST, "INVALID_REQUEST", text)
         if await best_effort(_is_registered(admin, change.broker)) is False:
             raise RequestError(
                 ErrorCode.BROKER_ID_NOT_REGISTERED,
                 "BROKER_ID_NOT_REGISTERED",
-                f"{undone}: it is not registered.",
+                f"{prefix}: it is not registered.",
             )
 
     async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:
