@@ -119,8 +119,8 @@ class Sending:
         for reason, count in self.left.items():
             if reason in self._rejected:
                 letters = self._rejected[reason][1]
-                description = f"{counted(count, 'dead letter')} from {self._change.topic} ({_format_positions(letters)})"
-                self.notes.append(f"The broker rejected {description}: {reason}.")
+                records = f"{counted(count, 'dead letter')} from {self._change.topic} ({_format_positions(letters)})"
+                self.notes.append(f"The broker rejected {records}: {reason}.")
             else:
                 self.notes.append(f"{counted(count, 'dead letter')} could not be sent: {reason}.")
         if self._rejected and not self._tally.sent:
