@@ -79,7 +79,7 @@ class ConnectorOperation(Operation[C]):
         return Draft(
             change,
             request=f"{method} /connectors/{change.connector}{action}",
-            receiver=f"{change.worker.url}, which forwards it to the leader worker",
+            receiver=f"{change.worker.url}, which forwards the request to the leader worker",
             undo=self.undo(change, context.target),
             facts=(f"{found.kind} {found.name}   {found.state.lower()}, {_task_summary(found)}",),
         )

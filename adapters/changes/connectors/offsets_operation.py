@@ -22,7 +22,7 @@ from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.frozen import frozen
 
 _EXTERNAL_OFFSETS_NOTE: Final = (
-    "This connector may also store offsets in an external system. Change those separately."
+    "This connector may also store offsets in an external system. Change those offsets separately."
 )
 Offsets = tuple[SourceOffset, ...]
 

@@ -353,7 +353,7 @@ async def _rejection_reason(target: TargetTopic, record: NewRecord, size: int) -
     too_large = f"the record exceeds {limit:,} bytes even when compressed"
     if target.largest_batch is None:
         return f"{too_large}, and ktui could not read max.message.bytes for {name}"
-    return f"{too_large}, which is the limit of {name} (max.message.bytes)"
+    return f"{too_large} (max.message.bytes of {name})"
 
 
 async def _find_lost_mask(

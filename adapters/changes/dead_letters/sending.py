@@ -35,8 +35,8 @@ _BATCHES_PER_SECOND: Final = 4
 _MAX_LISTED_RECORDS: Final = 5
 GOES_ON: Final = "Run the same command again to send the rest."
 _NO_COORDINATOR_HINT: Final = (
-    "Try again when all brokers are up, or use --no-transactions, in which case an interrupted run may send "
-    "records twice."
+    "Try again when all brokers are up, or use --no-transactions. Without transactions, an interrupted run "
+    "may send records twice."
 )
 
 

@@ -38,7 +38,7 @@ def facts(change: SendBack, choice: Choice) -> Iterator[str]:
     trial_count = sum(count > 1 for count in choice.causes.values()) if change.wait_s else 0
     if trial_count:
         first = "One record" if len(choice.causes) == 1 else "One record per cause"
-        rest = "the rest" if len(choice.causes) == 1 else "the rest of that cause"
+        rest = "the rest" if len(choice.causes) == 1 else "the other records with that cause"
         yield f"{first} is sent first as a trial. If it fails again within {change.wait_s}s, ktui skips {rest}."
     if len(choice.letters) > 1:
         seconds = ceil(len(choice.letters) / change.rate) + trial_count * change.wait_s
@@ -54,9 +54,9 @@ def already_sent(change: SendBack, choice: Choice) -> str:
         f"{_already_sent_text(topic, count)}." for topic, count in choice.sent_before_to.most_common()
     ]
     if change.only is not None:
-        sentences.append("Use --resend to send it again.")
+        sentences.append("Use --resend to send the record again.")
     elif choice.sent_elsewhere:
-        sentences.append(f"Use --resend to send to {change.to or 'the source topic'} as well.")
+        sentences.append(f"Use --resend to also send them to {change.to or 'the source topic'}.")
         if unknown := choice.sent_before_to[None]:
             sentences.append(
                 f"--resend also sends the {letters(unknown)} with no recorded target, which may create duplicates."
@@ -102,7 +102,7 @@ def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str
         else:
             yield f"{batch}. The outcome of that batch is unknown, so it may be duplicated."
     if len(choice.letters) >= MOST_LETTERS:
-        yield f"One run sends at most {letters(MOST_LETTERS)}. Run it again to send the rest."
+        yield f"One run sends at most {letters(MOST_LETTERS)}. Run the command again to send the rest."
     yield from staying(choice)
 
 
@@ -151,8 +151,8 @@ def _content_warnings(choice: Choice) -> Iterator[str]:
         )
     if choice.without_headers:
         yield (
-            f"{letters(choice.without_headers)} will be sent without the application's headers. Only the original "
-            "records have those headers, and they are deleted, unreadable or different."
+            f"{letters(choice.without_headers)} will be sent without the application's headers. Those headers "
+            "exist only in the original records, which are deleted, unreadable or different."
         )
 
 
@@ -214,8 +214,9 @@ def _partition_warnings(change: SendBack, target: TargetTopic, choice: Choice) -
     if guessed := choice.guessed[name]:
         reason = "has too few keys to identify" if target.is_sampled else "could not be read to identify"
         yield (
-            f"The partition of {letters(guessed)} is a guess ({target.guess}), because {name} {reason} its "
-            "partitioner. A wrong guess splits a key across two partitions. Use --partitioner to choose one."
+            f"ktui guessed the partition for {letters(guessed)} using {target.guess}, because {name} {reason} "
+            "its partitioner. A wrong guess splits a key across two partitions. Use --partitioner to specify "
+            "the partitioner."
         )
 
 

@@ -93,7 +93,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         for topic in change.topics:
             _SINGLE_OPERATION.check(topic)
             if topic.owner.kind is not ResourceType.TOPIC or steps_of(topic) != steps_of(first):
-                raise ConfigError("A bulk change can only apply the same configs to several topics.")
+                raise ConfigError("A bulk change must apply only to topics, with the same configs for each.")
 
     def subject(self, change: AlterConfigs) -> Subject:
         return Subject.topics(*_topic_names(change.topics))

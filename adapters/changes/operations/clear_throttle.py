@@ -89,7 +89,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             raise NothingToDo("Nothing to do: no broker is throttled.")
         running = await best_effort(running_moves(context.admin, context.target.timeout_s))
         warning = (
-            "It is unknown whether any reassignments are running. If so, they will continue unthrottled."
+            "Could not list the running reassignments. Any running reassignment will continue unthrottled."
             if running is UNKNOWN
             else f"The reassignment of {counted(len(running), 'partition')} is still running and will continue "
             "unthrottled."

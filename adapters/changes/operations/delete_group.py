@@ -80,7 +80,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
             f"{counted(len(state.offsets), 'offset')} on {counted(len(topics), 'topic')} will be deleted"
         )
         if state.unseen is not None:
-            summary = f"The offsets to be deleted cannot all be listed: {state.unseen}"
+            summary = f"Cannot list all the offsets that will be deleted: {state.unseen}"
         elif await may_have_more(context.admin, state):
             summary += ", along with any offsets on topics that you are not authorized to describe"
         return Draft(
@@ -133,7 +133,7 @@ def _committed_topics(state: GroupThere) -> tuple[str, ...]:
 def _undo_text(state: GroupThere) -> str:
     """Return the plan's explanation of whether the deletion can be undone."""
     if state.unseen is not None:
-        return "Offsets that cannot be read cannot be restored."
+        return "not possible. The offsets could not be read, so they cannot be restored."
     if not state.offsets:
         return "The group has no offsets. It is recreated as soon as a consumer joins it."
     reset = "share.auto.offset.reset" if state.listed.type is GroupType.SHARE else "auto.offset.reset"

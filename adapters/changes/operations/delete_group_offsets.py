@@ -90,8 +90,8 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return Draft(
             replace(change, offsets=chosen),
             request=f"OffsetDelete: {change.group}, {counted(len(chosen), 'partition')}",
-            undo="Restore the previous offsets with `ktui group reset`. They are listed in the plan and in the "
-            "audit log.",
+            undo="Restore the previous offsets with `ktui group reset`. The plan and the audit log list those "
+            "offsets.",
             facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
             receiver=state.coordinator_text,
         )

@@ -109,7 +109,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         Field("version", "Version", metavar="[VERSION]", read=whole_number, hint="empty: all versions"),
         Field("for_good", "Permanent",
               "Also delete the schema ID. Records written with it can no longer be decoded.", option="--permanent",
-              is_flag=True, hint="yes: its records can no longer be decoded"),
+              is_flag=True, hint="yes: records that use the schema can no longer be decoded"),
     )  # fmt: skip
     typed_again = ("SUBJECT", "Confirm without a prompt by repeating the subject name.")
 

@@ -81,7 +81,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return Draft(
             DeleteTopic(topic.name, topic.id),
             request=f"DeleteTopics: {topic.name}, {method}",
-            undo="Deleted records cannot be recovered. To recreate the topic empty, run: "
+            undo="Deleted records cannot be recovered. To recreate the topic without them, run: "
             f"{create_line(definition.as_spec(), context.target)}",
             warnings=(
                 *reader_warnings(or_none(readers)),

@@ -77,7 +77,8 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return Draft(
             DeleteTopics(topics),
             request=f"DeleteTopics: {len(topics)} topics, one request each",
-            undo="Each topic's definition is saved, so you can recreate it empty. The records cannot be recovered.",
+            undo="Each topic's definition is saved, so you can recreate the topics. The records cannot be "
+            "recovered.",
             facts=tuple(map(_plan_line, topics, impacts)),
             warnings=tuple(
                 merged_warnings([topic.name for topic in topics], [draft.warnings for draft in drafts])

@@ -94,7 +94,7 @@ class ReassignOperation(Operation[Reassign]):
     reads_snapshot = True
     spares_internal = False
     fields = MOVE_FIELDS
-    intro = "Brokers are chosen by rack, then by load. You review the plan first."
+    intro = "Brokers are chosen by rack, then by load. You can review the plan first."
 
     def asked(self, values: Values) -> Reassign:
         wanted = WantedMoves(values["topics"], **dict([values["how"]]))
@@ -173,8 +173,8 @@ class ReassignOperation(Operation[Reassign]):
         return Draft(
             replace(change, before=current),
             request=f"AlterPartitionReassignments: {counted(len(change.moves), 'partition')}{_throttle_suffix(change)}",
-            undo="Cancel the reassignment while it is running. After it completes, reassign the partitions to the "
-            "brokers shown before the arrows.",
+            undo="While the reassignment is running, cancel it. After it completes, reassign the partitions to "
+            "their previous brokers, shown to the left of the arrows.",
             facts=tuple(_plan_lines(change, current)),
             warnings=(
                 *(() if hidden is None else (hidden.sentence,)),

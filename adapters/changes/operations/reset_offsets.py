@@ -61,11 +61,9 @@ from ktui.frozen import frozen
 _NOT_FOUND: Final = -1
 """The offset that ListOffsets returns for a timestamp after the last record."""
 _MAX_PLAN_LINES: Final = 200
-_UNDO: Final = (
-    "Restore the previous offsets with --to-offset. They are listed in the plan and in the audit log."
-)
+_UNDO: Final = "Restore the previous offsets with --to-offset. The plan and the audit log list those offsets."
 _HIDDEN_OFFSETS_WARNING: Final = (
-    "Any offsets on topics that you are not authorized to describe will not be reset."
+    "Offsets on topics that you are not authorized to describe will not be reset."
 )
 _NEW_GROUP_UNDO: Final = "Delete the group."
 
@@ -86,7 +84,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     )
     did = "reset"
     fields = FIELDS
-    intro = "You review the new offsets first, once the group has no active members."
+    intro = "The group must have no active members. You can review the new offsets before they are committed."
 
     def asked(self, values: Values) -> ResetOffsets:
         (kind, value), only = values["aim"], values["only"]

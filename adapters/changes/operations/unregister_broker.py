@@ -135,6 +135,6 @@ def _plan_warnings(change: UnregisterBroker, share: BrokerShare | None) -> Itera
     )
     if share is not None and share.replicas:
         yield (
-            f"Broker {change.broker} still has {counted(share.replicas, 'replica')} assigned, which will stay "
-            "out of sync until the broker returns or you reassign the partitions."
+            f"Broker {change.broker} still has {counted(share.replicas, 'replica')} assigned. Its replicas "
+            "will stay out of sync until the broker returns or you reassign the partitions."
         )

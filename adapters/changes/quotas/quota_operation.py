@@ -181,7 +181,10 @@ def what_holds_then(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> 
     fallbacks = {key: list(instead(entity, key, quotas)) for key in removed}
     for key, found in fallbacks.items():
         if found:
-            yield f"After this change, its {name_of(key)} is limited only by {quotas_text(key, found)}."
+            yield (
+                f"After this change, the {name_of(key)} is limited only by the quota for "
+                f"{quotas_text(key, found)}."
+            )
     if removed and not any(fallbacks.values()):
         yield "No other quota will apply."
 

@@ -213,8 +213,8 @@ async def test_a_broker_that_is_not_up_may_still_live(stage: Stage) -> None:
     assert plan.warnings == (
         "If broker 9 is only starting up or disconnected, you will have to restart it before it can rejoin "
         "the cluster.",
-        "Broker 9 still has 4 replicas assigned, which will stay out of sync until the broker returns or you "
-        "reassign the partitions.",
+        "Broker 9 still has 4 replicas assigned. Its replicas will stay out of sync until the broker returns "
+        "or you reassign the partitions.",
     )
 
 

@@ -300,7 +300,7 @@ def test_a_few_keys_rule_out_murmur2_and_the_plan_reports_a_guess(stage: Stage) 
     fill(stage, 3, keys[:8], lambda key: crc32(key) % 3)
     for key in keys:
         stage.little.put((DLQ, 0), key, b"again")
-    assert "The partition of 4 dead letters is a guess (crc32)" in plan_text(stage, to="orders")
+    assert "ktui guessed the partition for 4 dead letters using crc32" in plan_text(stage, to="orders")
     stage.send(to="orders")
     assert sent_partitions(stage) == {key: crc32(key) % 3 for key in keys}
 

@@ -180,7 +180,7 @@ async def test_offsets_that_a_connector_keeps_elsewhere_are_pointed_at(
     outcome = await operator.apply(plan, typed="to-s3")
     assert outcome.is_done
     assert outcome.notes == (
-        "This connector may also store offsets in an external system. Change those separately.",
+        "This connector may also store offsets in an external system. Change those offsets separately.",
     )
 
 

@@ -423,6 +423,6 @@ async def test_offsets_that_may_not_be_told_are_not_taken_for_none(stage: Stage)
     assert "you are not authorized to read its offsets on secret. Requires Describe on topic secret." in said
     plan = await stage.plan(DeleteGroup("billing"))
     assert (plan.facts, plan.undo) == (
-        (f"The offsets to be deleted cannot all be listed: {told}",),
-        "Offsets that cannot be read cannot be restored.",
+        (f"Cannot list all the offsets that will be deleted: {told}",),
+        "not possible. The offsets could not be read, so they cannot be restored.",
     )

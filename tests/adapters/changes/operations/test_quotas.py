@@ -117,7 +117,7 @@ async def test_what_holds_when_a_limit_is_gone(operator: Operator, quotas: Littl
     for change in (DeleteQuota(OF_ALICE), SetQuota(OF_ALICE, {PRODUCER: None})):
         plan = await operator.plan(change)
         assert (
-            "After this change, its producer rate is limited only by user (default) (1 MB/s)."
+            "After this change, the producer rate is limited only by the quota for user (default) (1 MB/s)."
             in plan.warnings
         )
 

@@ -164,7 +164,7 @@ async def test_a_plan_does_not_guess_what_is_moving(
     assert warnings[-1].startswith("It is unknown whether these partitions are already being reassigned")
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     (warning,) = (await operator.plan(ClearThrottle())).warnings
-    assert warning.startswith("It is unknown whether any reassignments are running")
+    assert warning.startswith("Could not list the running reassignments")
 
 
 async def test_a_throttle_that_others_may_need_stays_on(
