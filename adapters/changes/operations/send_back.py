@@ -100,8 +100,9 @@ class SendBackOperation(Operation[SendBack]):
               hint="seconds to see if the first record fails again"),
         Field("keeps_timestamp", "Keep timestamps", "Keep each record's timestamp instead of using the current time.",
               option="--keep-timestamp", is_flag=True, hint="no: each record gets the current time"),
-        Field("resends", "Resend", "Include dead letters that were already sent to another topic, or whose target was not recorded. "
-"With --record, resend the record even to the same topic.", option="--resend",
+        Field("resends", "Resend",
+              "Include dead letters that were already sent to another topic, or whose target was not recorded. "
+              "With --record, resend the record even to the same topic.", option="--resend",
               is_flag=True, hint="yes: include those already sent to another topic"),
         Field("partitioner", "Partitioner", "Partitioner of the target topic, such as murmur2 (Java), "
               "crc32 (librdkafka) or fnv1a (Sarama). By default it is inferred from the topic's newest records.",
