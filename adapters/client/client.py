@@ -54,11 +54,11 @@ from ktui.adapters.common.steps import in_steps
 
 T = TypeVar("T")
 Send: TypeAlias = Callable[[Link], Awaitable[T]]
-"""Sends a request over the link and returns the decoded response, as the functions in `requests/` do."""
+"""A function that sends a request over a link and returns the decoded response, like those in `requests/`."""
 SendToLeader: TypeAlias = Callable[
     [Link, Mapping[str, Sequence[int]]], Awaitable[Mapping[TopicPartition, T | AdapterError]]
 ]
-"""The same for the partitions that one broker leads, which are given as indexes by topic."""
+"""Like `Send`, but for the partitions that one broker leads, which are given as indexes by topic."""
 
 NO_SUCH_TOPIC: Final = frozenset(
     {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}
@@ -72,22 +72,26 @@ _OFFSETS_PER_REQUEST: Final = 1_000
 class LinkPool(Protocol):
     """The part of `BrokerPool` that the client uses."""
 
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link: ...
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
+        """Return a link to one node, given its broker ID or address."""
 
-    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link: ...
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
+        """Return a link to any reachable broker."""
 
-    def address_of(self, node: int | Address) -> Address | None: ...
+    def address_of(self, node: int | Address) -> Address | None:
+        """Return a broker's last known address, or None if it is unknown."""
 
-    def learn(self, brokers: Mapping[int, Address]) -> None: ...
+    def learn(self, brokers: Mapping[int, Address]) -> None:
+        """Update the addresses of the cluster's current brokers."""
 
 
 class KafkaClient:
-    """Routes requests over a connection pool. It keeps no state and does no I/O until used, so it is cheap to create.
+    """A client that routes requests over a connection pool.
 
-    The `on_…` methods take the API key of the request, which selects the lane and says whether it is a change. A
-    read is retried when a leader or coordinator moves. A change is resent only if it cannot have been applied,
-    except by `on_coordinator`. Methods that take partitions return a value or an error for each of them. The others
-    raise AdapterError.
+    It keeps no state and does no I/O until used, so it is cheap to create. The `on_…` methods take the API key
+    of the request, which selects the lane and says whether it is a change. A read is retried when a leader or
+    coordinator moves. A change is resent only if it cannot have been applied, except by `on_coordinator`.
+    Methods that take partitions return a value or an error for each of them. The others raise AdapterError.
     """
 
     def __init__(
@@ -205,6 +209,8 @@ class KafkaClient:
         leaders: LeaderMap | None,
         retry: RetryPolicy,
     ) -> dict[TopicPartition, T | AdapterError]:
+        """Send a request to the partitions' leaders on the given lane, looking up any unknown leaders first."""
+
         async def send_to(
             broker: int, led: Mapping[str, Sequence[int]]
         ) -> Mapping[TopicPartition, T | AdapterError]:
@@ -296,7 +302,7 @@ class KafkaClient:
         return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
 
     async def on_any_broker(self, api: ApiKey, send: Send[T], *, is_large: bool = False) -> T:
-        """Send a request to whichever broker responds. `is_large`: the response covers every topic."""
+        """Send a request to whichever broker responds. Set `is_large` if the response covers every topic."""
         return await send(self._any_link(lane_for(api, is_large=is_large)))
 
     async def on_broker(
@@ -318,11 +324,13 @@ class KafkaClient:
             await self._update(leaders, topics, min(self._timeout_s, _REFRESH_S))
 
     async def _metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
+        """Request metadata for these topics, and update the pool's broker addresses from the response."""
         response = await in_steps(MetadataDecoder().named(await fetch_metadata(link, topics)))
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.header.brokers})
         return response
 
     async def _update(self, leaders: LeaderMap, topics: Collection[str], timeout_s: float) -> None:
+        """Describe the topics and store their leaders or errors in `leaders`."""
         described = await before_change(self.describe_topics(sorted(topics), timeout_s=timeout_s))
         for name, topic in described.items():
             leaders.update(name, topic)
@@ -337,9 +345,11 @@ class KafkaClient:
         return self._link(node, lane)
 
     def _link(self, node: int | Address, lane: Lane, timeout_s: float | None = None) -> Link:
+        """Return a link to one node, using the client's timeout by default."""
         return self._pool.link(node, lane, timeout_s=timeout_s or self._timeout_s, is_urgent=self._is_urgent)
 
     def _any_link(self, lane: Lane, timeout_s: float | None = None) -> Link:
+        """Return a link to any reachable broker, using the client's timeout by default."""
         return self._pool.bootstrap_link(
             lane, timeout_s=timeout_s or self._timeout_s, is_urgent=self._is_urgent
         )
@@ -389,6 +399,7 @@ async def _retry(
 async def _list_offsets(
     link: Link, led: Mapping[str, Sequence[int]], at: OffsetSpec | int, *, read_committed: bool = False
 ) -> dict[TopicPartition, int | AdapterError]:
+    """List the offsets of one leader's partitions, in requests of bounded size."""
     results: dict[TopicPartition, int | AdapterError] = {}
     for piece in in_pieces(led, _OFFSETS_PER_REQUEST):
         response = await list_offsets(link, dict(piece), at, reads_committed=read_committed)
@@ -400,6 +411,7 @@ async def _list_offsets(
 async def _offset_ranges(
     link: Link, led: Mapping[str, Sequence[int]], *, read_committed: bool
 ) -> dict[TopicPartition, OffsetRange | AdapterError]:
+    """Return the earliest and latest offsets of one leader's partitions."""
     # Both offsets only grow, so in this order the range is never negative.
     firsts = await _list_offsets(link, led, OffsetSpec.EARLIEST)
     ends = await _list_offsets(link, led, OffsetSpec.LATEST, read_committed=read_committed)
@@ -407,6 +419,7 @@ async def _offset_ranges(
 
 
 def _offset_range(first: int | AdapterError, end: int | AdapterError) -> OffsetRange | AdapterError:
+    """Combine two offsets into a range, or return the first error among them."""
     if isinstance(first, AdapterError):
         return first
     return end if isinstance(end, AdapterError) else OffsetRange(first, end)

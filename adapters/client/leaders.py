@@ -87,6 +87,7 @@ def unknown_topic(name: str) -> RequestError:
 
 
 def _permanent(message: str) -> RequestError:
+    """Return an UNKNOWN_TOPIC_OR_PARTITION error that must not be retried."""
     error = refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
     error.is_retriable = False
     return error
@@ -98,9 +99,9 @@ class LeaderRequest(Generic[T]):
 
     leaders: LeaderMap
     send: Callable[[int, Mapping[str, Sequence[int]]], Awaitable[Mapping[TopicPartition, T | AdapterError]]]
-    """Sends the request for these partition indexes, by topic, to one broker."""
+    """A function that sends the request for some partition indexes, by topic, to one broker."""
     refresh: Callable[[Collection[str]], Awaitable[None]]
-    """Updates `leaders` for these topics, and leaves it unchanged if no broker responds."""
+    """A function that updates `leaders` for some topics, or leaves it unchanged if no broker responds."""
     may_retry: Callable[[AdapterError], bool]
     policy: RetryPolicy
 
@@ -110,7 +111,7 @@ class LeaderRequest(Generic[T]):
     async def run(
         self, partitions: Iterable[TopicPartition], attempt: int = 0
     ) -> dict[TopicPartition, T | AdapterError]:
-        """Return a value or an error for each partition."""
+        """Send the request to all leaders concurrently, and return a value or an error for each partition."""
         by_leader: dict[int, list[TopicPartition]] = {}
         for partition in partitions:
             by_leader.setdefault(self.leaders.leader(partition), []).append(partition)
@@ -120,6 +121,7 @@ class LeaderRequest(Generic[T]):
     async def _run_at(
         self, leader: int, partitions: Sequence[TopicPartition], attempt: int
     ) -> dict[TopicPartition, T | AdapterError]:
+        """Send one leader's share, then refresh the leaders and retry the partitions that may still succeed."""
         results = await self._send_once(leader, partitions)
         failed = {
             partition: result
@@ -142,12 +144,17 @@ class LeaderRequest(Generic[T]):
         return results | await self.run(again, attempt + 1)
 
     def _is_worth_waiting(self, leader: int, error: AdapterError) -> bool:
-        """Return whether to try the same leader again. One that responds is throttling us or changing its role."""
+        """Return whether to try the same leader again.
+
+        A leader that responds with an error is throttling the client or changing its role, so it is worth
+        waiting for.
+        """
         return self.policy.waits_for_leader or (leader != NO_LEADER and isinstance(error, RequestError))
 
     async def _send_once(
         self, leader: int, partitions: Sequence[TopicPartition]
     ) -> dict[TopicPartition, T | AdapterError]:
+        """Send the request to one leader without retries, and return a value or an error for each partition."""
         if leader == NO_LEADER:
             return {partition: self.leaders.error(partition) for partition in partitions}
         by_topic: dict[str, list[int]] = {}

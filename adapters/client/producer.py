@@ -63,9 +63,12 @@ class ProducerBatch:
     """The topic's limit, if known. A batch that exceeds it, or that is rejected as too large, is compressed."""
     is_acknowledged: bool = False
     base_offset: int | None = None
-    """None if the batch is not acknowledged, or if the broker recognized a retry but no longer knows the offset."""
+    """The offset of the first record, or None if the batch is not acknowledged.
+
+    It is also None if the broker recognized a retry but no longer knows the offset.
+    """
     error: AdapterError | None = None
-    """Why the producer gave up."""
+    """The error that made the producer give up on the batch."""
     may_be_stored: bool = False
     """Whether any attempt may have been applied. If so, `error` does not prove that the records are absent."""
     invalid_records: tuple[int, ...] = ()
@@ -77,11 +80,11 @@ class ProducerBatch:
 
 
 class Producer:
-    """Writes each batch at most once. Use it from one task at a time.
+    """A Kafka producer that writes each batch at most once. Use it from one task at a time.
 
-    The producer is idempotent, so it can retry after a lost response. If the cluster grants no producer ID, it resends
-    a batch only after an error that proves the batch was not applied. With a transactional ID, `send` opens a
-    transaction that the caller must end with `commit` or `abort`.
+    The producer is idempotent, so it can retry after a lost response. If the cluster grants no producer ID, it
+    resends a batch only after an error that proves the batch was not applied. With a transactional ID, `send`
+    opens a transaction that the caller must end with `commit` or `abort`.
     """
 
     def __init__(
@@ -162,6 +165,10 @@ class Producer:
                     await self._on_coordinator(ApiKey.END_TXN, end)
 
     async def _new_id(self) -> ProducerId:
+        """Request a new producer ID or epoch.
+
+        A non-transactional producer gets NO_PRODUCER_ID if idempotence is not permitted or not supported.
+        """
         init = partial(requests.init_producer_id, txn_timeout=TRANSACTION_TIMEOUT)
         if self.transactional_id is not None:
             return await self._retry(partial(self._on_coordinator, ApiKey.INIT_PRODUCER_ID, init))
@@ -174,6 +181,7 @@ class Producer:
             return NO_PRODUCER_ID  # Before Kafka 2.8, a producer ID requires IdempotentWrite on the cluster.
 
     async def _send_with_retries(self, batches: Sequence[ProducerBatch]) -> None:
+        """Send the batches until each is acknowledged or has a final error."""
         loop = asyncio.get_running_loop()
         started, deadline = loop.time(), None
         pending = {batch.topic_partition: batch for batch in batches}
@@ -213,6 +221,7 @@ class Producer:
     async def _request(
         self, link: Link, batches: Sequence[ProducerBatch]
     ) -> dict[TopicPartition, AdapterError | None]:
+        """Send one Produce request, and return each partition's error, or None where the batch was acknowledged."""
         await self._wait_for_quota()
         data = {batch.topic_partition: self._build(batch) for batch in batches}
         acks_timeout = timedelta(milliseconds=round(1000 * _ACKS_SHARE * self._timeout_s))
@@ -226,6 +235,7 @@ class Producer:
         }
 
     def _build(self, batch: ProducerBatch) -> bytes:
+        """Encode a batch with the producer ID and the partition's next sequence number."""
         assert self._id is not None
         sequence = -1 if self._id == NO_PRODUCER_ID else self._sequences[batch.topic_partition] % _SEQUENCES
         return batch.records.build(self._id, sequence, is_transactional=self.transactional_id is not None)
@@ -233,7 +243,7 @@ class Producer:
     def _record(
         self, batch: ProducerBatch, response: requests.PartitionResponse | None
     ) -> AdapterError | None:
-        """Store a leader's response in the batch, and return its error."""
+        """Store a leader's response in the batch, and return its error, or None on success."""
         if response is None:
             batch.may_be_stored = True
             return ProtocolError("the Produce response omits partition {}-{}".format(*batch.topic_partition))
@@ -269,6 +279,7 @@ class Producer:
             await asyncio.sleep(left_s)
 
     async def _refresh_leaders(self, topics: set[str]) -> None:
+        """Update the leaders of these topics before a retry, ignoring temporary failures."""
         with suppress(AdapterError):  # The next attempt reports what is wrong.
             timeout_s = min(self._timeout_s, _REFRESH_S)
             for name, topic in (await self._client.describe_topics(topics, timeout_s=timeout_s)).items():
@@ -276,7 +287,7 @@ class Producer:
                     self._leaders.update(name, topic)
 
     async def _on_coordinator(self, api: ApiKey, request: Callable[..., Awaitable[T]]) -> T:
-        """Send a request that takes a link and the transactional ID, once."""
+        """Send a request to the transaction coordinator once. `request` takes a link and the transactional ID."""
         send: Send[T] = partial(request, transactional_id=self.transactional_id)
         if self._coordinator is None:
             self._coordinator = await self._find_coordinator()
@@ -287,6 +298,7 @@ class Producer:
             raise
 
     async def _find_coordinator(self) -> int:
+        """Return the broker ID of the transaction coordinator."""
         assert self.transactional_id is not None
         find = partial(find_coordinator, group=self.transactional_id, key_type=CoordinatorType.TRANSACTION)
         try:
@@ -315,7 +327,7 @@ class Producer:
         return error
 
     async def _retry(self, request: Callable[[], Awaitable[T]]) -> T:
-        """Repeat a request while it fails for a reason that may pass. All coordinator requests are safe to repeat."""
+        """Repeat a request while it fails with a temporary error. All coordinator requests are safe to repeat."""
         loop = asyncio.get_running_loop()
         deadline, attempt = loop.time() + self._retry_s, 0
         while True:

@@ -29,7 +29,7 @@ from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestErro
 MAX_THROTTLE_S: Final = 3.0
 """How long one fetch waits for a quota by default."""
 BRIEF_THROTTLE_S: Final = 1.0
-"""The same for reads that are optional or are repeated anyway."""
+"""How long to wait for a quota in reads that are optional or are repeated anyway."""
 
 
 class OffsetOutOfRangeError(RequestError):
@@ -79,7 +79,7 @@ class RecordSet(NamedTuple):
 
 
 class PartitionReader:
-    """Fetches from the partitions of one topic, and never from a later topic with the same name.
+    """A reader for the partitions of one topic. It never reads from a later topic with the same name.
 
     It waits out throttling for up to `max_throttle_s` per fetch, and then reports ThrottledError. It follows a
     leader that moves. A leader that does not respond is an error, unless the partition has a new one by then.
@@ -195,10 +195,11 @@ class PartitionReader:
             await asyncio.sleep(throttle_s)
 
     async def _gaps(self, link: Link, sets: Mapping[int, RecordSet | AdapterError]) -> dict[int, RecordSet]:
-        """Return the partitions of a response without any records that have none left to read, marked as gaps.
+        """Find the partitions of an empty response that have no records left to read, and return them marked as gaps.
 
-        A leader returns the next batch from its disk whatever its size, so there is none. It also returns no
-        records when tiered storage is slow or when it redirects to a follower, and that proves nothing.
+        A leader returns the next batch from its disk whatever its size, so an empty response means that there
+        is none. It also returns no records when tiered storage is slow or when it redirects to a follower, and
+        that proves nothing.
         """
         empty = {
             partition: one
@@ -212,6 +213,7 @@ class PartitionReader:
         return {partition: empty[partition]._replace(is_gap=True) for partition in local}
 
     def _record_set(self, data: bytes, part: FetchedPartition, offset: int) -> RecordSet | AdapterError:
+        """Build a `RecordSet` from one partition of a Fetch response, or return the partition's error."""
         if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
             return OffsetOutOfRangeError(self.topic.name, part.partition, offset)
         if part.error:
@@ -226,12 +228,14 @@ class PartitionReader:
         return RecordSet(offset, data, batches, visible, part, end)
 
     def _keys(self, partitions: Iterable[int]) -> list[TopicPartition]:
+        """Pair each partition index with the topic's name."""
         return [(self.topic.name, partition) for partition in partitions]
 
 
 def _readable(
     log: OffsetRange | AdapterError, stable: int | AdapterError | None
 ) -> ReadableRange | AdapterError:
+    """Split a partition's offsets at the last stable offset, or return the error that either lookup gave."""
     if isinstance(log, AdapterError):
         return log
     if isinstance(stable, AdapterError):

@@ -1,4 +1,4 @@
-"""Which failed requests may be sent again, and for how long."""
+"""The rules for which failed requests may be sent again, and for how long."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ _LONGEST_PAUSE_S: Final = 0.3
 
 @frozen
 class RetryPolicy:
-    """How long to retry a request to a leader or a coordinator."""
+    """A policy for how long to retry a request to a leader or a coordinator."""
 
     within_s: float
-    """Counted from the first attempt. 0 turns retries off."""
+    """The time limit for retries, counted from the first attempt. 0 turns retries off."""
     waits_for_leader: bool = False
     """Whether to keep retrying a partition that has no leader, or whose leader does not respond.
 
@@ -51,7 +51,7 @@ def pause_s(attempt: int) -> float:
 
 
 def was_not_sent(error: AdapterError) -> bool:
-    """Return whether the request failed before it reached a broker, for a reason that may pass."""
+    """Return whether the request failed for a temporary reason before it reached a broker."""
     if isinstance(error, ConnectionBroke | LoginRefused) or not error.is_retriable:
         return False
     return isinstance(error, ConnectFailed | NoResponseError)

@@ -33,7 +33,7 @@ class TopicDescription:
 
     name: str
     id: bytes | None
-    """None if the broker does not report topic IDs (before Kafka 2.8)."""
+    """The topic ID, or None if the broker does not report topic IDs (before Kafka 2.8)."""
     is_internal: bool
     partitions: tuple[Partition, ...]
 

@@ -1,4 +1,4 @@
-"""Recognizing the batches of aborted transactions."""
+"""Detection of the batches that belong to aborted transactions."""
 
 from __future__ import annotations
 
@@ -8,16 +8,19 @@ from ktui.adapters.client.batches.walk import RecordBatch
 
 
 class Aborted:
-    """Which transactional batches belong to aborted transactions; asked for each batch in order.
+    """A filter for transaction markers and the batches of aborted transactions.
 
-    As `PartitionRecords` of the Java consumer: a transaction is aborted from its first offset to its control batch.
+    It must see every batch, in order. As in the Java consumer's `PartitionRecords`, a transaction is aborted
+    from its first offset to its control batch.
     """
 
     def __init__(self, listed: Sequence[tuple[int, int]]) -> None:
+        """`listed` has the producer ID and first offset of each aborted transaction."""
         self._waiting = sorted(listed, key=lambda one: one[1], reverse=True)
         self._active: set[int] = set()
 
     def hides(self, batch: RecordBatch) -> bool:
+        """Advance to this batch, and return whether it is a control batch or part of an aborted transaction."""
         while self._waiting and self._waiting[-1][1] <= batch.last_offset:
             self._active.add(self._waiting.pop()[0])
         if batch.is_control:

@@ -33,7 +33,7 @@ NO_PRODUCER_ID: Final = ProducerId(-1, -1)
 
 
 class BatchBuilder:
-    """The records of one batch. Append all of them, then compress the batch if necessary, then build it."""
+    """A builder for one record batch. Append all records, compress the batch if necessary, then build it."""
 
     def __init__(self, capacity: int | None = None) -> None:
         """`capacity` is the uncompressed size at which the batch is full. An empty batch accepts any record."""
@@ -94,7 +94,7 @@ class BatchBuilder:
             self.size = BATCH_HEADER_BYTES + len(records)
 
     def build(self, producer: ProducerId, sequence: int, *, is_transactional: bool) -> bytes:
-        """Return the batch. `sequence` is the number of records that the producer has written to the partition."""
+        """Return the encoded batch. `sequence` is the number of records already written to the partition."""
         header = struct.pack(
             ">hiqqqhii",
             self._codec | (_TRANSACTIONAL if is_transactional else 0),
@@ -111,8 +111,10 @@ class BatchBuilder:
 
 
 def _sized(data: bytes | None) -> bytes:
+    """Prefix the bytes with their length as a zigzag varint, or encode None as null."""
     return _NULL if data is None else uvarint_bytes(len(data) << 1) + data
 
 
 def _varint(number: int) -> bytes:
+    """Encode a signed integer as a zigzag varint."""
     return uvarint_bytes(number << 1 ^ number >> 63)

@@ -1,4 +1,4 @@
-"""The records of a batch, by aiokafka's compiled reader."""
+"""Decodes the records of a batch with aiokafka's compiled reader, and detects schema IDs without decoding."""
 
 from __future__ import annotations
 
@@ -16,40 +16,46 @@ from ktui.adapters.common.errors import NotSupported, ProtocolError
 from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 
 CHUNK: Final = 2_000
-"""Records that are made in one call: less than a millisecond of work."""
+"""The number of records decoded in one call, which is less than a millisecond of work."""
 _ATTRIBUTES_AT: Final = 21
 _LEGACY_KEY_AT: Final = 18
-"""Offset, size, checksum, magic and attributes come before it, and the timestamp of magic 1."""
+"""The position of the key in a legacy message, after offset, size, checksum, magic and attributes.
+
+Magic 1 adds a timestamp before the key.
+"""
 _CODEC_MASK: Final = 0x07
 _LENGTH: Final = rb"[\x80-\xff]*[\x00-\x7f]"
 _TO_KEY: Final = rb"\x00[\x80-\xff]{0,9}[\x00-\x7f][\x80-\xff]{0,4}[\x00-\x7f]"
-"""Attributes, time and offset of a record."""
+"""The pattern for a record's attributes, timestamp delta and offset delta."""
 _LATER_SCHEMA_KEY: Final = re.compile(
     _TO_KEY + rb"(?:[\x0a-\x7f]|[\x80-\xff]{1,4}[\x00-\x7f])\x00(?!\x00\x00\x00\x00)", re.DOTALL
 )
-"""A record after its length, up to the beginning of a key as `has_schema_prefix` knows it; other bytes may look so."""
+"""The pattern for a record, after its length, whose key starts as `has_schema_prefix` expects.
+
+Other bytes can match by chance.
+"""
 _SCHEMA_KEY: Final = re.compile(_LENGTH + _LATER_SCHEMA_KEY.pattern, re.DOTALL)
-"""The same for the first record of a batch."""
+"""Like `_LATER_SCHEMA_KEY`, but for the first record of a batch."""
 _WITHOUT_KEY: Final = re.compile(_LENGTH + _TO_KEY + rb"[\x00\x01]")
-"""The first record of a batch, where its key is absent or empty."""
+"""The pattern for a batch's first record if its key is null or empty."""
 _ID_START: Final = re.compile(rb"\0\0")
-"""With what a key by a schema begins while a registry has less than 16 million schemas."""
+"""The first bytes of a schema-encoded key, as long as the registry has fewer than 16 million schemas."""
 _BEFORE_ID: Final = 23
-"""Bytes of a record between its length and its key, at most."""
+"""The maximum number of bytes between a record's length and its key."""
 _STRETCH: Final = 200
-"""Bytes that are looked at closely where an id may begin: another one is likely to be near."""
+"""The number of bytes searched closely after a possible schema ID, because another is likely to be near."""
 SCHEMA_HEADER, VALUE_HEADER = (name.encode() for name in ID_HEADERS.values())
 _FIRST_BYTES: Final = 1 << 16
-"""In which the headers of the first record are likely to be."""
+"""The number of bytes that are likely to contain the first record's headers."""
 _READER_ERRORS: Final = (
     KafkaError, ValueError, LookupError, ArithmeticError, TypeError, OSError, AssertionError, SystemError,
     MemoryError,
 )  # fmt: skip
-"""What the compiled readers raise for bytes that are not records."""
+"""The exceptions that the compiled readers raise for malformed records."""
 
 
 class Raw(Protocol):
-    """What the reader yields: bytes as they are, a timestamp in ms (None or -1: none)."""
+    """A record with an undecoded key, value and headers. Its timestamp is in ms, and None or -1 if absent."""
 
     @property
     def offset(self) -> int: ...
@@ -68,11 +74,12 @@ class Raw(Protocol):
 
 
 def body_of(data: bytes, batch: RecordBatch) -> bytes:
-    """The records of a compressed batch of magic 2 as bytes. ProtocolError, NotSupported."""
+    """Return the decompressed record bytes of a magic 2 batch. Raises ProtocolError or NotSupported."""
     return _unpacked(batch, memoryview(data)[batch.start + HEADER_BYTES : batch.end])
 
 
 def _unpacked(batch: RecordBatch, packed: memoryview) -> bytes:
+    """Decompress a batch's payload, adding the batch's offset to any ProtocolError."""
     try:
         return decompress(batch.codec, packed)
     except ProtocolError as error:
@@ -80,17 +87,20 @@ def _unpacked(batch: RecordBatch, packed: memoryview) -> bytes:
 
 
 def _assert_fits(packed: memoryview, batch: RecordBatch) -> None:
-    """The reader of the old formats unpacks by itself, without a bound: what is too large must not get there."""
+    """Raise ProtocolError if a legacy message decompresses to more than the limit.
+
+    The reader for legacy formats decompresses without a bound, so oversized data must not reach it.
+    """
     try:
         decompress(batch.codec, packed)
     except TooLarge as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} was skipped: {error}") from error
     except (ProtocolError, NotSupported):
-        return  # The reader says what is wrong with it.
+        return  # The reader reports the error.
 
 
 def _packed_of(data: bytes, batch: RecordBatch) -> memoryview:
-    """The value of a message of the old formats, which holds the others, compressed."""
+    """Return the value of a legacy wrapper message, which holds the compressed inner messages."""
     value_at = batch.start + _LEGACY_KEY_AT + (8 if batch.magic else 0)
     for _ in range(2):
         length = max(0, int.from_bytes(data[value_at : value_at + 4], "big", signed=True))
@@ -99,13 +109,14 @@ def _packed_of(data: bytes, batch: RecordBatch) -> memoryview:
 
 
 def _oldest_lz4(packed: memoryview) -> Iterator[Raw]:
+    """Yield the records in the LZ4 payload of a magic 0 message."""
     body = inflated(packed)
     for inner in walk(body, 0, len(body)):
         yield from LegacyRecordBatch(memoryview(body)[inner.start : inner.end], inner.magic)
 
 
 def is_intact(data: bytes, batch: RecordBatch) -> bool:
-    """Whether the checksum is right."""
+    """Return whether the batch's checksum is valid."""
     view = memoryview(data)[batch.start : batch.end]
     try:
         reader = LegacyRecordBatch(view, batch.magic) if batch.magic < 2 else DefaultRecordBatch(view)
@@ -115,9 +126,10 @@ def is_intact(data: bytes, batch: RecordBatch) -> bool:
 
 
 def chunks_of(data: bytes, batch: RecordBatch, body: bytes | None = None) -> Iterator[list[Raw]]:
-    """All records in their order, some thousands at once; `body` is what `body_of` gave, where that was asked for.
+    """Yield the records of a batch in order, a few thousand at a time.
 
-    ProtocolError or NotSupported, also while it yields. A header's name that is not UTF-8 comes with lone surrogates.
+    `body` is the result of `body_of`, if the caller already has it. Header names that are not UTF-8 contain
+    lone surrogates. Raises ProtocolError or NotSupported, also during iteration.
     """
     view: Any = memoryview(data)[batch.start : batch.end]
     packed = _packed_of(data, batch) if batch.magic < 2 and batch.codec else None
@@ -129,20 +141,20 @@ def chunks_of(data: bytes, batch: RecordBatch, body: bytes | None = None) -> Ite
     done = 0
     try:
         reader = LegacyRecordBatch(view, batch.magic) if batch.magic < 2 else DefaultRecordBatch(view)
-        # The compiled reader begins again when it is asked once more after its end; `chain` does not ask.
+        # The compiled reader starts over if it is advanced after its end; `chain` prevents that.
         records = _oldest_lz4(packed) if packed is not None and is_oldest_lz4 else chain(reader)
         while chunk := list(islice(records, CHUNK)):
             yield chunk
             done += len(chunk)
     except UnicodeDecodeError:
-        # The compiled reader cannot read a header's name that is not UTF-8; from here on the plain one goes on.
+        # The compiled reader fails on header names that are not UTF-8, so the Python reader takes over.
         yield from _in_chunks(islice(plain_records(bytes(view), batch), done, None))
     except _READER_ERRORS as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} cannot be read: {error}") from error
 
 
 def first_keys(data: bytes, batch: RecordBatch, body: bytes | None, count: int) -> list[bytes | None]:
-    """The keys of the first records of a batch of magic 2. ProtocolError, NotSupported."""
+    """Return the keys of the first `count` records of a magic 2 batch. Raises ProtocolError or NotSupported."""
     view: Any = memoryview(data)[batch.start : batch.end]
     if batch.codec:
         view = _uncompressed_header(view) + (body_of(data, batch) if body is None else body)
@@ -155,10 +167,10 @@ def first_keys(data: bytes, batch: RecordBatch, body: bytes | None, count: int) 
 
 
 def has_keys_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
-    """Whether the first key of a batch of magic 2 was written with a schema, by its beginning or by a header.
+    """Return whether the first key of a magic 2 batch is schema-encoded, judging by its prefix or a header.
 
-    One producer writes a batch, so its other keys are as this one; where there is none, all are looked at.
-    `body` is needed where the batch is compressed.
+    One producer writes the whole batch, so the other keys are encoded the same way. If the first record has no
+    key, all records are searched. `body` is required if the batch is compressed.
     """
     content, start, end = (
         (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
@@ -176,7 +188,10 @@ def has_keys_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> b
 
 
 def _is_later_by_schema(content: bytes, start: int, end: int) -> bool:
-    """Whether a later key may begin with an id: most batches without keys have few places for one."""
+    """Return whether a key in this byte range may start with a schema ID.
+
+    Most batches without keys have few candidate positions.
+    """
     search_from = start
     while found := _ID_START.search(content, search_from, end):
         at, search_from = found.start(), found.start() + _STRETCH
@@ -186,14 +201,20 @@ def _is_later_by_schema(content: bytes, start: int, end: int) -> bool:
 
 
 def _most_of_first(first: int, second: int) -> int:
-    """Bytes in which the first record ends, by the first two of its length: the others say that it is long."""
+    """Return the number of bytes to search for the first record's end, given two bytes of its length varint.
+
+    A longer varint only shows that the record is large, so a fixed limit applies.
+    """
     if first < 0x80:
         return (first >> 1) + 1
     return ((first & 0x7F | second << 7) >> 1) + 2 if second < 0x80 else _FIRST_BYTES
 
 
 def has_values_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
-    """The same for its values; also where the first record has none, which says nothing of the others."""
+    """Return whether the first value of a magic 2 batch is schema-encoded, judging by its prefix or a header.
+
+    Also return True if the first record has no value, because that says nothing about the others.
+    """
     content, at, end = (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
     try:
         _, at = _varint(content, at)
@@ -211,7 +232,7 @@ def has_values_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) ->
 
 
 def _varint(content: bytes, at: int) -> tuple[int, int]:
-    """A number as records have them, and where it ends."""
+    """Read a zigzag varint, and return it with the position after it."""
     value = shift = 0
     while (byte := content[at]) & 0x80:
         value |= (byte & 0x7F) << shift
@@ -221,12 +242,13 @@ def _varint(content: bytes, at: int) -> tuple[int, int]:
 
 
 def _uncompressed_header(view: memoryview) -> bytes:
-    """The header with no codec in it: the reader then takes the records as they are."""
+    """Return the batch header with the codec bits cleared, so that the reader does not decompress."""
     header = bytearray(view[:HEADER_BYTES])
     header[_ATTRIBUTES_AT + 1] &= ~_CODEC_MASK & 0xFF
     return bytes(header)
 
 
 def _in_chunks(records: Iterator[Raw]) -> Iterator[list[Raw]]:
+    """Yield the records in lists of at most `CHUNK`."""
     while chunk := list(islice(records, CHUNK)):
         yield chunk
