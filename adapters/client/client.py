@@ -63,7 +63,7 @@ SendToLeader: TypeAlias = Callable[
 NO_SUCH_TOPIC: Final = frozenset(
     {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}
 )
-_REFRESH_S: Final = 2.0
+_REFRESH_TIMEOUT_S: Final = 2.0
 """The timeout for Metadata after a failure. The broker that serves it may be the one that just failed."""
 _OFFSETS_PER_REQUEST: Final = 1_000
 """A ListOffsets response is decoded without yielding to the event loop, so it must stay small."""
@@ -110,7 +110,7 @@ class KafkaClient:
 
     async def metadata(self) -> MetadataHeader:
         """Return the live brokers, the cluster ID and the controller that Metadata names."""
-        return (await self._metadata(self._any_link(Lane.READ), [])).header
+        return (await self._request_metadata(self._any_link(Lane.READ), [])).header
 
     async def describe_topics(
         self, names: Iterable[str], *, broker: int | None = None, timeout_s: float | None = None
@@ -128,7 +128,7 @@ class KafkaClient:
             if broker is None
             else self._link(broker, Lane.READ, timeout_s)
         )
-        response = await self._metadata(link, valid)
+        response = await self._request_metadata(link, valid)
         for topic in response.topics:
             if topic.name in results and not response.topic_errors.get(topic.name):
                 rows = tuple(partitions_in(topic.table))
@@ -220,7 +220,7 @@ class KafkaClient:
         leaders = LeaderMap() if leaders is None else leaders
         if missing := {topic for topic, _ in wanted if topic not in leaders}:
             try:
-                await self._update(leaders, missing, self._timeout_s)
+                await self._update_leaders(leaders, missing, self._timeout_s)
             except AdapterError as error:
                 for topic in missing:
                     leaders.update(topic, error)
@@ -321,15 +321,15 @@ class KafkaClient:
     async def refresh_leaders(self, leaders: LeaderMap, topics: Collection[str]) -> None:
         """Update the leaders of these topics after a failure. The map stays as it is if no broker responds soon."""
         with suppress(AdapterError):  # The caller reports the failure that led to the refresh.
-            await self._update(leaders, topics, min(self._timeout_s, _REFRESH_S))
+            await self._update_leaders(leaders, topics, min(self._timeout_s, _REFRESH_TIMEOUT_S))
 
-    async def _metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
+    async def _request_metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
         """Request metadata for these topics, and update the pool's broker addresses from the response."""
         response = await in_steps(MetadataDecoder().named(await fetch_metadata(link, topics)))
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.header.brokers})
         return response
 
-    async def _update(self, leaders: LeaderMap, topics: Collection[str], timeout_s: float) -> None:
+    async def _update_leaders(self, leaders: LeaderMap, topics: Collection[str], timeout_s: float) -> None:
         """Describe the topics and store their leaders or errors in `leaders`."""
         described = await before_change(self.describe_topics(sorted(topics), timeout_s=timeout_s))
         for name, topic in described.items():

@@ -37,7 +37,7 @@ class LeaderMap:
     def update(self, name: str, topic: TopicDescription | Topic | AdapterError) -> None:
         """Store a topic's current leaders, or the error that says why it has none."""
         if not isinstance(topic, AdapterError) and topic.id and (self._ids.get(name) or topic.id) != topic.id:
-            topic = _permanent(f"Topic {name} was deleted and created again in the meantime.")
+            topic = _permanent_topic_error(f"Topic {name} was deleted and created again in the meantime.")
         if isinstance(topic, AdapterError):
             self._leaders.pop(name, None)
             self._errors[name] = topic
@@ -83,10 +83,10 @@ def leader_text(topic: str, leader: int) -> str:
 
 def unknown_topic(name: str) -> RequestError:
     """Return the error for a topic that Metadata does not list."""
-    return _permanent(f"Topic {name} does not exist, or this principal may not describe it.")
+    return _permanent_topic_error(f"Topic {name} does not exist, or this principal may not describe it.")
 
 
-def _permanent(message: str) -> RequestError:
+def _permanent_topic_error(message: str) -> RequestError:
     """Return an UNKNOWN_TOPIC_OR_PARTITION error that must not be retried."""
     error = refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
     error.is_retriable = False
@@ -115,10 +115,10 @@ class LeaderRequest(Generic[T]):
         by_leader: dict[int, list[TopicPartition]] = {}
         for partition in partitions:
             by_leader.setdefault(self.leaders.leader(partition), []).append(partition)
-        shares = await asyncio.gather(*(self._run_at(*share, attempt) for share in by_leader.items()))
+        shares = await asyncio.gather(*(self._run_on_leader(*share, attempt) for share in by_leader.items()))
         return {partition: result for share in shares for partition, result in share.items()}
 
-    async def _run_at(
+    async def _run_on_leader(
         self, leader: int, partitions: Sequence[TopicPartition], attempt: int
     ) -> dict[TopicPartition, T | AdapterError]:
         """Send one leader's share, then refresh the leaders and retry the partitions that may still succeed."""
@@ -135,15 +135,15 @@ class LeaderRequest(Generic[T]):
             return results
         await asyncio.sleep(pause_s(attempt))
         await self.refresh({topic for topic, _ in failed})
-        again = [
+        to_retry = [
             partition
             for partition, error in failed.items()
             if self.leaders.leader(partition) != leader
-            or (has_time and self._is_worth_waiting(leader, error))
+            or (has_time and self._should_retry_leader(leader, error))
         ]
-        return results | await self.run(again, attempt + 1)
+        return results | await self.run(to_retry, attempt + 1)
 
-    def _is_worth_waiting(self, leader: int, error: AdapterError) -> bool:
+    def _should_retry_leader(self, leader: int, error: AdapterError) -> bool:
         """Return whether to try the same leader again.
 
         A leader that responds with an error is throttling the client or changing its role, so it is worth

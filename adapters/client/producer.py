@@ -41,10 +41,10 @@ TRANSACTION_TIMEOUT: Final = timedelta(seconds=30)
 _ACKS_SHARE: Final = 0.8
 """The share of the request timeout that a leader may wait for its followers, so that its response arrives in time."""
 _RETRY_TIMEOUTS: Final = 3
-_REFRESH_S: Final = 2.0
-_ABORT_S: Final = 3.0
+_REFRESH_TIMEOUT_S: Final = 2.0
+_ABORT_TIMEOUT_S: Final = 3.0
 _MAX_REQUEST_BYTES: Final = 1 << 20
-_SEQUENCES: Final = 1 << 31
+_SEQUENCE_MODULUS: Final = 1 << 31
 _POSSIBLE_AFTER_APPEND: Final = frozenset({
     ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, ErrorCode.NOT_LEADER_OR_FOLLOWER,
     ErrorCode.NETWORK_EXCEPTION, ErrorCode.KAFKA_STORAGE_ERROR, ErrorCode.UNKNOWN_SERVER_ERROR,
@@ -110,7 +110,7 @@ class Producer:
     async def start(self) -> ProducerId:
         """Obtain a producer ID if there is none yet. This ends any open transaction with the same transactional ID."""
         if self._id is None:
-            self._id = await self._new_id()
+            self._id = await self._init_producer_id()
             self._sequences.clear()
             self._has_unacknowledged = False
         return self._id
@@ -155,16 +155,16 @@ class Producer:
         if producer is None or self.transactional_id is None:
             return
         with suppress(AdapterError, TimeoutError):
-            async with asyncio.timeout(_ABORT_S):
+            async with asyncio.timeout(_ABORT_TIMEOUT_S):
                 if self._has_unacknowledged:
                     # Before Kafka 3.6, a batch that arrives after EndTxn starts a hanging transaction (KIP-890).
                     # InitProducerId aborts with a higher epoch, so the leader rejects that batch.
-                    await self._new_id()
+                    await self._init_producer_id()
                 else:
                     end = partial(requests.end_transaction, producer=producer, commits=False)
                     await self._on_coordinator(ApiKey.END_TXN, end)
 
-    async def _new_id(self) -> ProducerId:
+    async def _init_producer_id(self) -> ProducerId:
         """Request a new producer ID or epoch.
 
         A non-transactional producer gets NO_PRODUCER_ID if idempotence is not permitted or not supported.
@@ -189,7 +189,7 @@ class Producer:
             errors = await self._send_once(pending)
             deadline = deadline or max(started, self._throttled_until) + self._retry_s
             for partition, error in errors.items():
-                await self._handle(pending[partition], error, has_time=loop.time() < deadline)
+                await self._handle_batch_error(pending[partition], error, has_time=loop.time() < deadline)
             pending = {partition: pending[partition] for partition in errors if not pending[partition].error}
             if not pending:
                 return
@@ -206,11 +206,11 @@ class Producer:
         ) -> dict[TopicPartition, AdapterError | None]:
             share = [batches[topic, index] for topic, indexes in led.items() for index in indexes]
             results: dict[TopicPartition, AdapterError | None] = {}
-            for some in _in_requests(share):
+            for group in _split_into_requests(share):
                 try:
-                    results |= await self._request(link, some)
+                    results |= await self._send_produce_request(link, group)
                 except AdapterError as error:
-                    for batch in some:
+                    for batch in group:
                         batch.may_be_stored |= isinstance(error, ConnectionBroke | ProtocolError)
                     return {batch.topic_partition: error for batch in share} | results
             return results
@@ -218,29 +218,33 @@ class Producer:
         results = await self._client.on_leaders(ApiKey.PRODUCE, batches, send, self._leaders, retry=NO_RETRY)
         return {partition: error for partition, error in results.items() if error is not None}
 
-    async def _request(
+    async def _send_produce_request(
         self, link: Link, batches: Sequence[ProducerBatch]
     ) -> dict[TopicPartition, AdapterError | None]:
         """Send one Produce request, and return each partition's error, or None where the batch was acknowledged."""
         await self._wait_for_quota()
-        data = {batch.topic_partition: self._build(batch) for batch in batches}
+        data = {batch.topic_partition: self._encode_batch(batch) for batch in batches}
         acks_timeout = timedelta(milliseconds=round(1000 * _ACKS_SHARE * self._timeout_s))
         response = await requests.produce(link, self.transactional_id, data, acks_timeout)
         if response.throttle_s > 0:
             until = asyncio.get_running_loop().time() + response.throttle_s
             self._throttled_until = max(self._throttled_until, until)
         return {
-            batch.topic_partition: self._record(batch, response.partitions.get(batch.topic_partition))
+            batch.topic_partition: self._record_response(
+                batch, response.partitions.get(batch.topic_partition)
+            )
             for batch in batches
         }
 
-    def _build(self, batch: ProducerBatch) -> bytes:
+    def _encode_batch(self, batch: ProducerBatch) -> bytes:
         """Encode a batch with the producer ID and the partition's next sequence number."""
         assert self._id is not None
-        sequence = -1 if self._id == NO_PRODUCER_ID else self._sequences[batch.topic_partition] % _SEQUENCES
+        sequence = (
+            -1 if self._id == NO_PRODUCER_ID else self._sequences[batch.topic_partition] % _SEQUENCE_MODULUS
+        )
         return batch.records.build(self._id, sequence, is_transactional=self.transactional_id is not None)
 
-    def _record(
+    def _record_response(
         self, batch: ProducerBatch, response: requests.PartitionResponse | None
     ) -> AdapterError | None:
         """Store a leader's response in the batch, and return its error, or None on success."""
@@ -256,7 +260,7 @@ class Producer:
         batch.invalid_records = response.invalid_records
         return requests.producer_error(response.code, self.transactional_id, batch.topic.name)
 
-    async def _handle(self, batch: ProducerBatch, error: AdapterError, *, has_time: bool) -> None:
+    async def _handle_batch_error(self, batch: ProducerBatch, error: AdapterError, *, has_time: bool) -> None:
         """Prepare the batch for another attempt, or set its final error."""
         code = error.code if isinstance(error, RequestError) else None
         if batch.may_be_stored and self._id == NO_PRODUCER_ID:
@@ -281,7 +285,7 @@ class Producer:
     async def _refresh_leaders(self, topics: set[str]) -> None:
         """Update the leaders of these topics before a retry, ignoring temporary failures."""
         with suppress(AdapterError):  # The next attempt reports what is wrong.
-            timeout_s = min(self._timeout_s, _REFRESH_S)
+            timeout_s = min(self._timeout_s, _REFRESH_TIMEOUT_S)
             for name, topic in (await self._client.describe_topics(topics, timeout_s=timeout_s)).items():
                 if isinstance(topic, TopicDescription) or not topic.is_retriable:
                     self._leaders.update(name, topic)
@@ -306,9 +310,9 @@ class Producer:
         except RequestError as error:
             if error.code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
                 raise
-            raise await self._no_coordinator() from None
+            raise await self._no_coordinator_error() from None
 
-    async def _no_coordinator(self) -> RequestError:
+    async def _no_coordinator_error(self) -> RequestError:
         """Return the error for a missing coordinator. It is final if the transaction log cannot be created."""
         error = refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE, "no transaction coordinator is available")
         with suppress(AdapterError):
@@ -340,7 +344,7 @@ class Producer:
             attempt += 1
 
 
-def _in_requests(batches: Sequence[ProducerBatch]) -> Iterator[list[ProducerBatch]]:
+def _split_into_requests(batches: Sequence[ProducerBatch]) -> Iterator[list[ProducerBatch]]:
     """Split one leader's batches into requests that are small enough to be sent within the timeout."""
     request: list[ProducerBatch] = []
     size = 0

@@ -118,7 +118,7 @@ class PartitionReader:
         """Return an offset or an error for each partition. LATEST is the end of what this reader can fetch."""
         read_committed = self._read_committed and at == OffsetSpec.LATEST
         results = await self._client.list_offsets(
-            self._keys(partitions), at, self._leaders, read_committed=read_committed
+            self._topic_partitions(partitions), at, self._leaders, read_committed=read_committed
         )
         return {partition: result for (_, partition), result in results.items()}
 
@@ -126,12 +126,12 @@ class PartitionReader:
         self, partitions: Iterable[int] | None = None
     ) -> dict[int, ReadableRange | AdapterError]:
         """Return the readable offsets or an error for each of these partitions, or for all of them."""
-        keys = self._keys(self.partitions if partitions is None else partitions)
+        keys = self._topic_partitions(self.partitions if partitions is None else partitions)
         logs = {key[1]: log for key, log in (await self._client.offset_ranges(keys, self._leaders)).items()}
         # The last stable offsets come second, so that a record produced in between does not look held back.
         known = [partition for partition, log in logs.items() if isinstance(log, OffsetRange)]
         stable = await self.list_offsets(known, OffsetSpec.LATEST) if self._read_committed else {}
-        return {partition: _readable(log, stable.get(partition)) for partition, log in logs.items()}
+        return {partition: _readable_range(log, stable.get(partition)) for partition, log in logs.items()}
 
     async def range_of(self, partition: int) -> ReadableRange:
         """Return the readable offsets of one partition. Raises AdapterError."""
@@ -159,19 +159,21 @@ class PartitionReader:
         async def send(
             link: Link, led: Mapping[str, Sequence[int]]
         ) -> dict[TopicPartition, RecordSet | AdapterError]:
-            wanted = [PartitionFetch(one, offsets[one], partition_bytes) for one in led[self.topic.name]]
+            wanted = [
+                PartitionFetch(index, offsets[index], partition_bytes) for index in led[self.topic.name]
+            ]
             response = await self._fetch_within_quota(link, wanted, options)
             sets = {
-                part.partition: self._record_set(response.data, part, offsets[part.partition])
+                part.partition: self._parse_record_set(response.data, part, offsets[part.partition])
                 for part in response.parts
                 if part.partition in offsets
             }
             if not any(part.end > part.start for part in response.parts):
-                sets.update(await self._gaps(link, sets))
+                sets.update(await self._find_gaps(link, sets))
             return {(self.topic.name, partition): result for partition, result in sets.items()}
 
         results = await self._client.on_leaders(
-            ApiKey.FETCH, self._keys(offsets), send, self._leaders, retry=self._retry
+            ApiKey.FETCH, self._topic_partitions(offsets), send, self._leaders, retry=self._retry
         )
         return {partition: result for (_, partition), result in results.items()}
 
@@ -194,7 +196,9 @@ class PartitionReader:
                 raise ThrottledError(throttle_s)
             await asyncio.sleep(throttle_s)
 
-    async def _gaps(self, link: Link, sets: Mapping[int, RecordSet | AdapterError]) -> dict[int, RecordSet]:
+    async def _find_gaps(
+        self, link: Link, sets: Mapping[int, RecordSet | AdapterError]
+    ) -> dict[int, RecordSet]:
         """Find the partitions of an empty response that have no records left to read, and return them marked as gaps.
 
         A leader returns the next batch from its disk whatever its size, so an empty response means that there
@@ -202,17 +206,19 @@ class PartitionReader:
         that proves nothing.
         """
         empty = {
-            partition: one
-            for partition, one in sets.items()
-            if isinstance(one, RecordSet) and one.offset < one.readable_end and one.header.preferred < 0
+            partition: record_set
+            for partition, record_set in sets.items()
+            if isinstance(record_set, RecordSet)
+            and record_set.offset < record_set.readable_end
+            and record_set.header.preferred < 0
         }
         if not empty:
             return {}
-        offsets = {partition: one.offset for partition, one in empty.items()}
+        offsets = {partition: record_set.offset for partition, record_set in empty.items()}
         local = await local_partitions(link, self.topic.name, offsets)
         return {partition: empty[partition]._replace(is_gap=True) for partition in local}
 
-    def _record_set(self, data: bytes, part: FetchedPartition, offset: int) -> RecordSet | AdapterError:
+    def _parse_record_set(self, data: bytes, part: FetchedPartition, offset: int) -> RecordSet | AdapterError:
         """Build a `RecordSet` from one partition of a Fetch response, or return the partition's error."""
         if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
             return OffsetOutOfRangeError(self.topic.name, part.partition, offset)
@@ -227,12 +233,12 @@ class PartitionReader:
         end = part.last_stable if self._read_committed and part.last_stable >= 0 else part.high_watermark
         return RecordSet(offset, data, batches, visible, part, end)
 
-    def _keys(self, partitions: Iterable[int]) -> list[TopicPartition]:
+    def _topic_partitions(self, partitions: Iterable[int]) -> list[TopicPartition]:
         """Pair each partition index with the topic's name."""
         return [(self.topic.name, partition) for partition in partitions]
 
 
-def _readable(
+def _readable_range(
     log: OffsetRange | AdapterError, stable: int | AdapterError | None
 ) -> ReadableRange | AdapterError:
     """Split a partition's offsets at the last stable offset, or return the error that either lookup gave."""

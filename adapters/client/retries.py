@@ -24,7 +24,7 @@ COORDINATOR_MOVED: Final = frozenset(
 MAY_FOLLOW_APPEND: Final = frozenset({ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR})
 """A coordinator also returns these for a change that it has appended but not replicated. It may still take effect."""
 _FIRST_PAUSE_S: Final = 0.02
-_LONGEST_PAUSE_S: Final = 0.3
+_MAX_PAUSE_S: Final = 0.3
 
 
 @frozen
@@ -47,7 +47,7 @@ BRIEF_RETRY: Final = RetryPolicy(2.0)
 
 def pause_s(attempt: int) -> float:
     """Return the time to wait after this many earlier retries. The first retry does not wait."""
-    return min(_FIRST_PAUSE_S * (1 << min(attempt - 1, 16)), _LONGEST_PAUSE_S) if attempt else 0.0
+    return min(_FIRST_PAUSE_S * (1 << min(attempt - 1, 16)), _MAX_PAUSE_S) if attempt else 0.0
 
 
 def was_not_sent(error: AdapterError) -> bool:

@@ -16,7 +16,7 @@ class Aborted:
 
     def __init__(self, listed: Sequence[tuple[int, int]]) -> None:
         """`listed` has the producer ID and first offset of each aborted transaction."""
-        self._waiting = sorted(listed, key=lambda one: one[1], reverse=True)
+        self._waiting = sorted(listed, key=lambda transaction: transaction[1], reverse=True)
         self._active: set[int] = set()
 
     def hides(self, batch: RecordBatch) -> bool:

@@ -60,15 +60,18 @@ class BatchBuilder:
             self._first_timestamp = timestamp_ms
         parts = [
             b"\0",
-            _varint(timestamp_ms - self._first_timestamp),
+            _encode_varint(timestamp_ms - self._first_timestamp),
             uvarint_bytes(self.count << 1),
-            _sized(key),
-            _sized(value),
+            _length_prefixed(key),
+            _length_prefixed(value),
             uvarint_bytes(len(headers) << 1),
         ]
         for name, header_value in headers:
-            parts += (_sized(name.encode("utf-8", "surrogateescape")), _sized(header_value))
-        record = _sized(b"".join(parts))
+            parts += (
+                _length_prefixed(name.encode("utf-8", "surrogateescape")),
+                _length_prefixed(header_value),
+            )
+        record = _length_prefixed(b"".join(parts))
         size = self.size + len(record)
         if self.count and self._capacity is not None and size > self._capacity:
             return False
@@ -110,11 +113,11 @@ class BatchBuilder:
         return struct.pack(">qi", 0, len(counted)) + counted
 
 
-def _sized(data: bytes | None) -> bytes:
+def _length_prefixed(data: bytes | None) -> bytes:
     """Prefix the bytes with their length as a zigzag varint, or encode None as null."""
     return _NULL if data is None else uvarint_bytes(len(data) << 1) + data
 
 
-def _varint(number: int) -> bytes:
+def _encode_varint(number: int) -> bytes:
     """Encode a signed integer as a zigzag varint."""
     return uvarint_bytes(number << 1 ^ number >> 63)

@@ -25,10 +25,10 @@ Magic 1 adds a timestamp before the key.
 """
 _CODEC_MASK: Final = 0x07
 _LENGTH: Final = rb"[\x80-\xff]*[\x00-\x7f]"
-_TO_KEY: Final = rb"\x00[\x80-\xff]{0,9}[\x00-\x7f][\x80-\xff]{0,4}[\x00-\x7f]"
+_BEFORE_KEY: Final = rb"\x00[\x80-\xff]{0,9}[\x00-\x7f][\x80-\xff]{0,4}[\x00-\x7f]"
 """The pattern for a record's attributes, timestamp delta and offset delta."""
 _LATER_SCHEMA_KEY: Final = re.compile(
-    _TO_KEY + rb"(?:[\x0a-\x7f]|[\x80-\xff]{1,4}[\x00-\x7f])\x00(?!\x00\x00\x00\x00)", re.DOTALL
+    _BEFORE_KEY + rb"(?:[\x0a-\x7f]|[\x80-\xff]{1,4}[\x00-\x7f])\x00(?!\x00\x00\x00\x00)", re.DOTALL
 )
 """The pattern for a record, after its length, whose key starts as `has_schema_prefix` expects.
 
@@ -36,16 +36,16 @@ Other bytes can match by chance.
 """
 _SCHEMA_KEY: Final = re.compile(_LENGTH + _LATER_SCHEMA_KEY.pattern, re.DOTALL)
 """Like `_LATER_SCHEMA_KEY`, but for the first record of a batch."""
-_WITHOUT_KEY: Final = re.compile(_LENGTH + _TO_KEY + rb"[\x00\x01]")
+_WITHOUT_KEY: Final = re.compile(_LENGTH + _BEFORE_KEY + rb"[\x00\x01]")
 """The pattern for a batch's first record if its key is null or empty."""
 _ID_START: Final = re.compile(rb"\0\0")
 """The first bytes of a schema-encoded key, as long as the registry has fewer than 16 million schemas."""
-_BEFORE_ID: Final = 23
+_MAX_BYTES_BEFORE_ID: Final = 23
 """The maximum number of bytes between a record's length and its key."""
-_STRETCH: Final = 200
+_SEARCH_WINDOW_BYTES: Final = 200
 """The number of bytes searched closely after a possible schema ID, because another is likely to be near."""
 SCHEMA_HEADER, VALUE_HEADER = (name.encode() for name in ID_HEADERS.values())
-_FIRST_BYTES: Final = 1 << 16
+_HEADER_SEARCH_BYTES: Final = 1 << 16
 """The number of bytes that are likely to contain the first record's headers."""
 _READER_ERRORS: Final = (
     KafkaError, ValueError, LookupError, ArithmeticError, TypeError, OSError, AssertionError, SystemError,
@@ -75,31 +75,31 @@ class Raw(Protocol):
 
 def body_of(data: bytes, batch: RecordBatch) -> bytes:
     """Return the decompressed record bytes of a magic 2 batch. Raises ProtocolError or NotSupported."""
-    return _unpacked(batch, memoryview(data)[batch.start + HEADER_BYTES : batch.end])
+    return _decompress_batch(batch, memoryview(data)[batch.start + HEADER_BYTES : batch.end])
 
 
-def _unpacked(batch: RecordBatch, packed: memoryview) -> bytes:
+def _decompress_batch(batch: RecordBatch, compressed: memoryview) -> bytes:
     """Decompress a batch's payload, adding the batch's offset to any ProtocolError."""
     try:
-        return decompress(batch.codec, packed)
+        return decompress(batch.codec, compressed)
     except ProtocolError as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} was skipped: {error}") from error
 
 
-def _assert_fits(packed: memoryview, batch: RecordBatch) -> None:
+def _check_decompressed_size(compressed: memoryview, batch: RecordBatch) -> None:
     """Raise ProtocolError if a legacy message decompresses to more than the limit.
 
     The reader for legacy formats decompresses without a bound, so oversized data must not reach it.
     """
     try:
-        decompress(batch.codec, packed)
+        decompress(batch.codec, compressed)
     except TooLarge as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} was skipped: {error}") from error
     except (ProtocolError, NotSupported):
         return  # The reader reports the error.
 
 
-def _packed_of(data: bytes, batch: RecordBatch) -> memoryview:
+def _legacy_payload(data: bytes, batch: RecordBatch) -> memoryview:
     """Return the value of a legacy wrapper message, which holds the compressed inner messages."""
     value_at = batch.start + _LEGACY_KEY_AT + (8 if batch.magic else 0)
     for _ in range(2):
@@ -108,9 +108,9 @@ def _packed_of(data: bytes, batch: RecordBatch) -> memoryview:
     return memoryview(data)[start : min(value_at, batch.end)]
 
 
-def _oldest_lz4(packed: memoryview) -> Iterator[Raw]:
+def _read_legacy_lz4(compressed: memoryview) -> Iterator[Raw]:
     """Yield the records in the LZ4 payload of a magic 0 message."""
-    body = inflated(packed)
+    body = inflated(compressed)
     for inner in walk(body, 0, len(body)):
         yield from LegacyRecordBatch(memoryview(body)[inner.start : inner.end], inner.magic)
 
@@ -132,23 +132,23 @@ def chunks_of(data: bytes, batch: RecordBatch, body: bytes | None = None) -> Ite
     lone surrogates. Raises ProtocolError or NotSupported, also during iteration.
     """
     view: Any = memoryview(data)[batch.start : batch.end]
-    packed = _packed_of(data, batch) if batch.magic < 2 and batch.codec else None
-    is_oldest_lz4 = packed is not None and batch.magic == 0 and batch.codec == LZ4
-    if packed is not None and not is_oldest_lz4:
-        _assert_fits(packed, batch)
+    compressed = _legacy_payload(data, batch) if batch.magic < 2 and batch.codec else None
+    is_legacy_lz4 = compressed is not None and batch.magic == 0 and batch.codec == LZ4
+    if compressed is not None and not is_legacy_lz4:
+        _check_decompressed_size(compressed, batch)
     if batch.magic > 1 and batch.codec:
         view = _uncompressed_header(view) + (body_of(data, batch) if body is None else body)
     done = 0
     try:
         reader = LegacyRecordBatch(view, batch.magic) if batch.magic < 2 else DefaultRecordBatch(view)
         # The compiled reader starts over if it is advanced after its end; `chain` prevents that.
-        records = _oldest_lz4(packed) if packed is not None and is_oldest_lz4 else chain(reader)
+        records = _read_legacy_lz4(compressed) if compressed is not None and is_legacy_lz4 else chain(reader)
         while chunk := list(islice(records, CHUNK)):
             yield chunk
             done += len(chunk)
     except UnicodeDecodeError:
         # The compiled reader fails on header names that are not UTF-8, so the Python reader takes over.
-        yield from _in_chunks(islice(plain_records(bytes(view), batch), done, None))
+        yield from _chunked(islice(plain_records(bytes(view), batch), done, None))
     except _READER_ERRORS as error:
         raise ProtocolError(f"the batch at offset {batch.base_offset} cannot be read: {error}") from error
 
@@ -177,37 +177,38 @@ def has_keys_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> b
     )
     if _SCHEMA_KEY.match(content, start) is not None:
         return True
-    if without := _WITHOUT_KEY.match(content, start):
+    if keyless := _WITHOUT_KEY.match(content, start):
         return (
-            _is_later_by_schema(content, without.end(), end) or content.rfind(SCHEMA_HEADER, start, end) >= 0
+            _has_later_schema_key(content, keyless.end(), end)
+            or content.rfind(SCHEMA_HEADER, start, end) >= 0
         )
     if end - start < len(SCHEMA_HEADER):
         return False
-    after = start + _most_of_first(content[start], content[start + 1])
+    after = start + _max_first_record_size(content[start], content[start + 1])
     return content.find(SCHEMA_HEADER, start, after if after < end else end) >= 0
 
 
-def _is_later_by_schema(content: bytes, start: int, end: int) -> bool:
+def _has_later_schema_key(content: bytes, start: int, end: int) -> bool:
     """Return whether a key in this byte range may start with a schema ID.
 
     Most batches without keys have few candidate positions.
     """
     search_from = start
     while found := _ID_START.search(content, search_from, end):
-        at, search_from = found.start(), found.start() + _STRETCH
-        if _LATER_SCHEMA_KEY.search(content, max(start, at - _BEFORE_ID), min(search_from, end)):
+        at, search_from = found.start(), found.start() + _SEARCH_WINDOW_BYTES
+        if _LATER_SCHEMA_KEY.search(content, max(start, at - _MAX_BYTES_BEFORE_ID), min(search_from, end)):
             return True
     return False
 
 
-def _most_of_first(first: int, second: int) -> int:
+def _max_first_record_size(first: int, second: int) -> int:
     """Return the number of bytes to search for the first record's end, given two bytes of its length varint.
 
     A longer varint only shows that the record is large, so a fixed limit applies.
     """
     if first < 0x80:
         return (first >> 1) + 1
-    return ((first & 0x7F | second << 7) >> 1) + 2 if second < 0x80 else _FIRST_BYTES
+    return ((first & 0x7F | second << 7) >> 1) + 2 if second < 0x80 else _HEADER_SEARCH_BYTES
 
 
 def has_values_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> bool:
@@ -217,21 +218,21 @@ def has_values_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) ->
     """
     content, at, end = (data, batch.start + HEADER_BYTES, batch.end) if body is None else (body, 0, len(body))
     try:
-        _, at = _varint(content, at)
+        _, at = _read_varint(content, at)
         at += 1
         for _ in range(2):
-            _, at = _varint(content, at)
-        key, at = _varint(content, at)
-        value, at = _varint(content, at + max(key, 0))
+            _, at = _read_varint(content, at)
+        key, at = _read_varint(content, at)
+        value, at = _read_varint(content, at + max(key, 0))
     except IndexError:
         return True
     if value <= 0 or has_schema_prefix(content[at : at + min(value, PREFIX)]):
         return True
     at += value
-    return content.find(VALUE_HEADER, at, min(end, at + _FIRST_BYTES)) >= 0
+    return content.find(VALUE_HEADER, at, min(end, at + _HEADER_SEARCH_BYTES)) >= 0
 
 
-def _varint(content: bytes, at: int) -> tuple[int, int]:
+def _read_varint(content: bytes, at: int) -> tuple[int, int]:
     """Read a zigzag varint, and return it with the position after it."""
     value = shift = 0
     while (byte := content[at]) & 0x80:
@@ -248,7 +249,7 @@ def _uncompressed_header(view: memoryview) -> bytes:
     return bytes(header)
 
 
-def _in_chunks(records: Iterator[Raw]) -> Iterator[list[Raw]]:
+def _chunked(records: Iterator[Raw]) -> Iterator[list[Raw]]:
     """Yield the records in lists of at most `CHUNK`."""
     while chunk := list(islice(records, CHUNK)):
         yield chunk
