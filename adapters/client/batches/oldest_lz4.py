@@ -1,6 +1,7 @@
-"""Messages of format 0 that are compressed by lz4: their frames have a checksum that no reader of lz4 takes.
+"""Decompresses LZ4 messages of format 0, whose frames have a header checksum that LZ4 libraries reject.
 
-It counts the frame's magic number in (KAFKA-3160, `KafkaLZ4BlockInputStream`). Put right, such a frame is as any other.
+Kafka included the frame's magic number in the checksum (KAFKA-3160, `KafkaLZ4BlockInputStream`). Once that is
+corrected, the frame is standard LZ4.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ _PRIMES: Final = (2654435761, 2246822519, 3266489917, 668265263, 374761393)
 
 
 def inflated(frame: memoryview) -> bytes:
-    """The messages in it. ProtocolError, TooLarge."""
+    """Correct the frame's header checksum and decompress it. Raises ProtocolError or `TooLarge`."""
     data = bytearray(frame)
     if len(data) <= _FLAGS_AT:
         raise ProtocolError("an LZ4 frame is truncated")
@@ -49,5 +50,6 @@ def xxh32(data: bytes | bytearray) -> int:
 
 
 def _turned(value: int, bits: int) -> int:
+    """Rotate a 32-bit value to the left."""
     value &= _MASK
     return value << bits | value >> 32 - bits

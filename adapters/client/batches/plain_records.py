@@ -1,4 +1,4 @@
-"""Records of magic 2, read field by field: for what the compiled reader cannot read, and to test it.
+"""A pure Python reader for magic 2 records. It handles what the compiled reader cannot, and is used to test it.
 
 Source: DefaultRecord.java.
 """
@@ -16,7 +16,7 @@ _VARLONG_BYTES = 10
 
 
 class PlainRecord(NamedTuple):
-    """As `Raw`."""
+    """A record decoded in pure Python. It satisfies the `Raw` protocol."""
 
     offset: int
     timestamp: int
@@ -27,7 +27,10 @@ class PlainRecord(NamedTuple):
 
 
 def plain_records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
-    """Of a batch without compression, header included. ProtocolError, also while it yields."""
+    """Yield the records of an uncompressed batch. `data` includes the batch header.
+
+    Raises ProtocolError, also during iteration.
+    """
     try:
         yield from _records(data, batch)
     except (IndexError, ValueError, struct.error) as error:
@@ -35,6 +38,7 @@ def plain_records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
 
 
 def _records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
+    """Yield the records of an uncompressed batch, letting low-level parsing errors propagate."""
     (first_timestamp,) = struct.unpack_from(">q", data, 27)
     position = HEADER_BYTES
     for _ in range(batch.records):
@@ -56,6 +60,7 @@ def _records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
 
 
 def _headers(data: bytes, position: int) -> tuple[list[tuple[str, bytes | None]], int]:
+    """Read a record's headers, and return them with the position after them."""
     count, position = _varlong(data, position)
     if count < 0:
         raise ValueError("the header count is negative")
@@ -70,6 +75,7 @@ def _headers(data: bytes, position: int) -> tuple[list[tuple[str, bytes | None]]
 
 
 def _bytes(data: bytes, position: int) -> tuple[bytes | None, int]:
+    """Read nullable bytes with a varint length, and return them with the position after them."""
     length, position = _varlong(data, position)
     if length < 0:
         return None, position
@@ -80,7 +86,7 @@ def _bytes(data: bytes, position: int) -> tuple[bytes | None, int]:
 
 
 def _varlong(data: bytes, position: int) -> tuple[int, int]:
-    """A zigzag varint of up to 64 bits, and the position after it."""
+    """Read a zigzag varint of up to 64 bits, and return it with the position after it."""
     value = shift = 0
     for _ in range(_VARLONG_BYTES):
         byte = data[position]

@@ -1,4 +1,4 @@
-"""Walking over the batches of a record set by their headers, without looking at a record.
+"""Splits a record set into batches by parsing their headers, without decoding any record.
 
 Sources: DefaultRecordBatch.java (magic 2), LegacyRecord.java (magic 0 and 1).
 """
@@ -11,11 +11,12 @@ from typing import Final, NamedTuple
 from ktui.adapters.common.errors import ProtocolError
 
 _HEADER: Final = struct.Struct(">qiibIhiqqqhii")
-"""Offset, length, leader epoch, magic, CRC, attributes, last offset delta, first and highest timestamp, producer id
-and epoch, sequence, number of records."""
+"""The batch header: offset, length, leader epoch, magic, CRC, attributes, last offset delta, first and maximum
+timestamp, producer ID and epoch, sequence, and record count.
+"""
 HEADER_BYTES: Final = _HEADER.size
 _LOG_OVERHEAD: Final = 12
-"""Offset and length; the length counts what follows it."""
+"""The size of the offset and length fields. The length counts the bytes that follow it."""
 _MAGIC_AT: Final = 16
 _ATTRIBUTES_AT: Final = 17
 _LEAST_LEGACY: Final = 26
@@ -24,38 +25,41 @@ _LOG_APPEND_TIME: Final = 0x08
 _TRANSACTIONAL: Final = 0x10
 _CONTROL: Final = 0x20
 NOT_PLAIN: Final = _CODEC_MASK | _TRANSACTIONAL | _CONTROL
-"""Attributes of batches whose records are not simply there as bytes."""
+"""The attribute bits that mark a batch as compressed, transactional or a control batch."""
 LEGACY: Final = -1
-"""The number of records of a batch of the old formats, which do not tell it."""
+"""The placeholder record count for legacy formats, which do not store one."""
 
 
 class RecordBatch(NamedTuple):
-    """One batch, or one message (which may hold others, compressed) of the formats before magic 2."""
+    """The header and position of one record batch, or of one legacy message (magic 0 or 1).
+
+    A legacy message may wrap other messages in compressed form.
+    """
 
     start: int
-    """Where it lies in the response…"""
+    """The byte position of the batch in the response."""
     end: int
     base_offset: int
     last_offset: int
     records: int
-    """Records in it, LEGACY for the old formats."""
+    """The number of records, or LEGACY for the legacy formats."""
     magic: int
     attributes: int
     epoch: int
-    """The leader epoch in which it was written; -1 for the old formats."""
+    """The leader epoch in which the batch was written, or -1 for the legacy formats."""
     max_timestamp: int
-    """The highest of its records; -1: not told."""
+    """The largest record timestamp, or -1 if unknown."""
     producer_id: int
     crc: int
 
     @property
     def codec(self) -> int:
-        """0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."""
+        """The compression codec: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."""
         return self.attributes & _CODEC_MASK
 
     @property
     def is_control(self) -> bool:
-        """It holds the end of a transaction and no record of a producer."""
+        """Whether the batch holds a transaction marker instead of a producer's records."""
         return self.magic > 1 and self.attributes & _CONTROL != 0
 
     @property
@@ -68,16 +72,19 @@ class RecordBatch(NamedTuple):
 
     @property
     def has_no_time(self) -> bool:
-        """The format has none, or the producer wrote none."""
+        """Whether timestamps are absent, because the format has none or the producer wrote none."""
         return self.magic == 0 or (self.magic > 1 and self.max_timestamp < 0)
 
 
 _new: Final = tuple.__new__
-"""Of many thousand batches a second each takes half as long as by its own constructor."""
+"""A constructor that takes half as long as NamedTuple's, which matters at thousands of batches per second."""
 
 
 def walk(data: bytes, start: int, end: int) -> list[RecordBatch]:
-    """The batches that are whole; a last one that is cut off is normal, and left out. ProtocolError."""
+    """Return the complete batches in `data[start:end]`. Raises ProtocolError.
+
+    A truncated last batch is normal and is left out.
+    """
     found: list[RecordBatch] = []
     position = start
     while end - position > _MAGIC_AT:
@@ -105,14 +112,17 @@ def walk(data: bytes, start: int, end: int) -> list[RecordBatch]:
 
 
 def _end_of(start: int, length: int, *, is_legacy: bool) -> int:
-    """Of a batch, or a message, that claims to have this length."""
+    """Return the end position of a batch or legacy message. Raises ProtocolError if `length` is too small."""
     if length < (_LEAST_LEGACY if is_legacy else HEADER_BYTES) - _LOG_OVERHEAD:
         raise ProtocolError(f"Fetch: a {'message' if is_legacy else 'batch'} claims to have {length} bytes")
     return start + _LOG_OVERHEAD + length
 
 
 def _legacy(data: bytes, start: int, end: int) -> RecordBatch:
-    """The offset of a message that holds others is that of its last one (in both formats, on a broker's disk)."""
+    """Parse the header of a magic 0 or 1 message.
+
+    On a broker's disk, a wrapper message has the offset of its last inner message in both formats.
+    """
     (offset,) = struct.unpack_from(">q", data, start)
     magic, attributes = data[start + _MAGIC_AT], data[start + _ATTRIBUTES_AT]
     return RecordBatch(start, end, offset, offset, LEGACY, magic, attributes, -1, -1, -1, 0)

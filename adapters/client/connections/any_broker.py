@@ -1,4 +1,4 @@
-"""Any broker that answers: who is asked first, and who next when one is silent."""
+"""Selects the endpoint for requests that any broker can serve, and falls back to others when it is silent."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from ktui.adapters.common.errors import (
 )
 
 STAGGER_S: Final = 0.2
-"""When an address is silent for this long, the next one is tried beside it."""
+"""How long an address may be silent before the next one is tried in parallel."""
 _KNOWN_BEFORE_BOOTSTRAP: Final = 2
 
 
 class PreferredEndpoints:
-    """The endpoint that answered last on each lane; it is kept until it fails."""
+    """The preferred endpoint of each lane: the last one that responded, kept until it fails."""
 
     def __init__(
         self, known: Callable[[], Sequence[Endpoint]], bootstrap: Callable[[], Sequence[Endpoint]]
@@ -38,10 +38,14 @@ class PreferredEndpoints:
         self._locks = {lane: asyncio.Lock() for lane in Lane}
 
     def current(self, lane: Lane) -> Endpoint | None:
+        """Return the lane's preferred endpoint, or None if none is chosen."""
         return self._chosen.get(lane)
 
     async def choose(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Endpoint:
-        """The chosen endpoint, or the first to connect. Raises ConnectFailed (of one address) or NobodyReached."""
+        """Return the lane's preferred endpoint, or else choose the first one to connect.
+
+        Raises ConnectFailed if the only address fails, or NobodyReached if several do.
+        """
         try:
             async with asyncio.timeout_at(deadline):
                 await self._locks[lane].acquire()
@@ -60,7 +64,7 @@ class PreferredEndpoints:
         return await self._race(lane, deadline, is_urgent=False, excluded=excluded)
 
     def leave(self, lane: Lane, endpoint: Endpoint) -> None:
-        """This endpoint failed: choose another one next time."""
+        """Record that an endpoint failed, so that the lane chooses another one next time."""
         endpoint.failed_at = time.monotonic()
         if self._chosen.get(lane) is endpoint:
             del self._chosen[lane]
@@ -68,6 +72,7 @@ class PreferredEndpoints:
     async def _race(
         self, lane: Lane, deadline: float, *, is_urgent: bool, excluded: Collection[Address] = ()
     ) -> Endpoint:
+        """Connect to the candidates with staggered starts, and return the first endpoint that succeeds."""
         candidates = [each for each in self._candidates() if each.address not in excluded]
         if not candidates:
             raise ConnectFailed("the cluster", ConnectStep.NAME, "no broker address is known")
@@ -83,6 +88,7 @@ class PreferredEndpoints:
             raise _all_failed(candidates, group.exceptions) from None
 
     def _candidates(self) -> list[Endpoint]:
+        """Return the endpoints in the order to try: two known brokers, the bootstrap servers, then the rest."""
         known = list(self._known())
         random.shuffle(known)
         known.sort(key=_preference)
@@ -92,15 +98,18 @@ class PreferredEndpoints:
 
 
 def _preference(endpoint: Endpoint) -> tuple[bool, float]:
+    """Return a sort key that puts connected endpoints first, then those that failed longest ago."""
     return not endpoint.is_connected, endpoint.failed_at
 
 
 async def _connect(endpoint: Endpoint, lane: Lane, deadline: float, *, is_urgent: bool) -> Endpoint:
+    """Connect the endpoint's lane and return the endpoint."""
     await endpoint.lane(lane).connect(deadline, is_urgent=is_urgent)
     return endpoint
 
 
 def _all_failed(candidates: Sequence[Endpoint], errors: Sequence[Exception]) -> Exception:
+    """Return the error to raise when every candidate failed. A cluster ID mismatch takes precedence."""
     if len(errors) == 1:
         return errors[0]
     for error in errors:

@@ -1,4 +1,4 @@
-"""When an address may be tried again after it could not be reached."""
+"""Reconnect backoff for an address that could not be reached."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from ktui.adapters.common.errors import ConnectFailed
 FIRST_S: Final = 0.1
 LONGEST_S: Final = 5.0
 LONGEST_REFUSED_S: Final = 1.0
-"""A refused connection costs nobody anything, and a broker that comes back should be seen soon."""
+"""The lower limit after a refused connection, which is cheap to retry, so a restarted broker is seen soon."""
 _JITTER: Final = 0.2
 
 
 class Backoff:
-    """Doubles with each failure in a row, give or take a fifth."""
+    """An exponential reconnect backoff that doubles with each consecutive failure, with 20% jitter."""
 
     def __init__(self, clock: Callable[[], float], jitter: Callable[[], float] = random.random) -> None:
         self._clock = clock
@@ -24,23 +24,26 @@ class Backoff:
         self._failures = 0
         self._until = 0.0
         self.error: ConnectFailed | None = None
-        """The last failure; None after a success."""
+        """The last failure, or None after a success."""
 
     def holds(self) -> ConnectFailed | None:
-        """The last failure while it is too early to try again."""
+        """Return the last failure if it is too early to try again, and otherwise None."""
         return self.error if self._clock() < self._until else None
 
     def failed(self, error: ConnectFailed) -> None:
+        """Record a failed connection attempt and start the next, longer delay."""
         self.error = error
         delay = min(FIRST_S * 2**self._failures, _longest(error))
         self._failures = min(self._failures + 1, 16)
         self._until = self._clock() + delay * (1 + _JITTER * (2 * self._jitter() - 1))
 
     def reset(self) -> None:
+        """Clear the failures, so that the next attempt may start immediately."""
         self._failures = 0
         self._until = 0.0
         self.error = None
 
 
 def _longest(error: ConnectFailed) -> float:
+    """Return the maximum backoff delay for this kind of failure."""
     return LONGEST_REFUSED_S if error.is_refused else LONGEST_S

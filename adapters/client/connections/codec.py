@@ -1,7 +1,7 @@
-"""Any request that kio knows, over a link: agree on a version, write, send, read.
+"""Sends any request that kio knows over a link: negotiates a version, encodes, sends and decodes.
 
-kio has one module for each API and version; they are imported when first needed. What every start asks for does
-without them.
+kio has one module for each API and version, and each is imported on first use. The requests sent at every
+start-up do not need them.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from ktui.adapters.client.protocol.response_check import check_lengths
 from ktui.adapters.common.errors import NotSupported, ProtocolError
 
 Fields = Mapping[str, object]
-"""A request's fields by kio's names; entries of arrays are such mappings again. A version takes those that it has."""
+"""A request's fields under kio's names. Array entries are nested mappings. Each version uses only its own fields."""
 
 
 class ApiKey(IntEnum):
-    """Requests by api key."""
+    """The API keys of Kafka requests."""
 
     PRODUCE = 0
     FETCH = 1
@@ -80,12 +80,12 @@ class ApiKey(IntEnum):
 
     @property
     def title(self) -> str:
-        """Kafka's name of the request."""
+        """Kafka's name for the request, such as `ListOffsets`."""
         return self.name.title().replace("_", "")
 
 
 class RequestCodec(NamedTuple):
-    """How one version of a request is written and its response read."""
+    """The request encoder and response decoder for one version of an API."""
 
     is_flexible: bool
     encode: Callable[[Fields], bytes]
@@ -95,10 +95,10 @@ class RequestCodec(NamedTuple):
 async def exchange(
     link: Link, api: ApiKey, values: Fields, *, lowest: int = 0, highest: int | None = None
 ) -> Any:
-    """Send at the highest version that both sides know within these bounds.
+    """Send a request at the highest version that both sides support within the bounds, and decode the response.
 
-    The response has kio's fields of that version; one that only newer versions have is missing: use `getattr`.
-    ProtocolError; NotSupported.
+    The response has kio's fields for that version, so use `getattr` for fields that only newer versions have.
+    Raises ProtocolError or NotSupported.
     """
     version = await agreed_version(link, api, lowest=lowest, highest=highest)
     codec = codec_of(api, version)
@@ -107,7 +107,7 @@ async def exchange(
 
 
 async def agreed_version(link: Link, api: ApiKey, *, lowest: int = 0, highest: int | None = None) -> int:
-    """The highest version that the node and we know; NotSupported when there is none."""
+    """Return the highest version that both the node and ktui support. Raises NotSupported if there is none."""
     offered = (await link.versions()).get(api)
     if offered is None:
         raise NotSupported(f"the server does not support {api.title}")
@@ -123,19 +123,21 @@ async def agreed_version(link: Link, api: ApiKey, *, lowest: int = 0, highest: i
 
 
 async def supports(link: Link, api: ApiKey, version: int = 0) -> bool:
-    """Whether the node takes this version or a newer one."""
+    """Return whether the node supports this version of the API or a newer one."""
     offered = (await link.versions()).get(api)
     return offered is not None and offered.highest >= version
 
 
 @lru_cache(maxsize=256)
 def codec_of(api: ApiKey, version: int) -> RequestCodec:
-    """The writer and reader for a version that is known."""
+    """Return the cached encoder and decoder for a known version of an API."""
     plain = BY_KEY.get(api)
     return _codec_of_kio(api, version) if plain is None else _plain_codec(api, plain, version)
 
 
 def _plain_codec(api: ApiKey, message: WireMessage, version: int) -> RequestCodec:
+    """Build a codec from one of ktui's own message tables, without importing kio."""
+
     def decode(data: bytes) -> Any:
         with decoding(api.title):
             return message.decode(version, data)
@@ -144,6 +146,7 @@ def _plain_codec(api: ApiKey, message: WireMessage, version: int) -> RequestCode
 
 
 def _codec_of_kio(api: ApiKey, version: int) -> RequestCodec:
+    """Build a codec from kio's schemas for this API version."""
     from kio.index import load_request_schema, load_response_schema
     from kio.serial import entity_reader, entity_writer
     from kio.serial.errors import SerialError
@@ -169,7 +172,10 @@ def _codec_of_kio(api: ApiKey, version: int) -> RequestCodec:
 
 
 def _take_any_code(response: type[Any]) -> None:
-    """Let kio read error codes as numbers: one that is not in its list, newer or a vendor's, would spoil the answer."""
+    """Patch a kio response class to read error codes as plain integers.
+
+    Otherwise a newer or vendor-specific code would make the whole response unreadable.
+    """
     for field in fields(response):
         entry = _entity_in(field.type)
         if entry is not None:
@@ -180,6 +186,7 @@ def _take_any_code(response: type[Any]) -> None:
 
 @lru_cache(maxsize=64)
 def _known_versions(api: ApiKey) -> Sequence[int]:
+    """Return the versions of an API that ktui can encode, in ascending order."""
     if (plain := BY_KEY.get(api)) is not None:
         return plain.versions
     from kio.schema.index import api_key_map, schema_name_map
@@ -188,12 +195,13 @@ def _known_versions(api: ApiKey) -> Sequence[int]:
 
 
 def _made(cls: type[Any], values: Fields) -> Any:
-    """An entity of this class from the values that it has fields for."""
+    """Build an instance of a kio class, ignoring values for which it has no field."""
     entries = _entry_classes(cls)
     return cls(**{name: _value(values[name], entry) for name, entry in entries.items() if name in values})
 
 
 def _value(value: object, entry: type[Any] | None) -> object:
+    """Convert a mapping or a sequence of mappings to instances of `entry`. Other values pass through."""
     if entry is None or value is None:
         return value
     if isinstance(value, Mapping):
@@ -203,7 +211,7 @@ def _value(value: object, entry: type[Any] | None) -> object:
 
 
 def _entry_classes(cls: type[Any]) -> Mapping[str, type[Any] | None]:
-    """By field: the class of its entries or of itself, when that is not a primitive type."""
+    """Return the nested kio class of each field, or None for a field of a primitive type."""
     known = _entries.get(cls)
     if known is None:
         known = _entries[cls] = {field.name: _entity_in(field.type) for field in fields(cls)}
@@ -214,6 +222,7 @@ _entries: Final[dict[type[Any], Mapping[str, type[Any] | None]]] = {}
 
 
 def _entity_in(annotation: object) -> type[Any] | None:
+    """Return the kio class inside a type annotation, or None if there is none."""
     for part in (annotation, *get_args(annotation)):
         if isinstance(part, type) and hasattr(part, "__version__"):
             return part
@@ -227,5 +236,5 @@ _NO_UUID: Final = 0
 
 
 def id_of(uuid: Any) -> bytes | None:
-    """16 bytes of a topic id; None for the absent and for the zero one, which stands for it."""
+    """Return the 16 bytes of a topic's UUID, or None if it is missing or zero, which also means missing."""
     return uuid.bytes if uuid is not None and uuid.int != _NO_UUID else None

@@ -1,4 +1,4 @@
-"""Which cluster, and how to reach it: what the command line and a profile come down to."""
+"""The connection settings of a cluster, as resolved from the command line and a profile."""
 
 from __future__ import annotations
 
@@ -28,12 +28,16 @@ COLORS: Final = ("red", "yellow", "green", "blue", "magenta", "cyan", "grey")
 
 
 def is_production(environment: str | None) -> bool:
-    """Whether one of its words is, in any case: `Prod`, `live2`, `euprod`; `pre-prod` and `nonprod` are others."""
+    """Return whether an environment name denotes production, ignoring case.
+
+    `Prod`, `live2` and `euprod` do; `pre-prod` and `nonprod` do not.
+    """
     words = _WORD.findall((environment or "").casefold())
     return not _BEFORE_PRODUCTION.intersection(words) and any(map(_means_production, words))
 
 
 def _means_production(word: str) -> bool:
+    """Return whether a lowercase word starts or ends with a term for production and is not negated."""
     ends = _PRODUCTION_ENDS.fullmatch(word)
     return word.startswith(_PRODUCTION_BEGINS) or (ends is not None and ends[1] not in _BEFORE_IN_ONE_WORD)
 
@@ -49,51 +53,54 @@ def security_for(given: Security | None, path: str | None) -> Security:
 
 @frozen
 class ConnectionConfig:
-    """Addresses and credentials of one cluster. At least one of the three addresses is given."""
+    """The addresses, credentials and settings of one cluster.
+
+    At least one of `bootstrap_servers`, `bootstrap_controllers` and `zookeeper` is set.
+    """
 
     bootstrap_servers: tuple[Address, ...] = ()
     bootstrap_controllers: tuple[Address, ...] = ()
     zookeeper: str | None = None
-    """host:port[,host:port][/chroot]"""
+    """The ZooKeeper connect string: `host:port[,host:port][/chroot]`."""
     command_config: str | None = None
     """Path of a Java client.properties file."""
     controller_command_config: str | None = None
     zk_config: str | None = None
     security: Security | None = None
-    """What a profile says of encryption and login, in place of `command_config`."""
+    """The profile's TLS and authentication settings, used in place of `command_config`."""
     controller_security: Security | None = None
-    """The same in place of `controller_command_config`."""
+    """The profile's settings for controllers, used in place of `controller_command_config`."""
     rack: str | None = None
-    """Where a profile says that this client stands (`client.rack`), in place of `command_config`."""
+    """The profile's `client.rack`, used in place of `command_config`."""
     expect_cluster_id: str | None = None
     name: str | None = None
     """The profile's name, or None."""
     environment: str | None = None
     color: str | None = None
-    """The colour of its badge, one of `COLORS`."""
+    """The colour of the cluster's badge, one of `COLORS`."""
     live_log: bool = False
     """Whether to follow the metadata log of the controllers."""
     is_read_only: bool = False
     allows_writes: bool = False
     """Whether a cluster in production starts unlocked."""
     protected_topics: tuple[str, ...] = field(default=())
-    """Patterns of topics that are not changed, with * and ?."""
+    """Patterns, with * and ?, for the topics that must not be changed."""
     via: Route | None = None
-    """The route to addresses that cannot be reached directly."""
+    """The tunnel to addresses that cannot be reached directly."""
     typed_words: tuple[str, ...] = ()
     """Options that a copied command must repeat, without secrets: `--via`, and what overrides the profile."""
     places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict, hash=False)
-    """As in `Security`."""
+    """Address overrides: the host and port to connect to instead of an advertised address. See `Security`."""
     timeout_s: float = 10.0
     """How long a sub-command waits for each response."""
     rates_bytes_per_s: int = 250_000
     """The traffic that measuring throughput may cause, both directions together."""
     traffic_bytes_per_s: int | None = None
-    """The mean traffic that all polling may cause, both directions together; None: only its periods limit it."""
+    """The mean traffic that all polling may cause in both directions, or None if only its intervals limit it."""
     schema_registry: str | None = field(default=None, repr=False)
     """Address of a Confluent-compatible schema registry."""
     schema_files: tuple[SchemaFile, ...] = ()
-    """The same for topics without a registry."""
+    """Local schemas for topics without a registry."""
     connect: tuple[WebAddress, ...] = ()
     """One worker for each Kafka Connect cluster."""
     connect_is_typed: bool = False
@@ -101,31 +108,35 @@ class ConnectionConfig:
     mask_rules: tuple[MaskRule, ...] = ()
     """The parts of records that must not be shown, copied or exported."""
     limits: OwnLimits = NO_LIMITS
-    """What is not a problem here."""
+    """The user's thresholds for what does not count as a problem on this cluster."""
     metrics_urls: Mapping[int, str] = field(default_factory=dict, hash=False, repr=False)
-    """Where brokers tell their counters, by id: Prometheus text (`http…/metrics`) or Jolokia (`http…/jolokia`)."""
+    """The metrics URL of each broker by ID: Prometheus text (`http…/metrics`) or Jolokia (`http…/jolokia`)."""
 
     def security_for_brokers(self) -> Security:
-        """ConfigError."""
+        """Return the security settings for connections to brokers. Raises ConfigError."""
         return self._reached(security_for(self.security, self.command_config))
 
     def security_for_controllers(self) -> Security | None:
-        """None: the same. ConfigError."""
+        """Return the controllers' security settings, or None if they share the brokers'. Raises ConfigError."""
         if self.controller_security is None and self.controller_command_config is None:
             return None
         return self._reached(security_for(self.controller_security, self.controller_command_config))
 
     def trust(self, *urls: str | None) -> TlsSettings | None:
-        """Which authorities are trusted, also where brokers listen without TLS; None: no URL needs any. ConfigError."""
+        """Return the TLS settings with the trusted CAs for these URLs, or None if none uses HTTPS.
+
+        The CAs apply even if the brokers do not use TLS. Raises ConfigError.
+        """
         if not any((url or "").lower().startswith("https:") for url in urls):
             return None
         tls = security_for(self.security, self.command_config).tls
         return tls if tls.reread is None else tls.reread()
 
     def _reached(self, security: Security) -> Security:
+        """Return the security settings with this cluster's tunnel and address overrides added."""
         return replace(security, via=self.via, places=self.places)
 
     @property
     def is_locked(self) -> bool:
-        """Whether changes are locked at the start; somebody may unlock them."""
+        """Whether changes are locked at start-up. The user can unlock them."""
         return is_production(self.environment) and not self.allows_writes

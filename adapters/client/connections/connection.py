@@ -1,7 +1,8 @@
-"""One authenticated connection to one node, by aiokafka's connection class.
+"""Opens and wraps an authenticated connection to one node, built on aiokafka's connection class.
 
-aiokafka gives requests, their numbers and SASL. Its `connect` and its reader are replaced: names are resolved in
-threads of our own, TLS checks the name and not the resolved address, and answers come by a `FrameReader`.
+aiokafka provides request framing, correlation IDs and SASL. Its `connect` and its reader are replaced: host
+names are resolved in dedicated threads, TLS verifies the name instead of the resolved address, and a
+`FrameReader` receives the responses.
 """
 
 from __future__ import annotations
@@ -49,11 +50,14 @@ __all__ = ["LARGEST_RESPONSE", "Connection", "ConnectionOpener"]
 
 _CLOSED: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
 _SILENT_S: Final = 1.0
-"""How long an address may be silent before the next one of the same name is tried beside it."""
+"""How long an address may be silent before the next address of the same host name is tried in parallel."""
 
 
 class ConnectionOpener:
-    """Opens connections of one cluster. Raises ConfigError when keys or certificates cannot be used."""
+    """A factory for authenticated connections to one cluster.
+
+    Raises ConfigError if the keys or certificates cannot be used.
+    """
 
     def __init__(
         self,
@@ -63,20 +67,26 @@ class ConnectionOpener:
         clock: Clock = time.monotonic,
         logins: ClusterLogins | None = None,
     ) -> None:
-        """`clock`: by which refused logins wait. `logins`: of the same account at other listeners of the cluster."""
+        """`clock` times the wait after rejected credentials.
+
+        `logins` shares authentication state with other listeners of the cluster that use the same account.
+        """
         self.client_id = client_id
         self.openings = Openings(security)
         self.logins = logins or ClusterLogins(clock)
         self._beside = ClusterLogins(clock)
-        """Those to controllers: many have users of their own, and what they refuse says nothing of the brokers."""
+        """The authentication state for controllers. Many have their own users, so a rejection says nothing
+        about the brokers.
+        """
         self._rereading = LoginRereading(clock)
         self._take(security)
         self.responded: set[Address] = set()
-        """Addresses that have answered more than a greeting: the settings are right there."""
+        """The addresses that have responded to more than ApiVersions, which proves the settings right for them."""
         self.certificates: dict[Address, Lifetime] = {}
-        """The lifetime of the certificate that each node showed on its last connection."""
+        """The validity period of the certificate that each node presented on its last connection."""
 
     def _take(self, security: Security) -> None:
+        """Adopt these security settings, and rebuild the TLS context and token source from them."""
         self.tls = context_of(security.tls) if security.protocol.has_tls else None
         self.security = security
         self.tokens = tokens_of(security)
@@ -84,13 +94,13 @@ class ConnectionOpener:
         self._readings = LoginReadings(self)
 
     def renew_certificate(self) -> None:
-        """When the client's certificate is about to end, or not valid yet, show the one that is in its file by now."""
+        """Reload the client certificate from its file if it is about to expire or is not valid yet."""
         before, life = self.security.tls, self.own_certificate
         if before.reread is None or life is None:
             return
         if life.is_good(now := time.time()) and not life.is_nearly_over(now):
             return
-        with suppress(ConfigError):  # it may just be being written
+        with suppress(ConfigError):  # the file may be half written
             renewed = before.reread()
             if renewed.identity != before.identity:
                 self.tls = context_of(renewed)
@@ -102,7 +112,7 @@ class ConnectionOpener:
         self.retry_now()
 
     def retry_now(self) -> None:
-        """Allow a connection now, even with a login or over a route that was refused."""
+        """Allow a connection immediately, even if the credentials or the tunnel were rejected."""
         self.logins.wish()
         self._beside.wish()
         self._rereading.wish()
@@ -113,18 +123,18 @@ class ConnectionOpener:
 
     @property
     def login_wait_s(self) -> float:
-        """Seconds until we retry a login that the brokers, or a hop on the way, refused."""
+        """The seconds until credentials that the brokers or a tunnel hop rejected are tried again."""
         via = self.security.via
         beside_s = 0.0 if self.logins.is_proven else self._beside.wait_s
         return max(self.logins.wait_s, beside_s, 0.0 if via is None else via.login_wait_s)
 
     def try_other_reading(self) -> None:
-        """For `LoginReadings`."""
+        """Allow an immediate retry, so that `LoginReadings` can try the credentials in another encoding."""
         self.logins.wish()
         self._beside.wish()
 
     async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
-        """Connect, shake hands, ask for the versions, log in. Raises ConnectFailed with the step."""
+        """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectFailed with the failed step."""
         logins = self.logins if is_broker else self._beside
         if logins.is_in_doubt or self.logins.is_in_doubt:
             await self._renew_login(address, timeout_s)
@@ -134,7 +144,7 @@ class ConnectionOpener:
         return await self._readings.accepted(partial(self._open, address, logins, timeout_s=timeout_s))
 
     async def _renew_login(self, address: Address, timeout_s: float) -> None:
-        """After a refusal: take the one that is in its file by now. Raises ConnectFailed when that takes too long."""
+        """Reload the credentials from their file after a rejection. Raises ConnectFailed on timeout."""
         before = self.security
         try:
             async with asyncio.timeout(timeout_s):
@@ -149,6 +159,7 @@ class ConnectionOpener:
                 self._beside.forget()
 
     async def _open(self, address: Address, logins: ClusterLogins, *, timeout_s: float) -> Connection:
+        """Make one attempt to connect and authenticate with the current credentials. Raises ConnectFailed."""
         self.renew_certificate()
         progress = DialProgress()
         transport: Transport | None = None
@@ -177,6 +188,8 @@ class ConnectionOpener:
         return Connection(address, transport)
 
     async def _log_in(self, address: Address, transport: Transport, logins: ClusterLogins) -> None:
+        """Perform SASL authentication, and record the outcome in `logins`."""
+
         async def log_in() -> None:
             try:
                 await transport.log_in()
@@ -189,12 +202,16 @@ class ConnectionOpener:
         await logins.tried(address, log_in, may_be_wrong=may_be_wrong)
 
     async def _greeted(self, address: Address, progress: DialProgress, timeout_s: float) -> Transport:
-        """Up to the login. A name may stand for several brokers: one that is silent or closes is not the last word."""
+        """Return a transport that has completed TLS and ApiVersions but has not authenticated.
+
+        A host name may resolve to several brokers, so the others are tried if one is silent or closes the
+        connection.
+        """
 
         async def greet(opening: Opening) -> Transport:
             try:
                 sock = await opening(progress)
-            except OSError as error:  # of all addresses: no other attempt comes farther
+            except OSError as error:  # every address failed, so no other attempt can get further
                 raise self._failure(address, error, ConnectStep.CONNECT, None) from None
             transport = Transport(address, self)
             try:
@@ -214,6 +231,7 @@ class ConnectionOpener:
     def _failure(
         self, address: Address, error: Exception, step: ConnectStep, transport: Transport | None
     ) -> ConnectFailed:
+        """Convert a low-level exception to a ConnectFailed that names the step and the reason."""
         cause = root_of(error)
         if step is ConnectStep.SASL and not isinstance(cause, ssl.SSLError):
             if self.tokens is not None:
@@ -229,14 +247,14 @@ class ConnectionOpener:
 
 
 class Connection:
-    """Ready for requests, one at a time. The typed surface of the transport."""
+    """An authenticated connection that serves one request at a time. It is a typed wrapper around `Transport`."""
 
     def __init__(self, address: Address, transport: Transport) -> None:
         self.address = address
         self._transport = transport
         self.versions: Mapping[int, VersionRange] = transport.ranges
         self.renew_at: float | None = transport.renew_at
-        """Loop time after which the login is about to expire (KIP-368); None: it does not."""
+        """The loop time after which the SASL session is about to expire (KIP-368), or None if it never does."""
         self.accepts_changes = True
         """False for a controller whose cluster id could not be verified."""
 
@@ -252,9 +270,10 @@ class Connection:
         return bool(self._transport.connected())
 
     async def exchange(self, request: RawRequest) -> bytes:
-        """Send, and wait for the response without a time-out. Raises ConnectionBroke, or ProtocolError for stray bytes.
+        """Send a request and wait for the response without a timeout.
 
-        A caller that gives up must `abort` the connection: the response would come before that of the next request.
+        A caller that gives up must `abort` the connection, or the response would precede that of the next
+        request. Raises ConnectionBroke, or ProtocolError for unexpected bytes.
         """
         sent_at = time.monotonic()
         try:
@@ -279,5 +298,5 @@ class Connection:
         self._transport.abort()
 
     async def closed(self) -> None:
-        """Until the socket is closed; to be used after `abort`."""
+        """Wait until the socket is closed. Call this after `abort`."""
         await self._transport.closed()

@@ -1,4 +1,4 @@
-"""From the addresses of a name to a connected socket: they are tried side by side."""
+"""Connects a socket by racing the resolved addresses of a host name."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from ktui.adapters.common.errors import ConnectStep
 from ktui.adapters.routes.sockets import keep_alive
 
 _STAGGER_S: Final = 0.25
-"""RFC 8305, section 5."""
+"""The delay between connection attempts (RFC 8305, section 5)."""
 _NOT_OF_THIS_MACHINE: Final = frozenset({errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT, errno.ENETUNREACH})
-"""This machine has no address of that family."""
+"""The errors that mean that this machine has no address of that family."""
 
 
 @dataclass(slots=True)
 class DialProgress:
-    """How far an attempt came; read when its time is up."""
+    """The step that a connection attempt has reached, for the error message if it times out."""
 
     step: ConnectStep = ConnectStep.NAME
 
 
 async def dial(found: Found, progress: DialProgress) -> socket.socket:
-    """A connected, non-blocking socket. Raises OSError; no time-out of its own."""
+    """Return a non-blocking socket connected to the first address that accepts. Raises OSError, and has no timeout."""
     progress.step = ConnectStep.CONNECT
     attempts = [partial(_connect, family, sockaddr) for family, sockaddr in found]
     try:
@@ -38,6 +38,7 @@ async def dial(found: Found, progress: DialProgress) -> socket.socket:
 
 
 async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.socket:
+    """Return a non-blocking TCP socket, with keepalive, connected to one address."""
     sock = socket.socket(family, socket.SOCK_STREAM)
     try:
         sock.setblocking(False)
@@ -50,11 +51,16 @@ async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.s
 
 
 def _most_informative(group: ExceptionGroup[Exception]) -> Exception:
-    """`localhost` is often refused at ::1 only because nobody listens there, and many machines have no IPv6 at all."""
+    """Return the connection error that says the most about the failure.
+
+    `localhost` is often refused at ::1 only because nothing listens there, and many machines have no IPv6 at
+    all.
+    """
     return min(group.exceptions, key=_says_little)
 
 
 def _says_little(error: Exception) -> int:
+    """Return a sort key for connection errors, which is lower for more informative ones."""
     if isinstance(error, OSError) and error.errno in _NOT_OF_THIS_MACHINE:
         return 2
     return int(isinstance(error, ConnectionRefusedError))

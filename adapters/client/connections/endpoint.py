@@ -1,4 +1,4 @@
-"""Everything kept about one address: its lanes and its back-off."""
+"""The pool's state for one address: its lanes and its reconnect backoff."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.adapters.common.addresses import Address
 
 
 class Endpoint:
-    """One address; a lane is made when it is first used."""
+    """The lane connections and reconnect backoff of one address. Each lane is created on first use."""
 
     def __init__(
         self,
@@ -28,7 +28,7 @@ class Endpoint:
         self.address = address
         self.back_off = Backoff(time.monotonic)
         self.failed_at = 0.0
-        """`time.monotonic()` of the last time that it failed a caller who could have chosen another."""
+        """The `time.monotonic()` of its last failure on a request that any broker could have served."""
         self.was_reached = False
         self._open = open_
         self._traffic = traffic
@@ -37,6 +37,7 @@ class Endpoint:
         self._lanes: dict[Lane, LaneConnection] = {}
 
     def lane(self, lane: Lane) -> LaneConnection:
+        """Return the connection for a lane, creating it on first use."""
         if lane not in self._lanes:
             traffic = self._traffic[lane]
             self._lanes[lane] = LaneConnection(
@@ -55,10 +56,11 @@ class Endpoint:
         return any(lane.is_connected for lane in self._lanes.values())
 
     def close(self) -> list[Connection]:
-        """Close all lanes; returns what was open."""
+        """Close all lanes, and return the connections that were open."""
         return [connection for lane in self._lanes.values() for connection in lane.close()]
 
     async def _open_noted(self, address: Address, timeout_s: float) -> Connection:
+        """Open a connection, and record that the address has been reached."""
         connection = await self._open(address, timeout_s)
         self.was_reached = True
         return connection

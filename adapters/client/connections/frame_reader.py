@@ -1,7 +1,7 @@
-"""The receiving side of a connection: a large frame is received into the memory that it stays in.
+"""The receiving side of a connection, which reads a large frame directly into its final buffer.
 
-A stream of asyncio puts every piece behind the others, and the frame is cut out of them again: of some megabytes that
-is five times the work, most of it for memory that the system has to give and take back.
+An asyncio stream appends each chunk to a buffer and then copies the frame out again. For several megabytes that
+is five times the work, mostly to allocate and free memory.
 """
 
 from __future__ import annotations
@@ -18,54 +18,62 @@ from typing import Any, Final
 from ktui.adapters.client.connections.reasons import StrayBytes
 
 _LENGTH: Final = 4
-"""Bytes in front of a frame that say how long it is."""
+"""The size of a frame's length prefix."""
 _ROOM: Final = 1 << 16
-"""Bytes that are received at once while it is not known how much comes; most answers are shorter."""
+"""The size of the receive buffer while the frame length is unknown. Most responses are shorter."""
 _STRAYS_WAIT_S: Final = 0.1
 _EXCERPT: Final = 64
 _SLACK: Final = 1 << 12
-"""Bytes of a `bytearray` that are left over: its beginning moves on each time when a header is cut off."""
+"""The spare capacity of a buffer, whose start advances each time a header is removed."""
 _MOST_KEPT: Final = 1 << 23
 _WIDEST: Final = 2
-"""The memory that receives a response may be this many times its size: what is left over is wasted."""
+"""The maximum ratio of a reused buffer's size to the response's size, since the rest is wasted."""
 _used: Final[deque[bytearray]] = deque(maxlen=4)
 _MOST: Final = 1 << 23
 _PART: Final = 3
-"""Of the room that the system has for what came, one in this many parts at most is waited for: packets take more room
-than what is in them, and what does not fit would never come."""
+"""The low-water mark is at most the socket's receive buffer divided by this.
+
+Packets take more space than their payload, and data that does not fit would never arrive.
+"""
 
 
 class ResponseFrame:
-    """One answer as it arrived. Its content can be taken once."""
+    """One raw response frame, including its length prefix. Its content can be taken only once."""
 
     __slots__ = ("_data", "came_at")
 
     def __init__(self, data: bytearray, came_at: float = 0.0) -> None:
-        """`data`: its length and all of it; nobody else has that."""
+        """Take ownership of `data`, which holds the length prefix and the whole frame."""
         self._data = data
         self.came_at = came_at
-        """`time.monotonic()` of its first piece."""
+        """The `time.monotonic()` at which the first bytes arrived."""
 
     def start(self, count: int) -> bytes:
-        """This many bytes from its beginning, fewer where there are not that many."""
+        """Return up to `count` bytes from the start of the frame's content, without consuming them."""
         return bytes(self._data[_LENGTH : _LENGTH + count])
 
     def after(self, skipped: int) -> bytes:
-        """All that comes behind this many bytes."""
+        """Consume the frame, and return a copy of its content after the first `skipped` bytes."""
         memory = self.memory_after(skipped)
         data = bytes(memory)
         give_back(memory)
         return data
 
     def memory_after(self, skipped: int) -> bytearray:
-        """The same without a copy; to be given back when nobody looks at it any more."""
+        """Consume the frame, and return its content after the first `skipped` bytes without copying.
+
+        Pass the buffer to `give_back` once it is no longer used.
+        """
         data, self._data = self._data, bytearray()
-        del data[: _LENGTH + skipped]  # Python moves the beginning, and no byte.
+        del data[: _LENGTH + skipped]  # Python only advances the start; no bytes are moved.
         return data
 
 
 class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
-    """Whole frames are given out when they are there. Bytes that begin none go to the reader, as does the end."""
+    """An asyncio protocol that passes each complete frame to a callback.
+
+    Bytes that do not start a frame go to the stream reader, as does the end of the stream.
+    """
 
     def __init__(
         self,
@@ -74,21 +82,23 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         on_frame: Callable[[ResponseFrame], None],
         may_be_frame: Callable[[int], bool],
     ) -> None:
-        """`may_be_frame` is asked with the length that a frame claims to have."""
+        """`may_be_frame` is called with a frame's declared length, and returns whether that is plausible."""
         super().__init__(reader, loop=closed.get_loop())
         self._reader = reader
         self._closed_fut = closed
         self._on_frame = on_frame
         self._may_be_frame = may_be_frame
         self._room = bytearray()
-        """What came of the frames that are not given out yet, and room for more."""
+        """The received bytes of frames that are not delivered yet, followed by free space."""
         self._needed = _ROOM
-        """Bytes of room for them. A large one is made when more comes: until then others are received into it."""
+        """The required buffer size. A large buffer is taken only when more data arrives, so others can use it
+        until then.
+        """
         self._free = memoryview(self._room)
         self._held = 0
-        """Bytes that came."""
+        """The number of bytes received into the buffer."""
         self._came_at = 0.0
-        """When the first of them came."""
+        """The time at which the first of those bytes arrived."""
         self._is_strange = False
         self._mark: WakeMark | None = None
 
@@ -97,6 +107,7 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         self._mark = WakeMark(transport)
 
     def get_buffer(self, sizehint: int) -> memoryview:
+        """Return the free part of the receive buffer, growing it first if the current frame needs more."""
         if len(self._room) < self._needed:
             room = _room_of(self._needed)
             room[: self._held] = self._room[: self._held]
@@ -105,7 +116,8 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         return self._free
 
     def buffer_updated(self, nbytes: int) -> None:
-        self._free.release()  # Who gets the frame may want to make it shorter.
+        """Account for newly received bytes, and deliver any frames that are now complete."""
+        self._free.release()  # The frame's receiver may need to resize the buffer.
         if not self._held:
             self._came_at = monotonic()
         self._held += nbytes
@@ -119,6 +131,7 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
             self._closed_fut.set_result(None)
 
     def _give_out(self) -> None:
+        """Pass all complete frames to the callback, and keep the remaining bytes for the next one."""
         room, at, needed = self._room, 0, _ROOM
         while self._held - at >= _LENGTH and not self._is_strange:
             size = int.from_bytes(room[at : at + _LENGTH], "big", signed=True)
@@ -139,13 +152,16 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
 
 
 def give_back(memory: bytes | bytearray) -> None:
-    """Take back the memory of a large response, to receive another one into it."""
+    """Keep the buffer of a large response, so that a later response can be received into it."""
     if isinstance(memory, bytearray) and _ROOM < len(memory) < _MOST_KEPT:
         _used.append(memory)
 
 
 def _room_of(size: int) -> bytearray:
-    """Reused memory costs nothing; new memory comes page by page, and is cleared first."""
+    """Return a buffer of this size, reusing a recycled one if it fits.
+
+    Reused memory is free, whereas new memory is mapped page by page and zeroed first.
+    """
     if size <= _ROOM:
         return bytearray(size)
     places = {_capacity(room): at for at, room in enumerate(_used)}
@@ -162,12 +178,12 @@ def _room_of(size: int) -> bytearray:
 
 
 def _capacity(room: bytearray) -> int:
-    """Bytes that it can have without being moved; its length is that of the last response in it."""
+    """Return how many bytes the buffer can hold without reallocation. Its length is that of its last response."""
     return sys.getsizeof(room) - _SLACK
 
 
 async def end_of(reader: asyncio.StreamReader) -> Exception:
-    """Waits until the connection ends, or bytes come that belong to no response; what it was."""
+    """Wait until the connection ends or unsolicited bytes arrive, and return an exception that says which."""
     strays = b""
     try:
         strays = await reader.read(_EXCERPT)
@@ -181,25 +197,27 @@ async def end_of(reader: asyncio.StreamReader) -> Exception:
     return StrayBytes(strays)
 
 
-# How much of a large response must be there before the system wakes the program: once in place of hundreds of times.
 class WakeMark:
-    """Of one connection; does nothing where the system cannot do it."""
+    """A socket's SO_RCVLOWAT setting, so that a large response wakes the process once instead of hundreds of times.
+
+    It does nothing where the system does not support it.
+    """
 
     def __init__(self, transport: asyncio.BaseTransport) -> None:
-        # What TLS has taken from the socket already is not told, so it is not known how much is still to come there.
+        # TLS does not report how much it has already read from the socket, so the remaining size is unknown.
         is_plain = transport.get_extra_info("sslcontext") is None
         self._socket: Any = transport.get_extra_info("socket") if is_plain else None
         self._now = 1
         self._most = 0
-        """0: not known yet."""
+        """The upper limit for the mark, or 0 if it is not known yet."""
 
     def wait_for(self, count: int) -> None:
-        """At least this many bytes are still to come of a response; 1: nobody knows."""
+        """Set the mark for a response with at least `count` bytes still to come. Pass 1 if the size is unknown."""
         if self._socket is None or (count == 1 == self._now):
             return
         with suppress(OSError):
             if not self._most:
-                self._set(_MOST * _PART)  # Linux makes room for as much as it is to wait for.
+                self._set(_MOST * _PART)  # Linux grows the receive buffer to fit the mark.
                 room = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF)
                 self._most = max(1, min(_MOST, room // _PART))
             wanted = min(count, self._most)
@@ -208,4 +226,5 @@ class WakeMark:
                 self._now = wanted
 
     def _set(self, count: int) -> None:
+        """Set SO_RCVLOWAT on the socket."""
         self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, count)

@@ -22,9 +22,9 @@ ReadClusterId = Callable[[Link], Awaitable[str | None]]
 
 
 class ClusterIdentity:
-    """The id that all connections to one cluster must report. Pools of the same cluster share one instance.
+    """The cluster ID that all connections to one cluster must report. Pools of the same cluster share one instance.
 
-    Unless the user expects an id, the first broker that reports one decides it.
+    Unless the user expects an ID, the first broker that reports one decides it.
     """
 
     def __init__(self, read_id: ReadClusterId, expected: str | None = None) -> None:
@@ -50,7 +50,10 @@ class ClusterIdentity:
         self._early_controllers.clear()
 
     def replaced_by(self, cluster_id: str) -> ClusterIdentity:
-        """Return a new identity. Pools that keep this one, as running tails do, stay with the old cluster."""
+        """Return a new identity pinned to `cluster_id`.
+
+        Pools that keep the old identity, as running tails do, stay with the old cluster.
+        """
         successor = ClusterIdentity(self._read_id)
         successor.pin(cluster_id)
         return successor
@@ -81,6 +84,7 @@ class ClusterIdentity:
             raise mismatch
 
     async def _reported_id(self, connection: Connection, deadline: float) -> str | None:
+        """Return the cluster ID that the node reports, if any. Raises ConnectFailed if the request fails."""
         left_s = deadline - asyncio.get_running_loop().time()
         try:
             async with asyncio.timeout_at(deadline):

@@ -6,7 +6,10 @@ from enum import StrEnum
 
 
 class Lane(StrEnum):
-    """A node serves one request of a connection at a time, so slow requests get connections of their own."""
+    """A category of requests that gets its own connection to each node.
+
+    A node serves one request per connection at a time, so slow requests must not share one with quick requests.
+    """
 
     READ = "read"
     """Metadata, DescribeCluster, ListOffsets: requests that a broker serves from memory."""

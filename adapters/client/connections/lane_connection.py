@@ -1,4 +1,4 @@
-"""One lane to one address: a connection that is opened when needed, and one request at a time on it."""
+"""The connection of one lane to one address. It opens on demand and serves one request at a time."""
 
 from __future__ import annotations
 
@@ -33,45 +33,45 @@ OpenConnection = Callable[[Address, float], Awaitable[Connection]]
 log = logging.getLogger(__name__)
 
 _FAIR_CHANCE_S: Final = 0.2
-"""An attempt that had less time says nothing about the node."""
+"""A connection attempt that had less time than this says nothing about the node."""
 
 _LATEST_S: Final = 600.0
-"""After this time we give up a response that nobody waits for any more."""
+"""How long to keep waiting for a response whose caller has given up."""
 
 _REQUEST_FRAME_BYTES: Final = 18
-"""Length, key, version, correlation id, and the client id `ktui` with its own length."""
+"""The size of a request's length, API key, version, correlation ID and length-prefixed client ID `ktui`."""
 _RESPONSE_FRAME_BYTES: Final = 8
-"""Length and correlation id."""
+"""The size of a response's length and correlation ID."""
 
 
 @dataclass(slots=True)
 class LaneTraffic:
-    """What went over the connections of a lane, to all nodes together."""
+    """The traffic counters of one lane, summed over all nodes."""
 
     connections: int = 0
     requests: int = 0
     bytes_sent: int = 0
-    """Requests with their headers, as they are framed; so with `bytes_received`. Logins are not counted."""
+    """The bytes sent, including frame headers, as in `bytes_received`. Authentication is not counted."""
     bytes_received: int = 0
 
 
 @frozen
 class Call:
-    """One request and the terms on which it is made."""
+    """An encoded request with its deadline and delivery options."""
 
     api_key: int
     version: int
     body: bytes
     is_flexible: bool
     deadline: float
-    """Loop time."""
+    """The deadline, in event loop time."""
     is_urgent: bool = False
     has_alternatives: bool = False
     """Whether the caller can turn to another broker if the request is withheld from this one."""
 
 
 class LaneConnection:
-    """Opens, uses, renews and closes the connection of one lane."""
+    """The connection of one lane to one address, which is opened, renewed and closed automatically."""
 
     def __init__(
         self,
@@ -94,7 +94,7 @@ class LaneConnection:
         self._lock = asyncio.Lock()
         self._connection: Connection | None = None
         self._bulk_request: asyncio.Future[bytes] | None = None
-        """The newest bulk request."""
+        """The most recent bulk request."""
         self._muted_until = 0.0
         """Loop time until which the broker reads nothing from this connection."""
         self._last_used = 0.0
@@ -116,11 +116,14 @@ class LaneConnection:
 
     @property
     def _has_abandoned_request(self) -> bool:
-        """Whether the node still works on a request. Ask this when no caller waits for a response."""
+        """Whether the node is still working on a bulk request. Only meaningful while no caller awaits a response."""
         return self._bulk_request is not None and not self._bulk_request.done()
 
     async def request(self, call: Call) -> bytes:
-        """Send and wait; once more when a connection that had been open before turns out to be closed."""
+        """Send a request and return the response body.
+
+        A read is retried once if a previously open connection turns out to be closed.
+        """
         async with self._held(call.deadline):
             was_open = self.is_connected
             try:
@@ -132,7 +135,7 @@ class LaneConnection:
             return await self._exchange(call)
 
     def close(self) -> list[Connection]:
-        """Close at once; returns what was open."""
+        """Close the connection immediately, and return it in a list that is empty if none was open."""
         connection = self._detach()
         if connection is None:
             return []
@@ -149,6 +152,7 @@ class LaneConnection:
 
     @asynccontextmanager
     async def _held(self, deadline: float) -> AsyncIterator[None]:
+        """Hold the lane's lock for the block. Raises NoResponseError if it is not free by the deadline."""
         try:
             async with asyncio.timeout_at(deadline):
                 await self._lock.acquire()
@@ -160,6 +164,7 @@ class LaneConnection:
             self._lock.release()
 
     async def _exchange(self, call: Call) -> bytes:
+        """Connect if necessary, send the request once, and return the response body. The caller holds the lock."""
         connection = await self._ready(call.deadline, is_urgent=call.is_urgent)
         _check_version(connection, call)
         started = asyncio.get_running_loop().time()
@@ -209,8 +214,8 @@ class LaneConnection:
     async def _receive(self, connection: Connection, request: RawRequest, permit: Permit | None) -> bytes:
         """Send the request and return the response. Two kinds of request continue when the caller gives up.
 
-        A request with a permit takes its connection along, so that the guard sees a late response. A bulk request
-        keeps the lane busy, so that a broker with a slow disk does not collect more of them.
+        A request with a permit takes its connection along, so that the guard sees a late response. A bulk
+        request keeps the lane busy, so that a broker with a slow disk does not accumulate more of them.
         """
         if permit is not None:
             sent = self._guard.send(permit, connection, request)
@@ -230,6 +235,7 @@ class LaneConnection:
             raise
 
     async def _ready(self, deadline: float, *, is_urgent: bool) -> Connection:
+        """Return the open connection, or open a new one subject to the reconnect backoff."""
         if self._connection is not None and self.is_connected:
             if self._has_abandoned_request:
                 raise NoResponseError(f"{self._address}: still busy with an earlier request")
@@ -258,10 +264,12 @@ class LaneConnection:
         return connection
 
     def _check_back_off(self, *, is_urgent: bool) -> None:
+        """Raise the last connection error if the address is in reconnect backoff, unless the request is urgent."""
         if not is_urgent and (error := self._back_off.holds()) is not None:
             raise error.with_traceback(None) from None
 
     def _close_when_idle(self) -> None:
+        """Close the connection if it has been idle long enough, and otherwise schedule the next check."""
         loop = asyncio.get_running_loop()
         idle_s = loop.time() - self._last_used
         longest_s = _LATEST_S if self._has_abandoned_request else self._idle_s
@@ -273,17 +281,19 @@ class LaneConnection:
 
 
 def _drop(connection: Connection, request: asyncio.Future[bytes]) -> None:
-    """End a connection whose late response or failure nobody needs."""
+    """Abort a connection whose late response or failure is no longer needed."""
     connection.abort()
     if not request.cancelled():
         request.exception()
 
 
 def _is_to_be_renewed(connection: Connection) -> bool:
+    """Return whether the connection's SASL session is about to expire."""
     return connection.renew_at is not None and asyncio.get_running_loop().time() > connection.renew_at
 
 
 def _check_version(connection: Connection, call: Call) -> None:
+    """Raise NotSupported unless the node supports the request's API and version."""
     offered = connection.versions.get(call.api_key)
     if offered is None:
         raise NotSupported(f"{connection.address}: the server does not support API key {call.api_key}")

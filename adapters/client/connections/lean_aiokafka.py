@@ -1,8 +1,8 @@
-"""aiokafka's connection class and readers of records, without consumer and producer: half of what the package loads.
+"""Imports aiokafka's connection class and record readers without its consumer and producer, which halves the work.
 
-While its modules are loaded a package stands in that loads nothing of itself. Who imports the package later gets it
-whole, with these very modules in it. Every import of aiokafka comes after this one: another thread that met the package
-standing in would get half a module.
+An empty stub replaces the package while these modules load. A later `import aiokafka` gets the whole package,
+with the same modules in it. Every other import of aiokafka must come after this one, because a thread that saw
+the stub would get an incomplete module.
 """
 
 # ruff: noqa: E402 - the package that stands in has to be there before the modules
