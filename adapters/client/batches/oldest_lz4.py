@@ -38,18 +38,20 @@ def xxh32(data: bytes | bytearray) -> int:
     >>> hex(xxh32(b"")), hex(xxh32(b"a")), hex(xxh32(b"abcde"))
     ('0x2cc5d05', '0x550d7456', '0x9738f19b')
     """
-    one, two, three, four, five = _PRIMES
-    state, whole = five + len(data), len(data) & ~3
-    for at in range(0, whole, 4):
-        state = _turned(state + int.from_bytes(data[at : at + 4], "little") * three, 17) * four & _MASK
-    for byte in data[whole:]:
-        state = _turned(state + byte * five, 11) * one & _MASK
-    state = (state ^ state >> 15) * two & _MASK
-    state = (state ^ state >> 13) * three & _MASK
+    prime1, prime2, prime3, prime4, prime5 = _PRIMES
+    state, aligned = prime5 + len(data), len(data) & ~3
+    for at in range(0, aligned, 4):
+        state = (
+            _rotate_left(state + int.from_bytes(data[at : at + 4], "little") * prime3, 17) * prime4 & _MASK
+        )
+    for byte in data[aligned:]:
+        state = _rotate_left(state + byte * prime5, 11) * prime1 & _MASK
+    state = (state ^ state >> 15) * prime2 & _MASK
+    state = (state ^ state >> 13) * prime3 & _MASK
     return state ^ state >> 16
 
 
-def _turned(value: int, bits: int) -> int:
+def _rotate_left(value: int, bits: int) -> int:
     """Rotate a 32-bit value to the left."""
     value &= _MASK
     return value << bits | value >> 32 - bits

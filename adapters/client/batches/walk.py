@@ -19,7 +19,7 @@ _LOG_OVERHEAD: Final = 12
 """The size of the offset and length fields. The length counts the bytes that follow it."""
 _MAGIC_AT: Final = 16
 _ATTRIBUTES_AT: Final = 17
-_LEAST_LEGACY: Final = 26
+_MIN_LEGACY_BYTES: Final = 26
 _CODEC_MASK: Final = 0x07
 _LOG_APPEND_TIME: Final = 0x08
 _TRANSACTIONAL: Final = 0x10
@@ -76,7 +76,7 @@ class RecordBatch(NamedTuple):
         return self.magic == 0 or (self.magic > 1 and self.max_timestamp < 0)
 
 
-_new: Final = tuple.__new__
+_new_tuple: Final = tuple.__new__
 """A constructor that takes half as long as NamedTuple's, which matters at thousands of batches per second."""
 
 
@@ -85,40 +85,40 @@ def walk(data: bytes, start: int, end: int) -> list[RecordBatch]:
 
     A truncated last batch is normal and is left out.
     """
-    found: list[RecordBatch] = []
+    batches: list[RecordBatch] = []
     position = start
     while end - position > _MAGIC_AT:
         if data[position + _MAGIC_AT] < 2 or end - position < HEADER_BYTES:
             length = int.from_bytes(data[position + 8 : position + _LOG_OVERHEAD], "big", signed=True)
-            after = _end_of(position, length, is_legacy=data[position + _MAGIC_AT] < 2)
+            after = _batch_end(position, length, is_legacy=data[position + _MAGIC_AT] < 2)
             if after > end:
                 break
-            found.append(_legacy(data, position, after))
+            batches.append(_parse_legacy_message(data, position, after))
         else:
             base, length, epoch, magic, crc, attributes, delta, _, max_timestamp, producer, _, _, count = (
                 _HEADER.unpack_from(data, position)
             )
-            after = _end_of(position, length, is_legacy=False)
+            after = _batch_end(position, length, is_legacy=False)
             if after > end:
                 break
             if count < 0 or delta < 0:
                 raise ProtocolError(f"Fetch: the batch at offset {base} claims to have {count} records")
-            found.append(
-                _new(RecordBatch, (position, after, base, base + delta, count, magic, attributes, epoch,
+            batches.append(
+                _new_tuple(RecordBatch, (position, after, base, base + delta, count, magic, attributes, epoch,
                       max_timestamp, producer, crc))
             )  # fmt: skip
         position = after
-    return found
+    return batches
 
 
-def _end_of(start: int, length: int, *, is_legacy: bool) -> int:
+def _batch_end(start: int, length: int, *, is_legacy: bool) -> int:
     """Return the end position of a batch or legacy message. Raises ProtocolError if `length` is too small."""
-    if length < (_LEAST_LEGACY if is_legacy else HEADER_BYTES) - _LOG_OVERHEAD:
+    if length < (_MIN_LEGACY_BYTES if is_legacy else HEADER_BYTES) - _LOG_OVERHEAD:
         raise ProtocolError(f"Fetch: a {'message' if is_legacy else 'batch'} claims to have {length} bytes")
     return start + _LOG_OVERHEAD + length
 
 
-def _legacy(data: bytes, start: int, end: int) -> RecordBatch:
+def _parse_legacy_message(data: bytes, start: int, end: int) -> RecordBatch:
     """Parse the header of a magic 0 or 1 message.
 
     On a broker's disk, a wrapper message has the offset of its last inner message in both formats.

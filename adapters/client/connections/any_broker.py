@@ -54,14 +54,14 @@ class PreferredEndpoints:
         try:
             chosen = self._chosen.get(lane)
             if chosen is None:
-                chosen = self._chosen[lane] = await self._race(lane, deadline, is_urgent=is_urgent)
+                chosen = self._chosen[lane] = await self._connect_first(lane, deadline, is_urgent=is_urgent)
             return chosen
         finally:
             self._locks[lane].release()
 
     async def another(self, lane: Lane, deadline: float, *, excluded: Collection[Address]) -> Endpoint:
         """Return the first other endpoint to connect, without making it the chosen one. Raises as `choose` does."""
-        return await self._race(lane, deadline, is_urgent=False, excluded=excluded)
+        return await self._connect_first(lane, deadline, is_urgent=False, excluded=excluded)
 
     def leave(self, lane: Lane, endpoint: Endpoint) -> None:
         """Record that an endpoint failed, so that the lane chooses another one next time."""
@@ -69,14 +69,16 @@ class PreferredEndpoints:
         if self._chosen.get(lane) is endpoint:
             del self._chosen[lane]
 
-    async def _race(
+    async def _connect_first(
         self, lane: Lane, deadline: float, *, is_urgent: bool, excluded: Collection[Address] = ()
     ) -> Endpoint:
         """Connect to the candidates with staggered starts, and return the first endpoint that succeeds."""
-        candidates = [each for each in self._candidates() if each.address not in excluded]
+        candidates = [endpoint for endpoint in self._candidates() if endpoint.address not in excluded]
         if not candidates:
             raise ConnectFailed("the cluster", ConnectStep.NAME, "no broker address is known")
-        attempts = [partial(_connect, each, lane, deadline, is_urgent=is_urgent) for each in candidates]
+        attempts = [
+            partial(_connect, endpoint, lane, deadline, is_urgent=is_urgent) for endpoint in candidates
+        ]
         try:
             return await first_success(
                 attempts, (ConnectFailed, NoResponseError), stagger_s=STAGGER_S, discard=lambda _: None
@@ -85,19 +87,21 @@ class PreferredEndpoints:
             now = time.monotonic()
             for candidate in candidates:
                 candidate.failed_at = now
-            raise _all_failed(candidates, group.exceptions) from None
+            raise _combine_errors(candidates, group.exceptions) from None
 
     def _candidates(self) -> list[Endpoint]:
         """Return the endpoints in the order to try: two known brokers, the bootstrap servers, then the rest."""
         known = list(self._known())
         random.shuffle(known)
-        known.sort(key=_preference)
-        bootstrap = sorted((each for each in self._bootstrap() if each not in known), key=_preference)
+        known.sort(key=_preference_key)
+        bootstrap = sorted(
+            (endpoint for endpoint in self._bootstrap() if endpoint not in known), key=_preference_key
+        )
         first, rest = known[:_KNOWN_BEFORE_BOOTSTRAP], known[_KNOWN_BEFORE_BOOTSTRAP:]
         return [*first, *bootstrap, *rest]
 
 
-def _preference(endpoint: Endpoint) -> tuple[bool, float]:
+def _preference_key(endpoint: Endpoint) -> tuple[bool, float]:
     """Return a sort key that puts connected endpoints first, then those that failed longest ago."""
     return not endpoint.is_connected, endpoint.failed_at
 
@@ -108,7 +112,7 @@ async def _connect(endpoint: Endpoint, lane: Lane, deadline: float, *, is_urgent
     return endpoint
 
 
-def _all_failed(candidates: Sequence[Endpoint], errors: Sequence[Exception]) -> Exception:
+def _combine_errors(candidates: Sequence[Endpoint], errors: Sequence[Exception]) -> Exception:
     """Return the error to raise when every candidate failed. A cluster ID mismatch takes precedence."""
     if len(errors) == 1:
         return errors[0]

@@ -33,7 +33,7 @@ class Backoff:
     def failed(self, error: ConnectFailed) -> None:
         """Record a failed connection attempt and start the next, longer delay."""
         self.error = error
-        delay = min(FIRST_S * 2**self._failures, _longest(error))
+        delay = min(FIRST_S * 2**self._failures, _max_delay_s(error))
         self._failures = min(self._failures + 1, 16)
         self._until = self._clock() + delay * (1 + _JITTER * (2 * self._jitter() - 1))
 
@@ -44,6 +44,6 @@ class Backoff:
         self.error = None
 
 
-def _longest(error: ConnectFailed) -> float:
+def _max_delay_s(error: ConnectFailed) -> float:
     """Return the maximum backoff delay for this kind of failure."""
     return LONGEST_REFUSED_S if error.is_refused else LONGEST_S

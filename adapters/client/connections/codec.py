@@ -132,10 +132,10 @@ async def supports(link: Link, api: ApiKey, version: int = 0) -> bool:
 def codec_of(api: ApiKey, version: int) -> RequestCodec:
     """Return the cached encoder and decoder for a known version of an API."""
     plain = BY_KEY.get(api)
-    return _codec_of_kio(api, version) if plain is None else _plain_codec(api, plain, version)
+    return _kio_codec(api, version) if plain is None else _table_codec(api, plain, version)
 
 
-def _plain_codec(api: ApiKey, message: WireMessage, version: int) -> RequestCodec:
+def _table_codec(api: ApiKey, message: WireMessage, version: int) -> RequestCodec:
     """Build a codec from one of ktui's own message tables, without importing kio."""
 
     def decode(data: bytes) -> Any:
@@ -145,19 +145,19 @@ def _plain_codec(api: ApiKey, message: WireMessage, version: int) -> RequestCode
     return RequestCodec(version >= message.flexible_from, partial(message.encode, version), decode)
 
 
-def _codec_of_kio(api: ApiKey, version: int) -> RequestCodec:
+def _kio_codec(api: ApiKey, version: int) -> RequestCodec:
     """Build a codec from kio's schemas for this API version."""
     from kio.index import load_request_schema, load_response_schema
     from kio.serial import entity_reader, entity_writer
     from kio.serial.errors import SerialError
 
     request, response = load_request_schema(api, version), load_response_schema(api, version)
-    _take_any_code(response)
+    _allow_unknown_error_codes(response)
     write, read = entity_writer(request), entity_reader(response)
 
     def encode(values: Fields) -> bytes:
         stream = io.BytesIO()
-        write(stream, _made(request, values))
+        write(stream, _build_entity(request, values))
         return stream.getvalue()
 
     def decode(data: bytes) -> Any:
@@ -171,15 +171,15 @@ def _codec_of_kio(api: ApiKey, version: int) -> RequestCodec:
     return RequestCodec(bool(request.__flexible__), encode, decode)
 
 
-def _take_any_code(response: type[Any]) -> None:
+def _allow_unknown_error_codes(response: type[Any]) -> None:
     """Patch a kio response class to read error codes as plain integers.
 
     Otherwise a newer or vendor-specific code would make the whole response unreadable.
     """
     for field in fields(response):
-        entry = _entity_in(field.type)
+        entry = _find_entity_class(field.type)
         if entry is not None:
-            _take_any_code(entry)
+            _allow_unknown_error_codes(entry)
         elif field.metadata["kafka_type"] == "error_code":
             field.metadata = MappingProxyType({**field.metadata, "kafka_type": "int16"})
 
@@ -194,39 +194,43 @@ def _known_versions(api: ApiKey) -> Sequence[int]:
     return tuple(sorted(schema_name_map[api_key_map[api]]))
 
 
-def _made(cls: type[Any], values: Fields) -> Any:
+def _build_entity(cls: type[Any], values: Fields) -> Any:
     """Build an instance of a kio class, ignoring values for which it has no field."""
     entries = _entry_classes(cls)
-    return cls(**{name: _value(values[name], entry) for name, entry in entries.items() if name in values})
+    return cls(
+        **{name: _build_field_value(values[name], entry) for name, entry in entries.items() if name in values}
+    )
 
 
-def _value(value: object, entry: type[Any] | None) -> object:
+def _build_field_value(value: object, entry: type[Any] | None) -> object:
     """Convert a mapping or a sequence of mappings to instances of `entry`. Other values pass through."""
     if entry is None or value is None:
         return value
     if isinstance(value, Mapping):
-        return _made(entry, value)
+        return _build_entity(entry, value)
     assert isinstance(value, Sequence)
-    return tuple(_made(entry, one) for one in value)
+    return tuple(_build_entity(entry, item) for item in value)
 
 
 def _entry_classes(cls: type[Any]) -> Mapping[str, type[Any] | None]:
     """Return the nested kio class of each field, or None for a field of a primitive type."""
-    known = _entries.get(cls)
+    known = _entry_class_cache.get(cls)
     if known is None:
-        known = _entries[cls] = {field.name: _entity_in(field.type) for field in fields(cls)}
+        known = _entry_class_cache[cls] = {
+            field.name: _find_entity_class(field.type) for field in fields(cls)
+        }
     return known
 
 
-_entries: Final[dict[type[Any], Mapping[str, type[Any] | None]]] = {}
+_entry_class_cache: Final[dict[type[Any], Mapping[str, type[Any] | None]]] = {}
 
 
-def _entity_in(annotation: object) -> type[Any] | None:
+def _find_entity_class(annotation: object) -> type[Any] | None:
     """Return the kio class inside a type annotation, or None if there is none."""
     for part in (annotation, *get_args(annotation)):
         if isinstance(part, type) and hasattr(part, "__version__"):
             return part
-        nested = _entity_in(part) if part is not annotation else None
+        nested = _find_entity_class(part) if part is not annotation else None
         if nested is not None:
             return nested
     return None

@@ -18,10 +18,10 @@ if TYPE_CHECKING:
     from ktui.adapters.common.masking import MaskRule
     from ktui.adapters.common.schema_file import SchemaFile
 
-_PRODUCTION_BEGINS: Final = ("prod", "prd", "live")
-_PRODUCTION_ENDS: Final = re.compile(r"(.+?)(?:prod|prd|production)")
-_BEFORE_PRODUCTION: Final = frozenset({"non", "not", "no", "pre"})
-_BEFORE_IN_ONE_WORD: Final = _BEFORE_PRODUCTION | {"re"}
+_PRODUCTION_PREFIXES: Final = ("prod", "prd", "live")
+_PRODUCTION_SUFFIX: Final = re.compile(r"(.+?)(?:prod|prd|production)")
+_NON_PRODUCTION_WORDS: Final = frozenset({"non", "not", "no", "pre"})
+_NON_PRODUCTION_PREFIXES: Final = _NON_PRODUCTION_WORDS | {"re"}
 _WORD: Final = re.compile(r"[^\W\d_]+")
 COLORS: Final = ("red", "yellow", "green", "blue", "magenta", "cyan", "grey")
 """The colours that a badge can have."""
@@ -33,13 +33,15 @@ def is_production(environment: str | None) -> bool:
     `Prod`, `live2` and `euprod` do; `pre-prod` and `nonprod` do not.
     """
     words = _WORD.findall((environment or "").casefold())
-    return not _BEFORE_PRODUCTION.intersection(words) and any(map(_means_production, words))
+    return not _NON_PRODUCTION_WORDS.intersection(words) and any(map(_is_production_word, words))
 
 
-def _means_production(word: str) -> bool:
+def _is_production_word(word: str) -> bool:
     """Return whether a lowercase word starts or ends with a term for production and is not negated."""
-    ends = _PRODUCTION_ENDS.fullmatch(word)
-    return word.startswith(_PRODUCTION_BEGINS) or (ends is not None and ends[1] not in _BEFORE_IN_ONE_WORD)
+    ends = _PRODUCTION_SUFFIX.fullmatch(word)
+    return word.startswith(_PRODUCTION_PREFIXES) or (
+        ends is not None and ends[1] not in _NON_PRODUCTION_PREFIXES
+    )
 
 
 def security_for(given: Security | None, path: str | None) -> Security:
@@ -114,13 +116,13 @@ class ConnectionConfig:
 
     def security_for_brokers(self) -> Security:
         """Return the security settings for connections to brokers. Raises ConfigError."""
-        return self._reached(security_for(self.security, self.command_config))
+        return self._with_tunnel(security_for(self.security, self.command_config))
 
     def security_for_controllers(self) -> Security | None:
         """Return the controllers' security settings, or None if they share the brokers'. Raises ConfigError."""
         if self.controller_security is None and self.controller_command_config is None:
             return None
-        return self._reached(security_for(self.controller_security, self.controller_command_config))
+        return self._with_tunnel(security_for(self.controller_security, self.controller_command_config))
 
     def trust(self, *urls: str | None) -> TlsSettings | None:
         """Return the TLS settings with the trusted CAs for these URLs, or None if none uses HTTPS.
@@ -132,7 +134,7 @@ class ConnectionConfig:
         tls = security_for(self.security, self.command_config).tls
         return tls if tls.reread is None else tls.reread()
 
-    def _reached(self, security: Security) -> Security:
+    def _with_tunnel(self, security: Security) -> Security:
         """Return the security settings with this cluster's tunnel and address overrides added."""
         return replace(security, via=self.via, places=self.places)
 

@@ -48,8 +48,8 @@ if TYPE_CHECKING:
 
 __all__ = ["LARGEST_RESPONSE", "Connection", "ConnectionOpener"]
 
-_CLOSED: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
-_SILENT_S: Final = 1.0
+_CLOSED_ERRORS: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
+_STAGGER_S: Final = 1.0
 """How long an address may be silent before the next address of the same host name is tried in parallel."""
 
 
@@ -74,18 +74,18 @@ class ConnectionOpener:
         self.client_id = client_id
         self.openings = Openings(security)
         self.logins = logins or ClusterLogins(clock)
-        self._beside = ClusterLogins(clock)
+        self._controller_logins = ClusterLogins(clock)
         """The authentication state for controllers. Many have their own users, so a rejection says nothing
         about the brokers.
         """
         self._rereading = LoginRereading(clock)
-        self._take(security)
+        self._apply_security(security)
         self.responded: set[Address] = set()
         """The addresses that have responded to more than ApiVersions, which proves the settings right for them."""
         self.certificates: dict[Address, Lifetime] = {}
         """The validity period of the certificate that each node presented on its last connection."""
 
-    def _take(self, security: Security) -> None:
+    def _apply_security(self, security: Security) -> None:
         """Adopt these security settings, and rebuild the TLS context and token source from them."""
         self.tls = context_of(security.tls) if security.protocol.has_tls else None
         self.security = security
@@ -95,14 +95,14 @@ class ConnectionOpener:
 
     def renew_certificate(self) -> None:
         """Reload the client certificate from its file if it is about to expire or is not valid yet."""
-        before, life = self.security.tls, self.own_certificate
-        if before.reread is None or life is None:
+        current, validity = self.security.tls, self.own_certificate
+        if current.reread is None or validity is None:
             return
-        if life.is_good(now := time.time()) and not life.is_nearly_over(now):
+        if validity.is_good(now := time.time()) and not validity.is_nearly_over(now):
             return
         with suppress(ConfigError):  # the file may be half written
-            renewed = before.reread()
-            if renewed.identity != before.identity:
+            renewed = current.reread()
+            if renewed.identity != current.identity:
                 self.tls = context_of(renewed)
                 self.security = replace(self.security, tls=renewed)
                 self.own_certificate = lifetime_of_identity(renewed)
@@ -114,7 +114,7 @@ class ConnectionOpener:
     def retry_now(self) -> None:
         """Allow a connection immediately, even if the credentials or the tunnel were rejected."""
         self.logins.wish()
-        self._beside.wish()
+        self._controller_logins.wish()
         self._rereading.wish()
         if self.tokens is not None:
             self.tokens.wish()
@@ -125,25 +125,25 @@ class ConnectionOpener:
     def login_wait_s(self) -> float:
         """The seconds until credentials that the brokers or a tunnel hop rejected are tried again."""
         via = self.security.via
-        beside_s = 0.0 if self.logins.is_proven else self._beside.wait_s
-        return max(self.logins.wait_s, beside_s, 0.0 if via is None else via.login_wait_s)
+        controller_wait_s = 0.0 if self.logins.is_proven else self._controller_logins.wait_s
+        return max(self.logins.wait_s, controller_wait_s, 0.0 if via is None else via.login_wait_s)
 
     def try_other_reading(self) -> None:
         """Allow an immediate retry, so that `LoginReadings` can try the credentials in another encoding."""
         self.logins.wish()
-        self._beside.wish()
+        self._controller_logins.wish()
 
     async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
         """Connect, negotiate TLS and API versions, and authenticate. Raises ConnectFailed with the failed step."""
-        logins = self.logins if is_broker else self._beside
+        logins = self.logins if is_broker else self._controller_logins
         if logins.is_in_doubt or self.logins.is_in_doubt:
-            await self._renew_login(address, timeout_s)
+            await self._reload_credentials(address, timeout_s)
         if not is_broker:
             self.logins.check_all()
         logins.check(address)
         return await self._readings.accepted(partial(self._open, address, logins, timeout_s=timeout_s))
 
-    async def _renew_login(self, address: Address, timeout_s: float) -> None:
+    async def _reload_credentials(self, address: Address, timeout_s: float) -> None:
         """Reload the credentials from their file after a rejection. Raises ConnectFailed on timeout."""
         before = self.security
         try:
@@ -154,9 +154,9 @@ class ConnectionOpener:
             raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
         if renewed is not None and self.security is before:
             with suppress(ConfigError):
-                self._take(renewed)
+                self._apply_security(renewed)
                 self.logins.forget()
-                self._beside.forget()
+                self._controller_logins.forget()
 
     async def _open(self, address: Address, logins: ClusterLogins, *, timeout_s: float) -> Connection:
         """Make one attempt to connect and authenticate with the current credentials. Raises ConnectFailed."""
@@ -165,10 +165,10 @@ class ConnectionOpener:
         transport: Transport | None = None
         try:
             async with asyncio.timeout(timeout_s) as limit:
-                transport = await self._greeted(address, progress, timeout_s)
+                transport = await self._connect_transport(address, progress, timeout_s)
                 if self.security.protocol.has_sasl:
                     progress.step = ConnectStep.SASL
-                    await self._log_in(address, transport, logins)
+                    await self._authenticate(address, transport, logins)
                 transport.take_large_answers()
         except BaseException as error:
             if transport is not None:
@@ -181,27 +181,29 @@ class ConnectionOpener:
                     raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
                 raise self.openings.silence(address, progress.step, timeout_s) from None
             if isinstance(error, FOREIGN):
-                raise self._failure(address, error, progress.step, transport) from None
+                raise self._connect_error(address, error, progress.step, transport) from None
             raise
         if transport.certificate is not None:
             self.certificates[address] = transport.certificate
         return Connection(address, transport)
 
-    async def _log_in(self, address: Address, transport: Transport, logins: ClusterLogins) -> None:
+    async def _authenticate(self, address: Address, transport: Transport, logins: ClusterLogins) -> None:
         """Perform SASL authentication, and record the outcome in `logins`."""
 
         async def log_in() -> None:
             try:
                 await transport.log_in()
             except FOREIGN as error:
-                raise self._failure(address, error, ConnectStep.SASL, transport) from None
+                raise self._connect_error(address, error, ConnectStep.SASL, transport) from None
 
         def may_be_wrong() -> bool:
             return transport.is_password_sent and not self.logins.is_proven
 
         await logins.tried(address, log_in, may_be_wrong=may_be_wrong)
 
-    async def _greeted(self, address: Address, progress: DialProgress, timeout_s: float) -> Transport:
+    async def _connect_transport(
+        self, address: Address, progress: DialProgress, timeout_s: float
+    ) -> Transport:
         """Return a transport that has completed TLS and ApiVersions but has not authenticated.
 
         A host name may resolve to several brokers, so the others are tried if one is silent or closes the
@@ -212,7 +214,7 @@ class ConnectionOpener:
             try:
                 sock = await opening(progress)
             except OSError as error:  # every address failed, so no other attempt can get further
-                raise self._failure(address, error, ConnectStep.CONNECT, None) from None
+                raise self._connect_error(address, error, ConnectStep.CONNECT, None) from None
             transport = Transport(address, self)
             try:
                 await transport.greet(sock, progress)
@@ -223,12 +225,12 @@ class ConnectionOpener:
 
         attempts = [partial(greet, opening) for opening in await self.openings.to(address, timeout_s)]
         try:
-            return await first_success(attempts, FOREIGN, stagger_s=_SILENT_S, discard=Transport.abort)
+            return await first_success(attempts, FOREIGN, stagger_s=_STAGGER_S, discard=Transport.abort)
         except ExceptionGroup as group:
             error = group.exceptions[0]
             raise error from error.__cause__
 
-    def _failure(
+    def _connect_error(
         self, address: Address, error: Exception, step: ConnectStep, transport: Transport | None
     ) -> ConnectFailed:
         """Convert a low-level exception to a ConnectFailed that names the step and the reason."""
@@ -241,7 +243,7 @@ class ConnectionOpener:
             if reason is not None:
                 is_refused = getattr(cause, "errno", None) == REFUSED_LOGIN or isinstance(cause, TokenRefused)
                 return (LoginRefused if is_refused else ConnectFailed)(str(address), step, reason)
-        if address in self.responded and isinstance(cause, _CLOSED):
+        if address in self.responded and isinstance(cause, _CLOSED_ERRORS):
             return ConnectFailed(str(address), step, "the connection was closed")
         return ConnectFailed(str(address), *reason_of(cause, step, self.security))
 

@@ -16,7 +16,7 @@ from ktui.adapters.routes.sockets import keep_alive
 
 _STAGGER_S: Final = 0.25
 """The delay between connection attempts (RFC 8305, section 5)."""
-_NOT_OF_THIS_MACHINE: Final = frozenset({errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT, errno.ENETUNREACH})
+_FAMILY_UNAVAILABLE_ERRNOS: Final = frozenset({errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT, errno.ENETUNREACH})
 """The errors that mean that this machine has no address of that family."""
 
 
@@ -34,7 +34,7 @@ async def dial(found: Found, progress: DialProgress) -> socket.socket:
     try:
         return await first_success(attempts, OSError, stagger_s=_STAGGER_S, discard=socket.socket.close)
     except ExceptionGroup as group:
-        raise _most_informative(group) from None
+        raise _most_informative_error(group) from None
 
 
 async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.socket:
@@ -50,17 +50,17 @@ async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.s
     return sock
 
 
-def _most_informative(group: ExceptionGroup[Exception]) -> Exception:
+def _most_informative_error(group: ExceptionGroup[Exception]) -> Exception:
     """Return the connection error that says the most about the failure.
 
     `localhost` is often refused at ::1 only because nothing listens there, and many machines have no IPv6 at
     all.
     """
-    return min(group.exceptions, key=_says_little)
+    return min(group.exceptions, key=_error_rank)
 
 
-def _says_little(error: Exception) -> int:
+def _error_rank(error: Exception) -> int:
     """Return a sort key for connection errors, which is lower for more informative ones."""
-    if isinstance(error, OSError) and error.errno in _NOT_OF_THIS_MACHINE:
+    if isinstance(error, OSError) and error.errno in _FAMILY_UNAVAILABLE_ERRNOS:
         return 2
     return int(isinstance(error, ConnectionRefusedError))

@@ -43,7 +43,7 @@ class Endpoint:
             self._lanes[lane] = LaneConnection(
                 self.address,
                 lane,
-                self._open_noted,
+                self._open_and_mark_reached,
                 self.back_off,
                 traffic=traffic,
                 idle_s=self._idle_s,
@@ -59,7 +59,7 @@ class Endpoint:
         """Close all lanes, and return the connections that were open."""
         return [connection for lane in self._lanes.values() for connection in lane.close()]
 
-    async def _open_noted(self, address: Address, timeout_s: float) -> Connection:
+    async def _open_and_mark_reached(self, address: Address, timeout_s: float) -> Connection:
         """Open a connection, and record that the address has been reached."""
         connection = await self._open(address, timeout_s)
         self.was_reached = True

@@ -17,20 +17,20 @@ from typing import Any, Final
 
 from ktui.adapters.client.connections.reasons import StrayBytes
 
-_LENGTH: Final = 4
+_LENGTH_BYTES: Final = 4
 """The size of a frame's length prefix."""
-_ROOM: Final = 1 << 16
+_DEFAULT_BUFFER_BYTES: Final = 1 << 16
 """The size of the receive buffer while the frame length is unknown. Most responses are shorter."""
-_STRAYS_WAIT_S: Final = 0.1
-_EXCERPT: Final = 64
-_SLACK: Final = 1 << 12
+_STRAY_BYTES_WAIT_S: Final = 0.1
+_EXCERPT_BYTES: Final = 64
+_SLACK_BYTES: Final = 1 << 12
 """The spare capacity of a buffer, whose start advances each time a header is removed."""
-_MOST_KEPT: Final = 1 << 23
-_WIDEST: Final = 2
+_MAX_RECYCLED_BYTES: Final = 1 << 23
+_MAX_OVERSIZE_FACTOR: Final = 2
 """The maximum ratio of a reused buffer's size to the response's size, since the rest is wasted."""
-_used: Final[deque[bytearray]] = deque(maxlen=4)
-_MOST: Final = 1 << 23
-_PART: Final = 3
+_recycled_buffers: Final[deque[bytearray]] = deque(maxlen=4)
+_MAX_LOW_WATER_BYTES: Final = 1 << 23
+_RCVBUF_DIVISOR: Final = 3
 """The low-water mark is at most the socket's receive buffer divided by this.
 
 Packets take more space than their payload, and data that does not fit would never arrive.
@@ -50,7 +50,7 @@ class ResponseFrame:
 
     def start(self, count: int) -> bytes:
         """Return up to `count` bytes from the start of the frame's content, without consuming them."""
-        return bytes(self._data[_LENGTH : _LENGTH + count])
+        return bytes(self._data[_LENGTH_BYTES : _LENGTH_BYTES + count])
 
     def after(self, skipped: int) -> bytes:
         """Consume the frame, and return a copy of its content after the first `skipped` bytes."""
@@ -65,7 +65,7 @@ class ResponseFrame:
         Pass the buffer to `give_back` once it is no longer used.
         """
         data, self._data = self._data, bytearray()
-        del data[: _LENGTH + skipped]  # Python only advances the start; no bytes are moved.
+        del data[: _LENGTH_BYTES + skipped]  # Python only advances the start; no bytes are moved.
         return data
 
 
@@ -88,109 +88,113 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
         self._closed_fut = closed
         self._on_frame = on_frame
         self._may_be_frame = may_be_frame
-        self._room = bytearray()
+        self._buffer = bytearray()
         """The received bytes of frames that are not delivered yet, followed by free space."""
-        self._needed = _ROOM
+        self._needed = _DEFAULT_BUFFER_BYTES
         """The required buffer size. A large buffer is taken only when more data arrives, so others can use it
         until then.
         """
-        self._free = memoryview(self._room)
-        self._held = 0
+        self._free = memoryview(self._buffer)
+        self._received = 0
         """The number of bytes received into the buffer."""
         self._came_at = 0.0
         """The time at which the first of those bytes arrived."""
-        self._is_strange = False
-        self._mark: WakeMark | None = None
+        self._has_stray_bytes = False
+        self._low_water: WakeMark | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)
-        self._mark = WakeMark(transport)
+        self._low_water = WakeMark(transport)
 
     def get_buffer(self, sizehint: int) -> memoryview:
         """Return the free part of the receive buffer, growing it first if the current frame needs more."""
-        if len(self._room) < self._needed:
-            room = _room_of(self._needed)
-            room[: self._held] = self._room[: self._held]
-            self._room = room
-        self._free = memoryview(self._room)[self._held :]
+        if len(self._buffer) < self._needed:
+            buffer = _acquire_buffer(self._needed)
+            buffer[: self._received] = self._buffer[: self._received]
+            self._buffer = buffer
+        self._free = memoryview(self._buffer)[self._received :]
         return self._free
 
     def buffer_updated(self, nbytes: int) -> None:
         """Account for newly received bytes, and deliver any frames that are now complete."""
         self._free.release()  # The frame's receiver may need to resize the buffer.
-        if not self._held:
+        if not self._received:
             self._came_at = monotonic()
-        self._held += nbytes
-        self._give_out()
-        if self._mark is not None:
-            self._mark.wait_for(self._needed - self._held if self._needed > _ROOM else 1)
+        self._received += nbytes
+        self._deliver_frames()
+        if self._low_water is not None:
+            self._low_water.wait_for(
+                self._needed - self._received if self._needed > _DEFAULT_BUFFER_BYTES else 1
+            )
 
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
         if not self._closed_fut.done():
             self._closed_fut.set_result(None)
 
-    def _give_out(self) -> None:
+    def _deliver_frames(self) -> None:
         """Pass all complete frames to the callback, and keep the remaining bytes for the next one."""
-        room, at, needed = self._room, 0, _ROOM
-        while self._held - at >= _LENGTH and not self._is_strange:
-            size = int.from_bytes(room[at : at + _LENGTH], "big", signed=True)
-            self._is_strange = not self._may_be_frame(size)
-            end = at + _LENGTH + size
-            if self._is_strange or self._held < end:
+        buffer, at, needed = self._buffer, 0, _DEFAULT_BUFFER_BYTES
+        while self._received - at >= _LENGTH_BYTES and not self._has_stray_bytes:
+            size = int.from_bytes(buffer[at : at + _LENGTH_BYTES], "big", signed=True)
+            self._has_stray_bytes = not self._may_be_frame(size)
+            end = at + _LENGTH_BYTES + size
+            if self._has_stray_bytes or self._received < end:
                 needed = max(needed, end - at)
                 break
-            self._on_frame(ResponseFrame(room if end - at == len(room) else room[at:end], self._came_at))
+            self._on_frame(
+                ResponseFrame(buffer if end - at == len(buffer) else buffer[at:end], self._came_at)
+            )
             at, self._came_at = end, monotonic()
-        if self._is_strange:
-            self._reader.feed_data(bytes(room[at : self._held]))
-            at = self._held
-        if at or needed > len(room):
-            self._room = room[at : self._held]
-            self._held = len(self._room)
-            self._needed = needed if self._held else _ROOM
+        if self._has_stray_bytes:
+            self._reader.feed_data(bytes(buffer[at : self._received]))
+            at = self._received
+        if at or needed > len(buffer):
+            self._buffer = buffer[at : self._received]
+            self._received = len(self._buffer)
+            self._needed = needed if self._received else _DEFAULT_BUFFER_BYTES
 
 
 def give_back(memory: bytes | bytearray) -> None:
     """Keep the buffer of a large response, so that a later response can be received into it."""
-    if isinstance(memory, bytearray) and _ROOM < len(memory) < _MOST_KEPT:
-        _used.append(memory)
+    if isinstance(memory, bytearray) and _DEFAULT_BUFFER_BYTES < len(memory) < _MAX_RECYCLED_BYTES:
+        _recycled_buffers.append(memory)
 
 
-def _room_of(size: int) -> bytearray:
+def _acquire_buffer(size: int) -> bytearray:
     """Return a buffer of this size, reusing a recycled one if it fits.
 
     Reused memory is free, whereas new memory is mapped page by page and zeroed first.
     """
-    if size <= _ROOM:
+    if size <= _DEFAULT_BUFFER_BYTES:
         return bytearray(size)
-    places = {_capacity(room): at for at, room in enumerate(_used)}
-    fitting = [capacity for capacity in places if size <= capacity <= _WIDEST * size]
+    index_by_capacity = {_capacity(buffer): index for index, buffer in enumerate(_recycled_buffers)}
+    fitting = [capacity for capacity in index_by_capacity if size <= capacity <= _MAX_OVERSIZE_FACTOR * size]
     if fitting:
-        at = places[min(fitting)]
-        room = _used[at]
-        del _used[at]
-        room += bytes(max(0, size - len(room)))
+        index = index_by_capacity[min(fitting)]
+        buffer = _recycled_buffers[index]
+        del _recycled_buffers[index]
+        buffer += bytes(max(0, size - len(buffer)))
     else:
-        room = bytearray(size + _SLACK)
-    del room[size:]
-    return room
+        buffer = bytearray(size + _SLACK_BYTES)
+    del buffer[size:]
+    return buffer
 
 
-def _capacity(room: bytearray) -> int:
+def _capacity(buffer: bytearray) -> int:
     """Return how many bytes the buffer can hold without reallocation. Its length is that of its last response."""
-    return sys.getsizeof(room) - _SLACK
+    return sys.getsizeof(buffer) - _SLACK_BYTES
 
 
 async def end_of(reader: asyncio.StreamReader) -> Exception:
     """Wait until the connection ends or unsolicited bytes arrive, and return an exception that says which."""
     strays = b""
     try:
-        strays = await reader.read(_EXCERPT)
+        strays = await reader.read(_EXCERPT_BYTES)
         if not strays:
             return EOFError()
-        async with asyncio.timeout(_STRAYS_WAIT_S):
-            strays += await reader.read(_EXCERPT)
+        async with asyncio.timeout(_STRAY_BYTES_WAIT_S):
+            strays += await reader.read(_EXCERPT_BYTES)
     except (OSError, TimeoutError) as error:
         if not strays:
             return error
@@ -207,23 +211,25 @@ class WakeMark:
         # TLS does not report how much it has already read from the socket, so the remaining size is unknown.
         is_plain = transport.get_extra_info("sslcontext") is None
         self._socket: Any = transport.get_extra_info("socket") if is_plain else None
-        self._now = 1
-        self._most = 0
+        self._current = 1
+        self._limit = 0
         """The upper limit for the mark, or 0 if it is not known yet."""
 
     def wait_for(self, count: int) -> None:
         """Set the mark for a response with at least `count` bytes still to come. Pass 1 if the size is unknown."""
-        if self._socket is None or (count == 1 == self._now):
+        if self._socket is None or (count == 1 == self._current):
             return
         with suppress(OSError):
-            if not self._most:
-                self._set(_MOST * _PART)  # Linux grows the receive buffer to fit the mark.
-                room = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF)
-                self._most = max(1, min(_MOST, room // _PART))
-            wanted = min(count, self._most)
-            if wanted != self._now:
+            if not self._limit:
+                self._set(
+                    _MAX_LOW_WATER_BYTES * _RCVBUF_DIVISOR
+                )  # Linux grows the receive buffer to fit the mark.
+                buffer = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF)
+                self._limit = max(1, min(_MAX_LOW_WATER_BYTES, buffer // _RCVBUF_DIVISOR))
+            wanted = min(count, self._limit)
+            if wanted != self._current:
                 self._set(wanted)
-                self._now = wanted
+                self._current = wanted
 
     def _set(self, count: int) -> None:
         """Set SO_RCVLOWAT on the socket."""

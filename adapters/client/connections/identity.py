@@ -67,7 +67,7 @@ class ClusterIdentity:
     async def verify(self, connection: Connection, deadline: float) -> None:
         """Request the cluster id over a new connection. Raises ClusterMismatch, or ConnectFailed without a response."""
         address, is_broker = connection.address, ApiKey.METADATA in connection.versions
-        found = await self._reported_id(connection, deadline)
+        found = await self._request_cluster_id(connection, deadline)
         if found is None:
             # A controller accepts CreateTopics and the like, even where it does not report its cluster.
             connection.accepts_changes = is_broker
@@ -83,7 +83,7 @@ class ClusterIdentity:
             self.mismatches[address] = mismatch
             raise mismatch
 
-    async def _reported_id(self, connection: Connection, deadline: float) -> str | None:
+    async def _request_cluster_id(self, connection: Connection, deadline: float) -> str | None:
         """Return the cluster ID that the node reports, if any. Raises ConnectFailed if the request fails."""
         left_s = deadline - asyncio.get_running_loop().time()
         try:

@@ -32,10 +32,10 @@ OpenConnection = Callable[[Address, float], Awaitable[Connection]]
 
 log = logging.getLogger(__name__)
 
-_FAIR_CHANCE_S: Final = 0.2
+_MIN_ATTEMPT_S: Final = 0.2
 """A connection attempt that had less time than this says nothing about the node."""
 
-_LATEST_S: Final = 600.0
+_ABANDONED_TIMEOUT_S: Final = 600.0
 """How long to keep waiting for a response whose caller has given up."""
 
 _REQUEST_FRAME_BYTES: Final = 18
@@ -103,16 +103,16 @@ class LaneConnection:
     @property
     def is_connected(self) -> bool:
         connection = self._connection
-        return connection is not None and connection.is_open and not _is_to_be_renewed(connection)
+        return connection is not None and connection.is_open and not _needs_renewal(connection)
 
     async def connect(self, deadline: float, *, is_urgent: bool = False) -> Mapping[int, VersionRange]:
         """Return a live connection's API versions. Raises ConnectFailed, or NoResponseError if the lane is busy."""
         if self.is_connected and not self._has_abandoned_request and self._connection is not None:
             return self._connection.versions
         if not self._lock.locked() and not self.is_connected:
-            self._check_back_off(is_urgent=is_urgent)
-        async with self._held(deadline):
-            return (await self._ready(deadline, is_urgent=is_urgent)).versions
+            self._check_backoff(is_urgent=is_urgent)
+        async with self._lock_lane(deadline):
+            return (await self._ensure_connected(deadline, is_urgent=is_urgent)).versions
 
     @property
     def _has_abandoned_request(self) -> bool:
@@ -124,7 +124,7 @@ class LaneConnection:
 
         A read is retried once if a previously open connection turns out to be closed.
         """
-        async with self._held(call.deadline):
+        async with self._lock_lane(call.deadline):
             was_open = self.is_connected
             try:
                 return await self._exchange(call)
@@ -151,7 +151,7 @@ class LaneConnection:
         return connection
 
     @asynccontextmanager
-    async def _held(self, deadline: float) -> AsyncIterator[None]:
+    async def _lock_lane(self, deadline: float) -> AsyncIterator[None]:
         """Hold the lane's lock for the block. Raises NoResponseError if it is not free by the deadline."""
         try:
             async with asyncio.timeout_at(deadline):
@@ -165,7 +165,7 @@ class LaneConnection:
 
     async def _exchange(self, call: Call) -> bytes:
         """Connect if necessary, send the request once, and return the response body. The caller holds the lock."""
-        connection = await self._ready(call.deadline, is_urgent=call.is_urgent)
+        connection = await self._ensure_connected(call.deadline, is_urgent=call.is_urgent)
         _check_version(connection, call)
         started = asyncio.get_running_loop().time()
         if started < self._muted_until:
@@ -181,7 +181,7 @@ class LaneConnection:
         has_response = False
         try:
             async with asyncio.timeout_at(call.deadline):
-                response = await self._receive(connection, request, permit)
+                response = await self._send_and_receive(connection, request, permit)
             has_response = True
         except TimeoutError:
             waited = asyncio.get_running_loop().time() - started
@@ -211,7 +211,9 @@ class LaneConnection:
                 raise NoResponseError(str(error)) from None  # the change itself was not sent
             raise
 
-    async def _receive(self, connection: Connection, request: RawRequest, permit: Permit | None) -> bytes:
+    async def _send_and_receive(
+        self, connection: Connection, request: RawRequest, permit: Permit | None
+    ) -> bytes:
         """Send the request and return the response. Two kinds of request continue when the caller gives up.
 
         A request with a permit takes its connection along, so that the guard sees a late response. A bulk
@@ -223,7 +225,7 @@ class LaneConnection:
                 return await asyncio.shield(sent)
             except asyncio.CancelledError:
                 self._detach()
-                sent.add_done_callback(partial(_drop, connection))
+                sent.add_done_callback(partial(_discard_connection, connection))
                 raise
         if self._lane is not Lane.BULK:
             return await connection.exchange(request)
@@ -231,25 +233,25 @@ class LaneConnection:
         try:
             return await asyncio.shield(self._bulk_request)
         except asyncio.CancelledError:
-            self._bulk_request.add_done_callback(partial(_drop, connection))
+            self._bulk_request.add_done_callback(partial(_discard_connection, connection))
             raise
 
-    async def _ready(self, deadline: float, *, is_urgent: bool) -> Connection:
+    async def _ensure_connected(self, deadline: float, *, is_urgent: bool) -> Connection:
         """Return the open connection, or open a new one subject to the reconnect backoff."""
         if self._connection is not None and self.is_connected:
             if self._has_abandoned_request:
                 raise NoResponseError(f"{self._address}: still busy with an earlier request")
             return self._connection
         self.close()
-        self._check_back_off(is_urgent=is_urgent)
+        self._check_backoff(is_urgent=is_urgent)
         loop = asyncio.get_running_loop()
-        left = deadline - loop.time()
-        if left <= 0:
+        remaining_s = deadline - loop.time()
+        if remaining_s <= 0:
             raise NoResponseError(f"{self._address}: timed out before a connection could be opened")
         try:
-            connection = await self._open(self._address, left)
+            connection = await self._open(self._address, remaining_s)
         except ConnectFailed as error:
-            if left >= _FAIR_CHANCE_S:
+            if remaining_s >= _MIN_ATTEMPT_S:
                 self._back_off.failed(error)
             log.info("%s", error)
             raise
@@ -260,34 +262,34 @@ class LaneConnection:
         self._traffic.connections += 1
         self._connection, self._muted_until = connection, 0.0
         self._last_used = loop.time()
-        self._idle_timer = loop.call_later(self._idle_s, self._close_when_idle)
+        self._idle_timer = loop.call_later(self._idle_s, self._close_if_idle)
         return connection
 
-    def _check_back_off(self, *, is_urgent: bool) -> None:
+    def _check_backoff(self, *, is_urgent: bool) -> None:
         """Raise the last connection error if the address is in reconnect backoff, unless the request is urgent."""
         if not is_urgent and (error := self._back_off.holds()) is not None:
             raise error.with_traceback(None) from None
 
-    def _close_when_idle(self) -> None:
+    def _close_if_idle(self) -> None:
         """Close the connection if it has been idle long enough, and otherwise schedule the next check."""
         loop = asyncio.get_running_loop()
         idle_s = loop.time() - self._last_used
-        longest_s = _LATEST_S if self._has_abandoned_request else self._idle_s
+        longest_s = _ABANDONED_TIMEOUT_S if self._has_abandoned_request else self._idle_s
         if self._lock.locked() or idle_s < longest_s:
             left = self._idle_s if self._lock.locked() else longest_s - idle_s
-            self._idle_timer = loop.call_later(left, self._close_when_idle)
+            self._idle_timer = loop.call_later(left, self._close_if_idle)
         else:
             self.close()
 
 
-def _drop(connection: Connection, request: asyncio.Future[bytes]) -> None:
+def _discard_connection(connection: Connection, request: asyncio.Future[bytes]) -> None:
     """Abort a connection whose late response or failure is no longer needed."""
     connection.abort()
     if not request.cancelled():
         request.exception()
 
 
-def _is_to_be_renewed(connection: Connection) -> bool:
+def _needs_renewal(connection: Connection) -> bool:
     """Return whether the connection's SASL session is about to expire."""
     return connection.renew_at is not None and asyncio.get_running_loop().time() > connection.renew_at
 

@@ -108,7 +108,7 @@ async def test_a_name_of_several_brokers_the_first_of_which_does_not_answer(
     async with running(trouble, well):
         found = [(socket.AF_INET, (each.address.host, each.address.port)) for each in (trouble, well)]
         monkeypatch.setattr(Resolver, "resolve", lambda self, address: asyncio.sleep(0, found))
-        monkeypatch.setattr(connection, "_SILENT_S", 0.01)
+        monkeypatch.setattr(connection, "_STAGGER_S", 0.01)
         ready = await ConnectionOpener(PLAINTEXT).open(Address("brokers", 9092), timeout_s=5)
         assert (trouble.connections, well.connections, ready.is_open) == (1, 1, True)
         ready.abort()
