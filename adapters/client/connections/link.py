@@ -1,4 +1,4 @@
-"""The seam between requests and connections: a link carries any request at any version to one node."""
+"""`Link`, the interface between requests and connections. It carries any request at any version to one node."""
 
 from __future__ import annotations
 
@@ -7,23 +7,23 @@ from typing import NamedTuple, Protocol
 
 
 class VersionRange(NamedTuple):
-    """The versions of one request that a node takes, both ends included."""
+    """The inclusive range of versions that a node supports for one API."""
 
     lowest: int
     highest: int
 
 
 class Link(Protocol):
-    """One lane to one node, connected when first used and again after it broke.
+    """A request channel to one node on one lane. It connects on first use and reconnects after a failure.
 
-    Both methods raise `ConnectFailed` (not connected, or not a Kafka node), `NoResponseError` (nothing was sent),
-    `ConnectionBroke` (sent, and no answer in time or the connection broke), `NotSupported` (this node does not
-    offer the request in any version) and `ProtocolError` (bytes that are not what the protocol says).
-    `request` also raises `RequestWithheld` (nothing was sent, to protect a broker while ZooKeeper is down).
+    Both methods raise `ConnectFailed` (not connected, or not a Kafka node), `NoResponseError` (nothing was
+    sent), `ConnectionBroke` (sent, but the response timed out or the connection broke), `NotSupported` (the
+    node does not support the request in any version) and `ProtocolError` (malformed bytes). `request` also
+    raises `RequestWithheld` (nothing was sent, to protect a broker while ZooKeeper is down).
     """
 
     async def versions(self) -> Mapping[int, VersionRange]:
-        """By api key, from the ApiVersions answer of this connection."""
+        """Return the supported versions by API key, from this connection's ApiVersions response."""
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         """Send one request (body after the request header) and return the body after the response header."""

@@ -1,4 +1,4 @@
-"""The ways to a socket at an address: one for each address of its name, or one through a route."""
+"""Opens sockets to an address, either directly to each IP address of its host name or through a tunnel."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from ktui.adapters.common.errors import ConnectFailed, ConnectStep, WayFailed
 from ktui.adapters.routes.route import HopFailed, Route
 
 _OWN_PART: Final = 0.9
-"""The route's share of the connect time-out, so that a silent route is named before the time is up."""
+"""The tunnel's share of the connect timeout, so that a silent tunnel is reported before the time is up."""
 
 Opening = Callable[[DialProgress], Awaitable[socket.socket]]
-"""To a connected socket. Raises OSError or WayFailed."""
+"""A function that returns a connected socket. Raises OSError or `WayFailed`."""
 
 
 class Openings:
-    """Opens the sockets to one cluster."""
+    """A factory for sockets to one cluster, which applies its tunnel and address overrides."""
 
     def __init__(self, security: Security) -> None:
         self._via = security.via
@@ -32,7 +32,10 @@ class Openings:
         self._resolver = Resolver()
 
     async def to(self, address: Address, timeout_s: float) -> list[Opening]:
-        """At least one. Raises OSError or UnicodeError for a name that this machine resolves, and does not know."""
+        """Return one or more alternative attempts to connect to the address.
+
+        Raises OSError or UnicodeError if the host name is resolved locally and is unknown.
+        """
         place = place_of(address, self._places)
         if self._via is not None:
             return [partial(_through, self._via, place, timeout_s)]
@@ -40,7 +43,7 @@ class Openings:
         return [partial(dial, found[first:] + found[:first]) for first in range(len(found))]
 
     def silence(self, address: Address, step: ConnectStep, timeout_s: float) -> ConnectFailed:
-        """What it means that the time is up at this step."""
+        """Return the error for a connection attempt that timed out at this step."""
         reason = f"no response within {timeout_s:.3g} s"
         if step is ConnectStep.NAME:
             return ConnectFailed(str(address), step, f"does not resolve ({reason} from the DNS server)")
@@ -49,7 +52,7 @@ class Openings:
         return ConnectFailed(str(address), step, reason)
 
     async def explained(self, address: Address, error: Exception) -> Exception:
-        """What ended a connection: HopFailed where the route knows more than the error says."""
+        """Return the error that ended a connection, or `HopFailed` if the tunnel knows more about the cause."""
         if self._via is None:
             return error
         explain = partial(self._via.explained, place_of(address, self._places), error)
@@ -57,12 +60,13 @@ class Openings:
 
 
 def place_of(address: Address, places: Mapping[str, tuple[str, int | None]]) -> Address:
-    """Where to connect for it: the entry of host and port counts before that of the host."""
+    """Return the address to connect to. An override for host and port takes precedence over one for the host."""
     host, port = places.get(str(address)) or places.get(address.host) or (address.host, None)
     return Address(host, port or address.port)
 
 
 async def _through(via: Route, address: Address, timeout_s: float, progress: DialProgress) -> socket.socket:
+    """Open a socket through the tunnel in a background thread. Raises `WayFailed` if a hop fails."""
     progress.step = ConnectStep.CONNECT
     opening = daemon_thread.start(partial(via.open, address, timeout_s * _OWN_PART), f"reach {address}")
     try:
@@ -78,6 +82,6 @@ async def _through(via: Route, address: Address, timeout_s: float, progress: Dia
 
 
 def _discard(opening: asyncio.Future[socket.socket | Exception]) -> None:
-    """Close a socket that arrived when nobody waited for it any more."""
+    """Close a socket that was opened after its caller was cancelled."""
     if not opening.cancelled() and isinstance(late := opening.result(), socket.socket):
         late.close()

@@ -1,4 +1,4 @@
-"""Connections to all nodes of a cluster: lanes per address, back-off per address, and any broker that answers."""
+"""The pool of connections to a cluster's nodes, with lanes and reconnect backoff for each address."""
 
 from __future__ import annotations
 
@@ -35,15 +35,16 @@ T = TypeVar("T")
 
 _CLOSING_S: Final = 0.2
 _MOST_BROKERS_TRIED: Final = 3
-"""For a request that any broker can serve, and that is withheld from some."""
+"""The number of brokers to try for a request that any broker can serve, if it is withheld from some."""
 _ALTERNATIVE_CONNECT_S: Final = 2.0
 
 
 class BrokerPool:
-    """Links to any node; no I/O before a link is used, and then from one event loop only.
+    """A connection pool that provides links to any node of a cluster.
 
-    With an `identity`, every connection is verified to lead to that cluster before it is used.
-    Raises ConfigError when the keys or certificates of `security` cannot be used.
+    It does no I/O until a link is used, and must then stay on one event loop. With an `identity`, every
+    connection is verified to lead to that cluster before it is used. Raises ConfigError if the keys or
+    certificates of `security` cannot be used.
     """
 
     def __init__(
@@ -75,18 +76,18 @@ class BrokerPool:
         )
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> NodeLink:
-        """To a broker by its id (its address is looked up at each use), or to an address.
+        """Return a link to an address, or to a broker ID whose address is looked up on each use.
 
-        `timeout_s` is the whole time of one call; `is_urgent` tries even where back-off says to wait.
+        `timeout_s` limits each call as a whole. `is_urgent` ignores the reconnect backoff.
         """
         return NodeLink(self, node, lane, timeout_s=timeout_s, is_urgent=is_urgent)
 
     def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> AnyLink:
-        """To any broker: the one that answered last, else the first of the known and bootstrap addresses to answer."""
+        """Return a link to any broker: the last one that responded, or else the first address that connects."""
         return AnyLink(self, lane, timeout_s=timeout_s, is_urgent=is_urgent)
 
     async def open(self, broker: int, *, timeout_s: float) -> Connection:
-        """A connection of the caller's own to a broker that was learned, beside the lanes. Raises ConnectFailed."""
+        """Open a dedicated connection to a known broker, outside the lanes. Raises ConnectFailed."""
         address = self.address_of(broker)
         if address is None:
             raise ConnectFailed(f"broker {broker}", ConnectStep.NAME, "its address is unknown")
@@ -98,7 +99,7 @@ class BrokerPool:
         return connection
 
     def sibling(self) -> BrokerPool:
-        """The same cluster, known as far as it is here, over connections of its own; whoever asks for it closes it."""
+        """Return a new pool for the same cluster and known brokers, with its own connections. The caller closes it."""
         other = BrokerPool(
             self._bootstrap, idle_s=self._idle_s, connector=self._connector, identity=self.identity
         )
@@ -152,7 +153,11 @@ class BrokerPool:
         self._tried.clear()
 
     def opener_for(self, security: Security) -> ConnectionOpener:
-        """To other listeners of the same cluster, where the same account is locked with this one."""
+        """Return an opener for other listeners of the cluster.
+
+        If the credentials are the same, it shares this pool's authentication state, because a lockout affects
+        both.
+        """
         is_same = security.login == self.security.login
         return ConnectionOpener(security, logins=self._connector.logins if is_same else None)
 
@@ -162,7 +167,7 @@ class BrokerPool:
 
     @property
     def own_certificate(self) -> Lifetime | None:
-        """The lifetime of the certificate that this client shows."""
+        """The validity period of the client certificate, if there is one."""
         return self._connector.own_certificate
 
     def renew_certificate(self) -> None:
@@ -170,15 +175,18 @@ class BrokerPool:
         self._connector.renew_certificate()
 
     def certificates(self) -> Mapping[Address, Lifetime]:
-        """The lifetimes of the certificates that nodes showed on their last connection."""
+        """Return the validity period of the certificate that each node presented on its last connection."""
         return MappingProxyType(self._connector.certificates)
 
     def set_bootstrap(self, addresses: Sequence[Address]) -> None:
-        """Other addresses to begin with, or to go back to when no known broker answers."""
+        """Replace the bootstrap addresses, which are used at the start and when no known broker responds."""
         self._bootstrap = tuple(dict.fromkeys(addresses))
 
     def learn(self, brokers: Mapping[int, Address]) -> None:
-        """The brokers that the cluster has now. A broker that is new, back or moved is tried without waiting."""
+        """Update the addresses of the cluster's current brokers.
+
+        A broker that is new, has returned or has moved is tried without backoff.
+        """
         now = set(brokers.values())
         for broker, address in brokers.items():
             if self._known.get(broker) != address:
@@ -192,6 +200,7 @@ class BrokerPool:
         self._last_addresses.update(brokers)
 
     def known(self) -> Mapping[int, Address]:
+        """Return the addresses of the cluster's current brokers, by ID."""
         return self._known
 
     def retry_now(self, node: int | Address | None = None) -> None:
@@ -209,11 +218,14 @@ class BrokerPool:
 
     @property
     def login_wait_s(self) -> float:
-        """Seconds until a refused login is tried again; 0: none was refused, inf: not before `retry_now`."""
+        """The seconds until rejected credentials are tried again.
+
+        This is 0 if none were rejected, and infinite if only `retry_now` allows another attempt.
+        """
         return self._connector.login_wait_s
 
     def traffic(self) -> Mapping[Lane, LaneTraffic]:
-        """Counters since the start; they go on counting."""
+        """Return a live view of each lane's traffic counters since the pool was created."""
         return MappingProxyType(self._traffic)
 
     async def close(self) -> None:
@@ -235,11 +247,11 @@ class BrokerPool:
                 task.cancel()
 
     def address_of(self, node: int | Address) -> Address | None:
-        """A broker's last known address; None when it was never learned."""
+        """Return a broker's last known address, or None if it is unknown. An address is returned unchanged."""
         return node if isinstance(node, Address) else self._last_addresses.get(node)
 
     def endpoint(self, address: Address) -> Endpoint:
-        """What is kept about an address. For the links of this module."""
+        """Return the endpoint for an address, creating it if necessary. Meant for the links in this module."""
         if address not in self._endpoints:
             self._endpoints[address] = Endpoint(
                 address, self._open, traffic=self._traffic, idle_s=self._idle_s, guard=self.guard
@@ -247,7 +259,7 @@ class BrokerPool:
         return self._endpoints[address]
 
     def explain(self, failure: ConnectFailed, node: int | Address) -> ConnectFailed:
-        """The same failure, or AdvertisedNameFailed when only what the cluster advertises is at fault."""
+        """Return a more specific error if the broker's advertised address is at fault, and otherwise `failure`."""
         address = self.address_of(node)
         if isinstance(failure, ClusterMismatch) and isinstance(node, int) and address not in self._bootstrap:
             return failure.advertised_by(node)
@@ -263,9 +275,11 @@ class BrokerPool:
         return AdvertisedNameFailed(failure, broker=node, bootstrap=str(reached[0].address))
 
     def _all(self, addresses: Iterable[Address]) -> list[Endpoint]:
+        """Return the endpoints of these addresses, without duplicates."""
         return [self.endpoint(address) for address in dict.fromkeys(addresses)]
 
     def _drop(self, address: Address) -> None:
+        """Close an address's connections and remove its endpoint from the pool."""
         endpoint = self._endpoints.pop(address, None)
         if endpoint is not None:
             for lane in Lane:
@@ -273,6 +287,7 @@ class BrokerPool:
             endpoint.close()
 
     async def _open(self, address: Address, timeout_s: float) -> Connection:
+        """Open a verified connection in a task that `close` can cancel. Raises NoResponseError if the pool closes."""
         if self._is_closed:
             raise NoResponseError(f"{address}: the connections were closed")
         dial = asyncio.create_task(self._dial(address, timeout_s))
@@ -289,6 +304,7 @@ class BrokerPool:
             raise
 
     async def _dial(self, address: Address, timeout_s: float) -> Connection:
+        """Open a connection and verify its cluster ID."""
         deadline = _deadline(timeout_s)
         is_broker = address in self._bootstrap or address in self._last_addresses.values()
         connection: Connection | None = None
@@ -324,7 +340,7 @@ class NodeLink:
 
     @property
     def address(self) -> Address | None:
-        """None for a broker that was never learned."""
+        """The node's address, or None if the broker is unknown."""
         return self._pool.address_of(self._node)
 
     async def versions(self) -> Mapping[int, VersionRange]:
@@ -342,6 +358,7 @@ class NodeLink:
             raise self._pool.explain(failure, self._node) from None
 
     def _endpoint(self) -> Endpoint:
+        """Return the endpoint at the node's current address. Raises ConnectFailed if the address is unknown."""
         address = self.address
         if address is None:
             raise ConnectFailed(f"broker {self._node}", ConnectStep.NAME, "its address is unknown")
@@ -349,7 +366,7 @@ class NodeLink:
 
 
 class AnyLink:
-    """A `Link` to whichever broker answers; stays with it."""
+    """A `Link` to whichever broker responds. It stays with that broker until a request fails."""
 
     def __init__(self, pool: BrokerPool, lane: Lane, *, timeout_s: float, is_urgent: bool) -> None:
         self._pool = pool
@@ -360,7 +377,7 @@ class AnyLink:
 
     @property
     def address(self) -> Address | None:
-        """Who answers this lane now; None before the first response and after a failure."""
+        """The address that currently serves this lane, or None before the first response and after a failure."""
         chosen = self._choice.current(self._lane)
         return chosen.address if chosen is not None else None
 
@@ -380,7 +397,7 @@ class AnyLink:
         return await self._with_another(call, withheld)
 
     async def _with_another(self, call: Call, first: WithheldFromBroker) -> bytes:
-        """Try other brokers. If none is free, queue at one that is only busy."""
+        """Send a withheld request to other brokers. If none is free, queue at one that is only busy."""
         withheld = {first.address: first}
         while len(withheld) < _MOST_BROKERS_TRIED:
             connect_by = min(_deadline(_ALTERNATIVE_CONNECT_S), (_deadline(0) + call.deadline) / 2)
@@ -401,6 +418,7 @@ class AnyLink:
         raise first
 
     async def _request_at(self, endpoint: Endpoint, call: Call) -> bytes:
+        """Send the request to a specific endpoint, and mark the endpoint as failed if it cannot be reached."""
         try:
             return await endpoint.lane(self._lane).request(call)
         except NotSupported as error:
@@ -410,6 +428,7 @@ class AnyLink:
             raise
 
     async def _with_any(self, deadline: float, send: Callable[[Endpoint], Awaitable[T]]) -> T:
+        """Call `send` with the preferred endpoint, and once more with a newly chosen one if connecting fails."""
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:
             return await send(endpoint)
@@ -422,7 +441,7 @@ class AnyLink:
         try:
             return await send(endpoint)
         except NotSupported as error:
-            # The version was agreed on with the one before; while brokers are upgraded this one may lack it.
+            # The version was negotiated with the previous broker. During an upgrade, this one may not support it.
             raise NoResponseError(str(error)) from None
         except (ConnectFailed, NoResponseError):
             self._choice.leave(self._lane, endpoint)
@@ -430,4 +449,5 @@ class AnyLink:
 
 
 def _deadline(timeout_s: float) -> float:
+    """Return the event loop time `timeout_s` from now."""
     return asyncio.get_running_loop().time() + timeout_s

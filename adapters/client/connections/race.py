@@ -1,4 +1,4 @@
-"""Several ways to the same end, started one after the other: the first that succeeds wins."""
+"""Races alternative attempts with staggered starts, and keeps the first that succeeds."""
 
 from __future__ import annotations
 
@@ -16,10 +16,11 @@ async def first_success(
     stagger_s: float,
     discard: Callable[[T], None],
 ) -> T:
-    """Start each attempt `stagger_s` after the one before, or as soon as one failed; cancel the losers.
+    """Race the attempts, return the first successful result, and cancel the others.
 
-    A second success in the same moment goes to `discard`. Raises ExceptionGroup of the `expected` errors, in the
-    order of the attempts, when all failed.
+    Each attempt starts `stagger_s` after the previous one, or as soon as one fails. A simultaneous second
+    success goes to `discard`. If all fail, raises an ExceptionGroup of the `expected` errors in the order of
+    the attempts.
     """
     tasks: list[asyncio.Task[T]] = []
     try:
@@ -42,6 +43,7 @@ async def _first_to_succeed(
     expected: type[Exception] | tuple[type[Exception], ...],
     stagger_s: float,
 ) -> asyncio.Task[T]:
+    """Start the waiting attempts one by one, adding them to `tasks`, and return the first task that succeeds."""
     while True:
         if waiting:
             tasks.append(asyncio.ensure_future(_call(waiting.pop())))
@@ -58,10 +60,12 @@ async def _first_to_succeed(
 
 
 async def _call(attempt: Callable[[], Awaitable[T]]) -> T:
+    """Call and await an attempt, so that an error from the call itself is raised inside the task."""
     return await attempt()
 
 
 async def _put_away(tasks: Sequence[asyncio.Task[T]], discard: Callable[[T], None]) -> None:
+    """Cancel the tasks, wait for them, and pass the result of any that succeeded to `discard`."""
     for task in tasks:
         task.cancel()
     if tasks:

@@ -1,4 +1,4 @@
-"""Why a connection did not come about, in words: exceptions and stray bytes to one short reason and its step."""
+"""Turns the exceptions and unexpected bytes of a failed connection into a short reason and the step that failed."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ _ABOUT_US = (
     "_UNKNOWN_CA",
     "_HANDSHAKE_FAILURE",
 )
-"""Ends of alerts by which servers say that a client's certificate is missing or not good enough."""
+"""The suffixes of the TLS alerts that report a missing or unacceptable client certificate."""
 _EXCERPT = 24
 REFUSED_LOGIN = 58
-"""SASL_AUTHENTICATION_FAILED"""
+"""Kafka's error code for rejected credentials."""
 _TWO_READINGS = (
     "; the username or password contains non-ASCII characters, which Java reads as ISO-8859-1, so escape "
     "each one as \\uXXXX in the properties file"
@@ -34,7 +34,7 @@ _PRINTABLE = frozenset(string.ascii_letters + string.digits + string.punctuation
 
 
 class StrayBytes(Exception):
-    """Bytes where a Kafka frame should begin."""
+    """The peer sent other bytes where a Kafka frame should begin."""
 
     def __init__(self, head: bytes) -> None:
         super().__init__(describe(head))
@@ -42,7 +42,7 @@ class StrayBytes(Exception):
 
 
 def describe(head: bytes) -> str:
-    """What seems to speak, from its first bytes."""
+    """Return a message that guesses the peer's protocol from its first bytes."""
     if head.startswith((b"\x15\x03", b"\x16\x03")):
         return "the port uses TLS"
     if head.startswith(b"HTTP/"):
@@ -56,7 +56,10 @@ def describe(head: bytes) -> str:
 
 
 def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tuple[ConnectStep, str]:
-    """The step that failed (TLS problems may come out later than the handshake) and why."""
+    """Return the step at which a connection failed, and the reason.
+
+    The step may differ from `step`, because TLS problems can surface after the handshake.
+    """
     if isinstance(error, HopFailed):
         return ConnectStep.CONNECT, str(error)
     if isinstance(error, ssl.SSLError):
@@ -83,7 +86,10 @@ def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tu
 
 
 def login_reason(error: BaseException, security: Security, offered: Sequence[str]) -> str | None:
-    """Why a login failed, from the code that the node gave or from what it offers; None: ask `reason_of`."""
+    """Return why authentication failed, based on the node's error code or its enabled mechanisms.
+
+    Return None for a network error, which `reason_of` describes.
+    """
     if isinstance(error, OSError | EOFError):
         return None
     login = security.login
@@ -106,7 +112,7 @@ def login_reason(error: BaseException, security: Security, offered: Sequence[str
 
 
 def broken_reason(error: BaseException, security: Security, *, is_first: bool) -> str:
-    """Why a connection that was ready ended; `is_first`: instead of the first response."""
+    """Return why an established connection ended. `is_first` means that it ended before the first response."""
     if not isinstance(error, EOFError | ConnectionResetError):
         return reason_of(error, ConnectStep.CONNECT, security)[1]
     reason = "the connection was closed before the response arrived"
@@ -126,11 +132,12 @@ def first_request_failed(address: str, message: str) -> ConnectFailed:
 
 
 def printable(text: str) -> str:
-    """Text from a server without what could steer a terminal, at most 200 characters."""
+    """Replace control characters in a server's text, and truncate it to 200 characters."""
     return "".join(character if character.isprintable() else "?" for character in text[:200])
 
 
 def _name_reason(error: BaseException) -> str:
+    """Return the reason text for a failed host name lookup."""
     if isinstance(error, socket.gaierror) and error.errno == socket.EAI_AGAIN:
         return "does not resolve (the DNS server is not responding)"
     if isinstance(error, socket.gaierror | UnicodeError):
@@ -139,6 +146,7 @@ def _name_reason(error: BaseException) -> str:
 
 
 def _tls_reason(error: ssl.SSLError, security: Security) -> str:
+    """Return the reason text for a TLS error, naming the likely misconfiguration."""
     if isinstance(error, ssl.SSLCertVerificationError):
         return (
             f"the server's certificate was rejected: {_lower(error.verify_message or str(error)).rstrip('.')}"
@@ -160,7 +168,11 @@ def _tls_reason(error: ssl.SSLError, security: Security) -> str:
 
 
 def _closed_after_handshake(security: Security) -> str:
-    """With TLS 1.3 a server judges the client's certificate only after the client took the handshake for done."""
+    """Return the reason text for a connection that was closed right after the TLS handshake.
+
+    With TLS 1.3, the server checks the client certificate only after the client considers the handshake
+    complete.
+    """
     if security.tls.identity is None:
         return (
             "the connection was closed after the handshake; the server may require a client certificate "
@@ -174,12 +186,13 @@ def _closed_after_handshake(security: Security) -> str:
 
 
 def _out_of_date(security: Security) -> str | None:
-    """`expired on …` for a client certificate that has, and the like for one that is not valid yet."""
+    """Return text such as `expired on …` if the client certificate is expired or not valid yet, or else None."""
     life, now = lifetime_of_identity(security.tls), time.time()
     return None if life is None or life.is_good(now) else life.sentence(now)
 
 
 def _closed_reason(step: ConnectStep, security: Security) -> str:
+    """Return the reason text for a connection that the peer closed during authentication or before any response."""
     if step is ConnectStep.SASL:
         return "the connection was closed during authentication"
     return (
@@ -189,4 +202,5 @@ def _closed_reason(step: ConnectStep, security: Security) -> str:
 
 
 def _lower(text: str) -> str:
+    """Lowercase the first letter, unless the text starts with an acronym."""
     return text[:1].lower() + text[1:] if not text[:2].isupper() else text

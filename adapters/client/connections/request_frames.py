@@ -1,4 +1,4 @@
-"""Any request at any version in the shape that the transport sends, its response as undecoded bytes."""
+"""Wraps an encoded request of any API and version for the transport, which returns the response undecoded."""
 
 from __future__ import annotations
 
@@ -18,14 +18,15 @@ class ResponseHeader(NamedTuple):
 
     correlation_id: int
     length: int
-    """Bytes that it takes."""
+    """The size of the header in bytes."""
 
 
 class RawRequest:
-    """A request body that is encoded already. Headers: Kafka protocol guide, "Request Header" and "Response Header".
+    """A request whose body is already encoded, with the methods that aiokafka's `send` calls.
 
-    Request header v1, or v2 (with tagged fields) for flexible versions; response header v0, or v1 for flexible
-    versions, but always v0 for ApiVersions (KIP-511). The method names are those that aiokafka's `send` calls.
+    The request header is v1, or v2 (with tagged fields) for flexible versions. The response header is v0, or v1
+    for flexible versions, but always v0 for ApiVersions (KIP-511). See "Request Header" and "Response Header"
+    in the Kafka protocol guide.
     """
 
     __slots__ = ("api_key", "body", "is_flexible", "takes_memory", "version")
@@ -38,12 +39,14 @@ class RawRequest:
         self.body = body
         self.is_flexible = is_flexible
         self.takes_memory = takes_memory
-        """Whether the response comes as the `bytearray` that it was received into: megabytes are not copied."""
+        """Whether to return the response in the `bytearray` that received it, which avoids copying megabytes."""
 
     def prepare(self, versions: Mapping[int, tuple[int, int]]) -> RawRequest:
+        """Return the request unchanged. aiokafka calls this to select a version, which is already fixed here."""
         return self
 
     def build_request_header(self, correlation_id: int, client_id: str) -> _Encoded:
+        """Return the encoded request header."""
         name = client_id.encode()
         header = struct.pack(
             f">hhih{len(name)}s", self.api_key, self.version, correlation_id, len(name), name
@@ -54,7 +57,7 @@ class RawRequest:
         return self.body
 
     def header_of(self, start: bytes) -> ResponseHeader:
-        """Read the header of a response. Raises ValueError or struct.error for other bytes."""
+        """Parse the header from the first bytes of the response. Raises ValueError or struct.error if malformed."""
         buffer = BytesIO(start)
         (correlation_id,) = struct.unpack(">i", buffer.read(4))
         if self.is_flexible and self.api_key != API_VERSIONS:
@@ -65,6 +68,8 @@ class RawRequest:
 
 
 class _Encoded(NamedTuple):
+    """An encoded request header, with the `encode` method that aiokafka expects."""
+
     data: bytes
 
     def encode(self) -> bytes:
@@ -72,6 +77,7 @@ class _Encoded(NamedTuple):
 
 
 def _varint(buffer: BytesIO) -> int:
+    """Read an unsigned varint of up to five bytes."""
     value = 0
     for shift in range(0, 35, 7):
         (byte,) = buffer.read(1)
@@ -82,7 +88,7 @@ def _varint(buffer: BytesIO) -> int:
 
 
 def decode_versions(body: bytes) -> dict[int, VersionRange]:
-    """ApiVersions v0: int16 error, then an array of three int16. Raises ProtocolError."""
+    """Decode an ApiVersions v0 response into version ranges by API key. Raises ProtocolError."""
     try:
         error, count = struct.unpack_from(">hi", body)
         if error:

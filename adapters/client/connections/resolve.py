@@ -1,4 +1,4 @@
-"""Names to socket addresses, without the default executor: a silent name server holds up nothing else."""
+"""Resolves host names outside the default executor, so that an unresponsive DNS server delays nothing else."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
 
 SockAddr: TypeAlias = tuple[Any, ...]
-"""What `connect` of a socket takes; its shape depends on the address family."""
+"""An address for `socket.connect`. Its shape depends on the address family."""
 Found: TypeAlias = list[tuple[socket.AddressFamily, SockAddr]]
 
 
 class Resolver:
-    """Looks names up, one thread a name at most; a lookup that is under way is shared by all who ask."""
+    """A DNS resolver that uses at most one thread per name. Concurrent callers share a pending lookup."""
 
     def __init__(self) -> None:
         self._under_way: dict[Address, asyncio.Future[Found | Exception]] = {}
 
     async def resolve(self, address: Address) -> Found:
-        """All socket addresses in the system's order. Raises OSError or UnicodeError when there are none."""
+        """Return all socket addresses in the system's order. Raises OSError or UnicodeError if there are none."""
         try:
             return _resolve(address, socket.AI_NUMERICHOST)
         except (OSError, UnicodeError):
@@ -39,5 +39,6 @@ class Resolver:
 
 
 def _resolve(address: Address, flags: int) -> Found:
+    """Return the TCP socket addresses for a host and port. This call may block."""
     found = socket.getaddrinfo(address.host, address.port, type=socket.SOCK_STREAM, flags=flags)
     return [(family, sockaddr) for family, _, _, _, sockaddr in found]

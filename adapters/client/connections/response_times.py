@@ -1,4 +1,7 @@
-"""When an answer was true: after its request was sent and before it came, however late the program gets round to it."""
+"""Records when a request was sent and its response arrived, however late the program processes it.
+
+The broker produced the response between those two times.
+"""
 
 from __future__ import annotations
 
@@ -11,24 +14,25 @@ from time import monotonic
 
 @dataclass(slots=True)
 class Timing:
-    """Of one request, by `time.monotonic()`."""
+    """The send and arrival times of one request, by `time.monotonic()`."""
 
     sent_at: float
     came_at: float | None = None
-    """When the first bytes of the response were taken from the socket."""
+    """The time at which the first bytes of the response were read from the socket."""
 
     @property
     def at(self) -> float:
-        """The middle of the time in which the response was given."""
+        """The estimated time at which the broker responded: the midpoint between sending and arrival."""
         return (self.sent_at + self._end) / 2
 
     @property
     def margin_s(self) -> float:
-        """How far `at` can be from the moment at which the response was given."""
+        """The maximum error of `at`, which is half the round-trip time."""
         return (self._end - self.sent_at) / 2
 
     @property
     def _end(self) -> float:
+        """The arrival time, or the current time if the response is still pending."""
         return monotonic() if self.came_at is None else self.came_at
 
 
@@ -37,7 +41,7 @@ _WATCHED: ContextVar[Timing | None] = ContextVar("_WATCHED", default=None)
 
 @contextmanager
 def timed() -> Iterator[Timing]:
-    """Around a request: the timing of the last exchange inside, or of the whole block where no connection tells one."""
+    """Measure the last request made inside the block, or the whole block if no connection reports one."""
     timing = Timing(monotonic())
     token = _WATCHED.set(timing)
     try:
@@ -49,7 +53,7 @@ def timed() -> Iterator[Timing]:
 
 
 def note(sent_at: float, came_at: float) -> None:
-    """A connection tells of an exchange."""
+    """Store a request's send and arrival times in the enclosing `timed` block, if there is one."""
     timing = _WATCHED.get()
     if timing is not None:
         timing.sent_at, timing.came_at = sent_at, came_at

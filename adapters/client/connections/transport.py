@@ -1,4 +1,4 @@
-"""aiokafka's connection class with another way to connect and to read: the socket under a `Connection`."""
+"""The transport under a `Connection`: aiokafka's connection class with custom connecting and reading."""
 
 from __future__ import annotations
 
@@ -34,11 +34,11 @@ from ktui.adapters.common.errors import ConnectStep, ProtocolError
 from ktui.adapters.common.secret import Secret
 
 LARGEST_RESPONSE: Final = 256 << 20
-"""Metadata of a million partitions is about 45 MB."""
+"""The maximum size of a response. Metadata for a million partitions is about 45 MB."""
 _LARGEST_GREETING: Final = 1 << 20
 _LONGEST_HEADER: Final = 1_024
 _UNUSED_TIMEOUT_MS: Final = 24 * 3600 * 1000
-"""aiokafka's own time-out leaves the connection open; ours closes it."""
+"""A timeout that disables aiokafka's own, which would leave the connection open. ktui's closes it."""
 _KEPT_PART_OF_SESSION: Final = 0.85
 FOREIGN: Final = (
     OSError,
@@ -53,14 +53,17 @@ FOREIGN: Final = (
     AssertionError,
     NotImplementedError,
 )
-"""What aiokafka, asyncio and ssl raise for peers that are gone, strange or hostile."""
+"""The exceptions that aiokafka, asyncio and ssl raise for peers that disconnect or misbehave."""
 
-# It logs its frames at DEBUG, passwords included, and what it raises as well; neither belongs in a log or on stderr.
+# aiokafka logs its frames, passwords included, and its exceptions. Neither belongs in a log or on stderr.
 logging.getLogger("aiokafka").setLevel(logging.CRITICAL + 1)
 
 
 class ClusterAccess(Protocol):
-    """What all connections of a cluster share; it may be another login by the time that one logs in."""
+    """The settings and state that all connections to a cluster share.
+
+    The credentials may change between opening a connection and authenticating it.
+    """
 
     client_id: str
     security: Security
@@ -68,11 +71,11 @@ class ClusterAccess(Protocol):
     tokens: TokenSource | None
     openings: Openings
     responded: set[Address]
-    """Addresses that have answered more than ApiVersions: the settings are right there."""
+    """The addresses that have responded to more than ApiVersions, which proves the settings right for them."""
 
 
 class Transport(AIOKafkaConnection):  # type: ignore[misc]
-    """aiokafka's connection with our way of connecting and reading."""
+    """An aiokafka connection that takes an already connected socket and reads with a `FrameReader`."""
 
     def __init__(self, address: Address, connector: ClusterAccess) -> None:
         super().__init__(
@@ -93,20 +96,20 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._largest = _LARGEST_GREETING
         self._response_count = 0
         self.came_at = 0.0
-        """When the last response came."""
+        """The time at which the last response arrived."""
         self.ranges: dict[int, VersionRange] = {}
         self.offered_mechanisms: tuple[str, ...] = ()
         self.renew_at: float | None = None
         self.certificate: Lifetime | None = None
-        """The lifetime of the node's certificate; None without TLS."""
+        """The validity period of the node's certificate, or None without TLS."""
 
     async def greet(self, sock: socket.socket, progress: DialProgress) -> None:
-        """TLS and versions over a connected socket, which it owns from here on."""
+        """Take ownership of a connected socket, and perform the TLS handshake and the ApiVersions request."""
         self._closed_fut = self._loop.create_future()
         reader = asyncio.StreamReader(loop=self._loop)
         protocol = FrameReader(reader, self._closed_fut, self._take, self._may_be_response)
         context = self._ssl_context
-        name = self._host.rstrip(".")  # the dot that ends a name for name servers is in no certificate
+        name = self._host.rstrip(".")  # certificates omit the trailing dot of a fully qualified name
         progress.step = ConnectStep.TLS if context else ConnectStep.PROTOCOL
         try:
             transport, _ = await self._loop.create_connection(
@@ -128,7 +131,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         await self._do_version_lookup()
 
     async def log_in(self) -> None:
-        """As the security says by now: it may be another login than when this connection was begun."""
+        """Authenticate with SASL, using the current credentials, which may have changed since connecting."""
         login = self._connector.security.login
         assert login is not None
         self._sasl_mechanism = login.mechanism.value
@@ -144,10 +147,11 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         await self._do_sasl_handshake()
 
     def take_large_answers(self) -> None:
-        """Allow large responses from now on: we know who the peer is."""
+        """Raise the response size limit, now that the peer is known."""
         self._largest = LARGEST_RESPONSE
 
     async def _do_version_lookup(self) -> None:
+        """Send ApiVersions v0 and store the node's supported versions."""
         body = await self.send(RawRequest(API_VERSIONS, 0, b"", is_flexible=False))
         self.ranges = decode_versions(body)
         self._versions = dict(self.ranges)
@@ -156,6 +160,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         return self._noted(super().send(request, expect_response))
 
     async def _noted(self, pending: Awaitable[Any]) -> Any:
+        """Await a response, and record that the node responded, along with any SASL mechanisms or session lifetime."""
         response = await pending
         self._response_count += 1
         if isinstance(response, bytes | bytearray):
@@ -169,33 +174,39 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         return response
 
     def authenticator_oauth(self) -> OAuthSteps:
+        """Return the authenticator that aiokafka uses for OAUTHBEARER."""
         return OAuthSteps(super().authenticator_oauth().step)
 
     def authenticator_gssapi(self) -> KerberosSteps:
+        """Return the authenticator that aiokafka uses for Kerberos."""
         login = self._connector.security.login
         assert isinstance(login, KerberosLogin)
         return KerberosSteps(login, self._host)
 
     def closing_reason(self, cause: BaseException) -> str:
-        """Why an established connection ended, with the most likely cause of an end right at the start."""
-        if isinstance(cause, EOFError):  # also of a request that came too late
+        """Return why an established connection ended, with the likely cause if it ended right at the start."""
+        if isinstance(cause, EOFError):  # also raised for a request sent after the connection ended
             cause = self._ended_by or cause
         is_first = self._response_count == 1 and self._address not in self._connector.responded
         return broken_reason(cause, self._connector.security, is_first=is_first)
 
     def abort(self) -> None:
+        """Close the socket immediately, without waiting for the peer."""
         if self._writer is not None:
             self._writer.transport.abort()
         self.close()
 
     async def closed(self) -> None:
+        """Wait until the socket is closed."""
         if self._closed_fut is not None:
             await self._closed_fut
 
     def _may_be_response(self, size: int) -> bool:
+        """Return whether a frame of this size is plausible and a request is waiting for it."""
         return 4 <= size <= self._largest and bool(self._requests)
 
     def _take(self, frame: ResponseFrame) -> None:
+        """Handle a received frame, and close the connection if it is invalid."""
         self.came_at = frame.came_at
         try:
             self._receive(frame)
@@ -203,6 +214,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             self.close(exc=error)
 
     def _receive(self, frame: ResponseFrame) -> None:
+        """Complete the oldest pending request with this frame. Raises ProtocolError if the correlation IDs differ."""
         correlation_id, request, future = self._requests[0]
         if not isinstance(request, RawRequest):
             self._handle_frame(frame.after(0))
@@ -217,7 +229,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     @staticmethod
     async def _read(self_ref: weakref.ref[Transport]) -> None:
-        """Read until the connection ends. Answers do not come this way, only stray bytes."""
+        """Wait for the connection to end, and raise the cause. Only unexpected bytes arrive here, never responses."""
         transport = self_ref()
         if transport is None:
             return
@@ -227,6 +239,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     @classmethod
     def _on_read_task_error(cls, self_ref: weakref.ref[Transport], read_task: asyncio.Task[None]) -> None:
+        """Record the error that ended the read task, and close the connection."""
         if read_task.cancelled():
             return
         error = read_task.exception()
@@ -237,6 +250,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
 
 class _Token(AbstractTokenProvider):  # type: ignore[misc]
+    """An aiokafka token provider for an OAuth token that has already been fetched."""
+
     def __init__(self, token: Secret, extensions: tuple[tuple[str, str], ...]) -> None:
         self._token = token
         self._extensions = extensions
@@ -249,7 +264,7 @@ class _Token(AbstractTokenProvider):  # type: ignore[misc]
 
 
 def root_of(error: BaseException) -> BaseException:
-    """aiokafka wraps what ended a connection."""
+    """Return the underlying cause of an aiokafka connection error. Other errors are returned unchanged."""
     if isinstance(error, KafkaConnectionError):
         return EOFError() if error.__cause__ is None else error.__cause__
     if isinstance(error, CorrelationIdError):

@@ -1,4 +1,4 @@
-"""What the guard reads from a broker before a blocking request. The broker serves all of it from memory."""
+"""The requests that the guard sends before a blocking request. The broker serves them all from memory."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ class BrokerView:
 
     cluster_id: str | None
     broker: int | None
-    """The broker itself. None if the address is not an advertised one, and may lead to any broker."""
+    """The broker's own ID, or None if the address is not an advertised one and may lead to any broker."""
     brokers: tuple[int, ...]
     controller: int | None
     has_topic: bool
@@ -82,7 +82,10 @@ class BrokerView:
 
 
 async def fetch_view(connection: Connection, topic: str | None) -> BrokerView:
-    """Send Metadata for no topic, or for one. Raises ConnectionBroke or ProtocolError."""
+    """Return the broker's view of the cluster, from a Metadata request for at most one topic.
+
+    Raises ConnectionBroke or ProtocolError.
+    """
     values = {"topics": () if topic is None else (topic,)}
     response = await _exchange(connection, ApiKey.METADATA, _METADATA, _METADATA_VERSION, values)
     ids = sorted(broker.id for broker in response.brokers)
@@ -111,6 +114,7 @@ async def is_migrating(connection: Connection) -> bool:
 async def _exchange(
     connection: Connection, api: ApiKey, message: WireMessage, version: int, values: dict[str, Any]
 ) -> Any:
+    """Send a request directly over the connection, and return the decoded response."""
     body = message.encode(version, values)
     data = await connection.exchange(
         RawRequest(api, version, body, is_flexible=version >= message.flexible_from)

@@ -1,8 +1,8 @@
-"""Which requests make a ZooKeeper-mode broker call ZooKeeper on a request handler thread (Kafka 2.4 to 3.9).
+"""Identifies the requests that make a ZooKeeper-mode broker call ZooKeeper on a request handler thread.
 
-The others do not. Broker configs, ACLs and metadata are read from memory. Elections and reassignments are queued for
-the controller's own thread. OffsetCommit and OffsetFetch use ZooKeeper only in version 0, and Metadata only to create
-topics; ktui sends neither.
+This covers Kafka 2.4 to 3.9. Broker configs, ACLs and metadata are read from memory. Elections and
+reassignments are queued for the controller's own thread. OffsetCommit and OffsetFetch use ZooKeeper only in
+version 0, and Metadata only to create topics; ktui sends neither.
 """
 
 from __future__ import annotations

@@ -43,14 +43,14 @@ _POLL_S: Final = 0.01
 
 
 class Registrations(NamedTuple):
-    """A fresh response from ZooKeeper. A field is None if ktui may not read it."""
+    """The cluster ID and registered brokers, freshly read from ZooKeeper. A field is None if ktui may not read it."""
 
     cluster_id: str | None
     brokers: frozenset[int] | None
 
 
 ReadRegistrations = Callable[[], Awaitable[Registrations]]
-"""Raises AdapterError if ZooKeeper is not responding."""
+"""A function that reads the registrations. It raises AdapterError if ZooKeeper is not responding."""
 
 
 class WithheldFromBroker(RequestWithheld):
@@ -72,11 +72,14 @@ class Permit(NamedTuple):
 
 
 class BlockingGuard:
-    """Guards the blocking requests of one pool."""
+    """A guard that allows only one unanswered request per broker among those that can block on ZooKeeper.
+
+    Each pool has its own guard.
+    """
 
     def __init__(self, read_registrations: ReadRegistrations | None = None) -> None:
         self.read_registrations = read_registrations
-        """Set if the user gave ZooKeeper's address."""
+        """The function that queries ZooKeeper, if the user gave its address."""
         self._pending: dict[asyncio.Task[bytes], tuple[Permit, Connection]] = {}
         self._lost: dict[int, Permit] = {}
         """The last request of each API that ended without a response."""
@@ -108,6 +111,7 @@ class BlockingGuard:
         return task
 
     def _release(self, api_key: int, task: asyncio.Task[bytes]) -> None:
+        """Unlock the slot of a finished request, and remember its permit if no response arrived."""
         permit, _ = self._pending.pop(task)
         permit.slot.lock.release()
         if task.cancelled() or task.exception() is not None:
@@ -135,6 +139,7 @@ class BlockingGuard:
 
 
 async def _exchange(permit: Permit, connection: Connection, request: RawRequest) -> bytes:
+    """Send a permitted request, wait even for a very late response, and clear its slot when that arrives."""
     try:
         async with asyncio.timeout(max(_LATE_RESPONSE_S, permit.request.overdue_at - permit.request.sent_at)):
             response = await connection.exchange(request)
@@ -158,7 +163,7 @@ def _clear_reconnected(slots: ClusterSlots, registered: Collection[int], at: flo
 
 
 class _Admission:
-    """The checks before one request."""
+    """The checks and the wait for a free slot that precede one blocking request."""
 
     def __init__(
         self,
@@ -175,6 +180,10 @@ class _Admission:
         self._topic = topic_created_by(request)
 
     async def run(self, *, has_alternatives: bool) -> Permit | None:
+        """Wait for the broker's slot and return a permit, or None if the request turns out not to block.
+
+        Raises RequestWithheld if the request must not be sent.
+        """
         view = await self._from_broker(partial(fetch_view, topic=self._topic))
         if view.has_topic:
             return None
@@ -197,6 +206,7 @@ class _Admission:
     async def _claim_when_free(
         self, view: BrokerView, slots: ClusterSlots, until: float, *, is_stale: bool
     ) -> Permit:
+        """Poll until the broker's slot can be claimed, refreshing a stale view of the cluster first."""
         while True:
             if not slots.occupied(_rivals(view)):
                 if is_stale:  # an outdated controller in the record would later pass for a new election
@@ -208,6 +218,7 @@ class _Admission:
             is_stale = True
 
     def _try_claim(self, view: BrokerView, slots: ClusterSlots) -> Permit | None:
+        """Lock the broker's slot and record the request in it, or return None if a conflicting slot is taken."""
         slot, now = slots.of(view.broker), time.time()
         if not slot.lock.try_acquire():
             return None
@@ -239,6 +250,11 @@ class _Admission:
         await asyncio.sleep(_POLL_S * random.uniform(0.5, 1))
 
     async def _check_zookeeper(self, view: BrokerView, slots: ClusterSlots) -> None:
+        """Raise RequestWithheld if ZooKeeper is down, belongs to another cluster or does not list the broker.
+
+        Otherwise clear the abandoned requests of brokers that have reconnected. Do nothing without ZooKeeper's
+        address.
+        """
         if self._read_registrations is None:
             return
         try:
@@ -285,6 +301,7 @@ class _Admission:
                 slot.write(None)
 
     async def _from_broker(self, fetch: Callable[[Connection], Awaitable[T]]) -> T:
+        """Run `fetch` on the connection. Raises ConnectionBroke if the deadline passes."""
         allowed_s = self._deadline - self._loop.time()
         try:
             async with asyncio.timeout_at(self._deadline):
@@ -295,6 +312,7 @@ class _Admission:
             ) from None
 
     def _withheld(self, reason: str, *, is_temporary: bool = False) -> WithheldFromBroker:
+        """Return the error that says why the request was not sent to this broker."""
         message = f"{self._not_sent}: {reason}"
         return WithheldFromBroker(message, self._connection.address, is_temporary=is_temporary)
 
@@ -318,7 +336,7 @@ def unanswered_brokers(cluster_id: str | None) -> list[int | None]:
 
 
 def allow_retry(cluster_id: str | None) -> str:
-    """Forget the abandoned requests at the user's wish, and return a message that reports the result.
+    """Clear the abandoned requests when the user asks for it, and return a message that reports the result.
 
     A request that a running process still waits for is kept: that broker's thread is known to be blocked.
     """
