@@ -16,7 +16,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep, WayFailed
 from ktui.adapters.routes.route import HopFailed, Route
 
-_OWN_PART: Final = 0.9
+_TUNNEL_TIMEOUT_SHARE: Final = 0.9
 """The tunnel's share of the connect timeout, so that a silent tunnel is reported before the time is up."""
 
 Opening = Callable[[DialProgress], Awaitable[socket.socket]]
@@ -36,11 +36,11 @@ class Openings:
 
         Raises OSError or UnicodeError if the host name is resolved locally and is unknown.
         """
-        place = place_of(address, self._places)
+        destination = place_of(address, self._places)
         if self._via is not None:
-            return [partial(_through, self._via, place, timeout_s)]
-        found = await self._resolver.resolve(place)
-        return [partial(dial, found[first:] + found[:first]) for first in range(len(found))]
+            return [partial(_open_through_tunnel, self._via, destination, timeout_s)]
+        resolved = await self._resolver.resolve(destination)
+        return [partial(dial, resolved[first:] + resolved[:first]) for first in range(len(resolved))]
 
     def silence(self, address: Address, step: ConnectStep, timeout_s: float) -> ConnectFailed:
         """Return the error for a connection attempt that timed out at this step."""
@@ -65,14 +65,18 @@ def place_of(address: Address, places: Mapping[str, tuple[str, int | None]]) -> 
     return Address(host, port or address.port)
 
 
-async def _through(via: Route, address: Address, timeout_s: float, progress: DialProgress) -> socket.socket:
+async def _open_through_tunnel(
+    via: Route, address: Address, timeout_s: float, progress: DialProgress
+) -> socket.socket:
     """Open a socket through the tunnel in a background thread. Raises `WayFailed` if a hop fails."""
     progress.step = ConnectStep.CONNECT
-    opening = daemon_thread.start(partial(via.open, address, timeout_s * _OWN_PART), f"reach {address}")
+    opening = daemon_thread.start(
+        partial(via.open, address, timeout_s * _TUNNEL_TIMEOUT_SHARE), f"reach {address}"
+    )
     try:
         outcome = await asyncio.shield(opening)
     except asyncio.CancelledError:
-        opening.add_done_callback(_discard)
+        opening.add_done_callback(_close_late_socket)
         raise
     if isinstance(outcome, HopFailed):
         raise WayFailed(str(address), str(outcome))
@@ -81,7 +85,7 @@ async def _through(via: Route, address: Address, timeout_s: float, progress: Dia
     return outcome
 
 
-def _discard(opening: asyncio.Future[socket.socket | Exception]) -> None:
+def _close_late_socket(opening: asyncio.Future[socket.socket | Exception]) -> None:
     """Close a socket that was opened after its caller was cancelled."""
     if not opening.cancelled() and isinstance(late := opening.result(), socket.socket):
         late.close()

@@ -33,8 +33,8 @@ from ktui.adapters.common.errors import (
 
 T = TypeVar("T")
 
-_CLOSING_S: Final = 0.2
-_MOST_BROKERS_TRIED: Final = 3
+_CLOSE_TIMEOUT_S: Final = 0.2
+_MAX_BROKERS_TRIED: Final = 3
 """The number of brokers to try for a request that any broker can serve, if it is withheld from some."""
 _ALTERNATIVE_CONNECT_S: Final = 2.0
 
@@ -72,7 +72,8 @@ class BrokerPool:
         self._is_closed = False
         self.guard = BlockingGuard()
         self.choice = PreferredEndpoints(
-            known=lambda: self._all(self._known.values()), bootstrap=lambda: self._all(self._bootstrap)
+            known=lambda: self._endpoints_for(self._known.values()),
+            bootstrap=lambda: self._endpoints_for(self._bootstrap),
         )
 
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> NodeLink:
@@ -147,7 +148,7 @@ class BrokerPool:
         """Close all connections, forget the brokers, and accept only this cluster from now on."""
         self.identity = identity
         for address in list(self._endpoints):
-            self._drop(address)
+            self._remove_endpoint(address)
         self._known = MappingProxyType({})
         self._last_addresses.clear()
         self._tried.clear()
@@ -187,14 +188,14 @@ class BrokerPool:
 
         A broker that is new, has returned or has moved is tried without backoff.
         """
-        now = set(brokers.values())
+        current = set(brokers.values())
         for broker, address in brokers.items():
             if self._known.get(broker) != address:
                 self.retry_now(address)
-            before = self._last_addresses.get(broker, address)
-            if before != address and before not in now and before not in self._bootstrap:
-                self._drop(before)
-        for gone in {*self._known.values()} - now - {*self._bootstrap}:
+            previous = self._last_addresses.get(broker, address)
+            if previous != address and previous not in current and previous not in self._bootstrap:
+                self._remove_endpoint(previous)
+        for gone in {*self._known.values()} - current - {*self._bootstrap}:
             self._connector.certificates.pop(gone, None)
         self._known = MappingProxyType(dict(brokers))
         self._last_addresses.update(brokers)
@@ -242,7 +243,7 @@ class BrokerPool:
             connection.abort()
         waiting = [*self._dials, *(asyncio.ensure_future(connection.closed()) for connection in open_)]
         if waiting:
-            _, late = await asyncio.wait(waiting, timeout=_CLOSING_S)
+            _, late = await asyncio.wait(waiting, timeout=_CLOSE_TIMEOUT_S)
             for task in late:
                 task.cancel()
 
@@ -269,16 +270,16 @@ class BrokerPool:
             or failure.step not in (ConnectStep.NAME, ConnectStep.CONNECT)
         ):
             return failure
-        reached = [each for each in self._all(self._bootstrap) if each.was_reached]
+        reached = [endpoint for endpoint in self._endpoints_for(self._bootstrap) if endpoint.was_reached]
         if self.endpoint(address).was_reached or not reached:
             return failure
         return AdvertisedNameFailed(failure, broker=node, bootstrap=str(reached[0].address))
 
-    def _all(self, addresses: Iterable[Address]) -> list[Endpoint]:
+    def _endpoints_for(self, addresses: Iterable[Address]) -> list[Endpoint]:
         """Return the endpoints of these addresses, without duplicates."""
         return [self.endpoint(address) for address in dict.fromkeys(addresses)]
 
-    def _drop(self, address: Address) -> None:
+    def _remove_endpoint(self, address: Address) -> None:
         """Close an address's connections and remove its endpoint from the pool."""
         endpoint = self._endpoints.pop(address, None)
         if endpoint is not None:
@@ -290,7 +291,7 @@ class BrokerPool:
         """Open a verified connection in a task that `close` can cancel. Raises NoResponseError if the pool closes."""
         if self._is_closed:
             raise NoResponseError(f"{address}: the connections were closed")
-        dial = asyncio.create_task(self._dial(address, timeout_s))
+        dial = asyncio.create_task(self._connect_and_verify(address, timeout_s))
         self._dials.add(dial)
         dial.add_done_callback(self._dials.discard)
         try:
@@ -303,7 +304,7 @@ class BrokerPool:
                 raise NoResponseError(f"{address}: the connections were closed") from None
             raise
 
-    async def _dial(self, address: Address, timeout_s: float) -> Connection:
+    async def _connect_and_verify(self, address: Address, timeout_s: float) -> Connection:
         """Open a connection and verify its cluster ID."""
         deadline = _deadline(timeout_s)
         is_broker = address in self._bootstrap or address in self._last_addresses.values()
@@ -383,7 +384,7 @@ class AnyLink:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         deadline = _deadline(self._timeout_s)
-        return await self._with_any(
+        return await self._send_with_failover(
             deadline, lambda endpoint: endpoint.lane(self._lane).connect(deadline, is_urgent=self._is_urgent)
         )
 
@@ -391,15 +392,17 @@ class AnyLink:
         deadline = _deadline(self._timeout_s)
         call = Call(api_key, version, body, is_flexible, deadline, self._is_urgent, has_alternatives=True)
         try:
-            return await self._with_any(deadline, lambda endpoint: endpoint.lane(self._lane).request(call))
+            return await self._send_with_failover(
+                deadline, lambda endpoint: endpoint.lane(self._lane).request(call)
+            )
         except WithheldFromBroker as error:
             withheld = error
-        return await self._with_another(call, withheld)
+        return await self._try_other_brokers(call, withheld)
 
-    async def _with_another(self, call: Call, first: WithheldFromBroker) -> bytes:
+    async def _try_other_brokers(self, call: Call, first: WithheldFromBroker) -> bytes:
         """Send a withheld request to other brokers. If none is free, queue at one that is only busy."""
         withheld = {first.address: first}
-        while len(withheld) < _MOST_BROKERS_TRIED:
+        while len(withheld) < _MAX_BROKERS_TRIED:
             connect_by = min(_deadline(_ALTERNATIVE_CONNECT_S), (_deadline(0) + call.deadline) / 2)
             try:
                 endpoint = await self._choice.another(self._lane, connect_by, excluded=withheld)
@@ -410,7 +413,7 @@ class AnyLink:
             except WithheldFromBroker as error:
                 withheld[endpoint.address] = error
         # Advertised addresses come first: a request to any other address occupies every broker.
-        for address in sorted(withheld, key=lambda each: each not in self._pool.known().values()):
+        for address in sorted(withheld, key=lambda candidate: candidate not in self._pool.known().values()):
             if withheld[address].is_temporary:
                 return await self._request_at(
                     self._pool.endpoint(address), replace(call, has_alternatives=False)
@@ -427,7 +430,7 @@ class AnyLink:
             self._choice.leave(self._lane, endpoint)
             raise
 
-    async def _with_any(self, deadline: float, send: Callable[[Endpoint], Awaitable[T]]) -> T:
+    async def _send_with_failover(self, deadline: float, send: Callable[[Endpoint], Awaitable[T]]) -> T:
         """Call `send` with the preferred endpoint, and once more with a newly chosen one if connecting fails."""
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:

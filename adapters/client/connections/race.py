@@ -26,11 +26,11 @@ async def first_success(
     try:
         winner = await _first_to_succeed(tasks, list(reversed(attempts)), expected, stagger_s)
     except BaseException:
-        await _put_away(tasks, discard)
+        await _cancel_tasks(tasks, discard)
         raise
     tasks.remove(winner)
     try:
-        await _put_away(tasks, discard)
+        await _cancel_tasks(tasks, discard)
     except BaseException:
         discard(winner.result())
         raise
@@ -48,8 +48,8 @@ async def _first_to_succeed(
         if waiting:
             tasks.append(asyncio.ensure_future(_call(waiting.pop())))
         if pending := [task for task in tasks if not task.done()]:
-            patience_s = stagger_s if waiting else None
-            await asyncio.wait(pending, timeout=patience_s, return_when=asyncio.FIRST_COMPLETED)
+            timeout_s = stagger_s if waiting else None
+            await asyncio.wait(pending, timeout=timeout_s, return_when=asyncio.FIRST_COMPLETED)
         for task in tasks:
             if task.done() and not isinstance(task.exception(), expected):
                 task.result()
@@ -64,7 +64,7 @@ async def _call(attempt: Callable[[], Awaitable[T]]) -> T:
     return await attempt()
 
 
-async def _put_away(tasks: Sequence[asyncio.Task[T]], discard: Callable[[T], None]) -> None:
+async def _cancel_tasks(tasks: Sequence[asyncio.Task[T]], discard: Callable[[T], None]) -> None:
     """Cancel the tasks, wait for them, and pass the result of any that succeeded to `discard`."""
     for task in tasks:
         task.cancel()

@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
 from ktui.adapters.routes.route import HopFailed
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
-_ABOUT_US = (
+_CLIENT_CERTIFICATE_ALERTS = (
     "_CERTIFICATE",
     "_CERTIFICATE_REQUIRED",
     "_CERTIFICATE_UNKNOWN",
@@ -23,10 +23,10 @@ _ABOUT_US = (
     "_HANDSHAKE_FAILURE",
 )
 """The suffixes of the TLS alerts that report a missing or unacceptable client certificate."""
-_EXCERPT = 24
+_EXCERPT_BYTES = 24
 REFUSED_LOGIN = 58
 """Kafka's error code for rejected credentials."""
-_TWO_READINGS = (
+_ENCODING_HINT = (
     "; the username or password contains non-ASCII characters, which Java reads as ISO-8859-1, so escape "
     "each one as \\uXXXX in the properties file"
 )
@@ -49,7 +49,7 @@ def describe(head: bytes) -> str:
         return "this is an HTTP server, not Kafka"
     if head.startswith(b"SSH-"):
         return "this is an SSH server, not Kafka"
-    text = head[:_EXCERPT].decode("latin-1").split("\n")[0].strip()
+    text = head[:_EXCERPT_BYTES].decode("latin-1").split("\n")[0].strip()
     if len(text) > 3 and _PRINTABLE.issuperset(text):
         return f"this is not a Kafka server; it sent {text!r}"
     return "this is not a Kafka server"
@@ -63,9 +63,9 @@ def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tu
     if isinstance(error, HopFailed):
         return ConnectStep.CONNECT, str(error)
     if isinstance(error, ssl.SSLError):
-        return ConnectStep.TLS, _tls_reason(error, security)
+        return ConnectStep.TLS, _describe_tls_error(error, security)
     if step is ConnectStep.NAME:
-        return step, _name_reason(error)
+        return step, _describe_dns_error(error)
     if isinstance(error, StrayBytes):
         if error.head.startswith((b"\x15\x03", b"\x16\x03")):
             return ConnectStep.TLS, f"the port uses TLS, but security.protocol is {security.protocol}"
@@ -78,11 +78,11 @@ def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tu
         return step, "connection refused"
     if isinstance(error, EOFError | ConnectionResetError | BrokenPipeError):
         if step is ConnectStep.PROTOCOL and security.protocol.has_tls:
-            return ConnectStep.TLS, _closed_after_handshake(security)
-        return step, _closed_reason(step, security)
+            return ConnectStep.TLS, _describe_close_after_handshake(security)
+        return step, _describe_early_close(step, security)
     if isinstance(error, OSError) and error.strerror:
-        return step, _lower(error.strerror)
-    return step, _lower(str(error)) or type(error).__name__
+        return step, _lowercase_first(error.strerror)
+    return step, _lowercase_first(str(error)) or type(error).__name__
 
 
 def login_reason(error: BaseException, security: Security, offered: Sequence[str]) -> str | None:
@@ -103,7 +103,7 @@ def login_reason(error: BaseException, security: Security, offered: Sequence[str
         case errno if errno == REFUSED_LOGIN:
             message = error.args[0] if error.args else None
             reason = printable(message) if isinstance(message, str) and message else "authentication failed"
-            return reason + (_TWO_READINGS if isinstance(login, PasswordLogin) and login.other else "")
+            return reason + (_ENCODING_HINT if isinstance(login, PasswordLogin) and login.other else "")
     if isinstance(error, NoToken):
         return str(error)
     if type(error).__name__ == "IncompatibleBrokerVersion":
@@ -136,28 +136,26 @@ def printable(text: str) -> str:
     return "".join(character if character.isprintable() else "?" for character in text[:200])
 
 
-def _name_reason(error: BaseException) -> str:
+def _describe_dns_error(error: BaseException) -> str:
     """Return the reason text for a failed host name lookup."""
     if isinstance(error, socket.gaierror) and error.errno == socket.EAI_AGAIN:
         return "does not resolve (the DNS server is not responding)"
     if isinstance(error, socket.gaierror | UnicodeError):
         return "does not resolve"
-    return f"does not resolve ({_lower(str(error))})"
+    return f"does not resolve ({_lowercase_first(str(error))})"
 
 
-def _tls_reason(error: ssl.SSLError, security: Security) -> str:
+def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
     """Return the reason text for a TLS error, naming the likely misconfiguration."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        return (
-            f"the server's certificate was rejected: {_lower(error.verify_message or str(error)).rstrip('.')}"
-        )
+        return f"the server's certificate was rejected: {_lowercase_first(error.verify_message or str(error)).rstrip('.')}"
     reason = error.reason or ""
     if reason in _NOT_TLS:
         return f"the port does not use TLS, but security.protocol is {security.protocol}"
-    if "_ALERT_" in reason and reason.endswith(_ABOUT_US):
+    if "_ALERT_" in reason and reason.endswith(_CLIENT_CERTIFICATE_ALERTS):
         if security.tls.identity is None:
             return "the server appears to require a client certificate (ssl.keystore.location)"
-        if (when := _out_of_date(security)) is not None:
+        if (when := _certificate_validity_problem(security)) is not None:
             return f"the server rejected the client certificate, which {when}"
         return (
             f"the server appears to have rejected the client certificate: {reason.replace('_', ' ').lower()}"
@@ -167,7 +165,7 @@ def _tls_reason(error: ssl.SSLError, security: Security) -> str:
     return f"the handshake failed: {reason.replace('_', ' ').lower()}"
 
 
-def _closed_after_handshake(security: Security) -> str:
+def _describe_close_after_handshake(security: Security) -> str:
     """Return the reason text for a connection that was closed right after the TLS handshake.
 
     With TLS 1.3, the server checks the client certificate only after the client considers the handshake
@@ -178,20 +176,20 @@ def _closed_after_handshake(security: Security) -> str:
             "the connection was closed after the handshake; the server may require a client certificate "
             "(ssl.keystore.location)"
         )
-    if (when := _out_of_date(security)) is not None:
+    if (when := _certificate_validity_problem(security)) is not None:
         return f"the connection was closed after the handshake: the client certificate {when}"
     return (
         "the connection was closed after the handshake; the server may have rejected the client certificate"
     )
 
 
-def _out_of_date(security: Security) -> str | None:
+def _certificate_validity_problem(security: Security) -> str | None:
     """Return text such as `expired on …` if the client certificate is expired or not valid yet, or else None."""
-    life, now = lifetime_of_identity(security.tls), time.time()
-    return None if life is None or life.is_good(now) else life.sentence(now)
+    validity, now = lifetime_of_identity(security.tls), time.time()
+    return None if validity is None or validity.is_good(now) else validity.sentence(now)
 
 
-def _closed_reason(step: ConnectStep, security: Security) -> str:
+def _describe_early_close(step: ConnectStep, security: Security) -> str:
     """Return the reason text for a connection that the peer closed during authentication or before any response."""
     if step is ConnectStep.SASL:
         return "the connection was closed during authentication"
@@ -201,6 +199,6 @@ def _closed_reason(step: ConnectStep, security: Security) -> str:
     )
 
 
-def _lower(text: str) -> str:
+def _lowercase_first(text: str) -> str:
     """Lowercase the first letter, unless the text starts with an acronym."""
     return text[:1].lower() + text[1:] if not text[:2].isupper() else text

@@ -45,13 +45,13 @@ class RawRequest:
         """Return the request unchanged. aiokafka calls this to select a version, which is already fixed here."""
         return self
 
-    def build_request_header(self, correlation_id: int, client_id: str) -> _Encoded:
+    def build_request_header(self, correlation_id: int, client_id: str) -> _EncodedHeader:
         """Return the encoded request header."""
         name = client_id.encode()
         header = struct.pack(
             f">hhih{len(name)}s", self.api_key, self.version, correlation_id, len(name), name
         )
-        return _Encoded(header + b"\0" if self.is_flexible else header)
+        return _EncodedHeader(header + b"\0" if self.is_flexible else header)
 
     def encode(self) -> bytes:
         return self.body
@@ -61,13 +61,13 @@ class RawRequest:
         buffer = BytesIO(start)
         (correlation_id,) = struct.unpack(">i", buffer.read(4))
         if self.is_flexible and self.api_key != API_VERSIONS:
-            for _ in range(_varint(buffer)):
-                _varint(buffer)
-                buffer.seek(_varint(buffer), SEEK_CUR)
+            for _ in range(_read_uvarint(buffer)):
+                _read_uvarint(buffer)
+                buffer.seek(_read_uvarint(buffer), SEEK_CUR)
         return ResponseHeader(correlation_id, buffer.tell())
 
 
-class _Encoded(NamedTuple):
+class _EncodedHeader(NamedTuple):
     """An encoded request header, with the `encode` method that aiokafka expects."""
 
     data: bytes
@@ -76,7 +76,7 @@ class _Encoded(NamedTuple):
         return self.data
 
 
-def _varint(buffer: BytesIO) -> int:
+def _read_uvarint(buffer: BytesIO) -> int:
     """Read an unsigned varint of up to five bytes."""
     value = 0
     for shift in range(0, 35, 7):

@@ -19,26 +19,26 @@ class Resolver:
     """A DNS resolver that uses at most one thread per name. Concurrent callers share a pending lookup."""
 
     def __init__(self) -> None:
-        self._under_way: dict[Address, asyncio.Future[Found | Exception]] = {}
+        self._pending: dict[Address, asyncio.Future[Found | Exception]] = {}
 
     async def resolve(self, address: Address) -> Found:
         """Return all socket addresses in the system's order. Raises OSError or UnicodeError if there are none."""
         try:
-            return _resolve(address, socket.AI_NUMERICHOST)
+            return _getaddrinfo(address, socket.AI_NUMERICHOST)
         except (OSError, UnicodeError):
             pass
-        lookup = self._under_way.get(address)
+        lookup = self._pending.get(address)
         if lookup is None:
-            lookup = daemon_thread.start(partial(_resolve, address, 0), f"resolve {address.host}")
-            self._under_way[address] = lookup
-            lookup.add_done_callback(lambda _: self._under_way.pop(address, None))
+            lookup = daemon_thread.start(partial(_getaddrinfo, address, 0), f"resolve {address.host}")
+            self._pending[address] = lookup
+            lookup.add_done_callback(lambda _: self._pending.pop(address, None))
         outcome = await asyncio.shield(lookup)
         if isinstance(outcome, Exception):
             raise outcome
         return outcome
 
 
-def _resolve(address: Address, flags: int) -> Found:
+def _getaddrinfo(address: Address, flags: int) -> Found:
     """Return the TCP socket addresses for a host and port. This call may block."""
     found = socket.getaddrinfo(address.host, address.port, type=socket.SOCK_STREAM, flags=flags)
     return [(family, sockaddr) for family, _, _, _, sockaddr in found]

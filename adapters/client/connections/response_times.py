@@ -36,24 +36,24 @@ class Timing:
         return monotonic() if self.came_at is None else self.came_at
 
 
-_WATCHED: ContextVar[Timing | None] = ContextVar("_WATCHED", default=None)
+_CURRENT_TIMING: ContextVar[Timing | None] = ContextVar("_CURRENT_TIMING", default=None)
 
 
 @contextmanager
 def timed() -> Iterator[Timing]:
     """Measure the last request made inside the block, or the whole block if no connection reports one."""
     timing = Timing(monotonic())
-    token = _WATCHED.set(timing)
+    token = _CURRENT_TIMING.set(timing)
     try:
         yield timing
     finally:
-        _WATCHED.reset(token)
+        _CURRENT_TIMING.reset(token)
         if timing.came_at is None:
             timing.came_at = monotonic()
 
 
 def note(sent_at: float, came_at: float) -> None:
     """Store a request's send and arrival times in the enclosing `timed` block, if there is one."""
-    timing = _WATCHED.get()
+    timing = _CURRENT_TIMING.get()
     if timing is not None:
         timing.sent_at, timing.came_at = sent_at, came_at

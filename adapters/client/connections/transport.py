@@ -35,11 +35,11 @@ from ktui.adapters.common.secret import Secret
 
 LARGEST_RESPONSE: Final = 256 << 20
 """The maximum size of a response. Metadata for a million partitions is about 45 MB."""
-_LARGEST_GREETING: Final = 1 << 20
-_LONGEST_HEADER: Final = 1_024
+_MAX_HANDSHAKE_BYTES: Final = 1 << 20
+_MAX_HEADER_BYTES: Final = 1_024
 _UNUSED_TIMEOUT_MS: Final = 24 * 3600 * 1000
 """A timeout that disables aiokafka's own, which would leave the connection open. ktui's closes it."""
-_KEPT_PART_OF_SESSION: Final = 0.85
+_SESSION_RENEWAL_SHARE: Final = 0.85
 FOREIGN: Final = (
     OSError,
     EOFError,
@@ -93,7 +93,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.is_password_sent = False
         self._explained = partial(connector.openings.explained, address)
         self._ended_by: BaseException | None = None
-        self._largest = _LARGEST_GREETING
+        self._max_response_bytes = _MAX_HANDSHAKE_BYTES
         self._response_count = 0
         self.came_at = 0.0
         """The time at which the last response arrived."""
@@ -107,7 +107,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         """Take ownership of a connected socket, and perform the TLS handshake and the ApiVersions request."""
         self._closed_fut = self._loop.create_future()
         reader = asyncio.StreamReader(loop=self._loop)
-        protocol = FrameReader(reader, self._closed_fut, self._take, self._may_be_response)
+        protocol = FrameReader(reader, self._closed_fut, self._on_frame, self._may_be_response)
         context = self._ssl_context
         name = self._host.rstrip(".")  # certificates omit the trailing dot of a fully qualified name
         progress.step = ConnectStep.TLS if context else ConnectStep.PROTOCOL
@@ -122,8 +122,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             sock.close()
             raise
         tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")
-        shown = tls.getpeercert(binary_form=True) if tls is not None else None
-        self.certificate = lifetime_of(shown) if shown else None
+        certificate = tls.getpeercert(binary_form=True) if tls is not None else None
+        self.certificate = lifetime_of(certificate) if certificate else None
         self._reader, self._protocol = reader, protocol
         self._writer = asyncio.StreamWriter(transport, protocol, reader, self._loop)
         self._read_task = self._create_reader_task()
@@ -143,12 +143,12 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             self.waits_for_token = True
             token = await self._connector.tokens.token(self._host)
             self.waits_for_token = False
-            self._sasl_oauth_token_provider = _Token(token, self._connector.tokens.extensions)
+            self._sasl_oauth_token_provider = _StaticTokenProvider(token, self._connector.tokens.extensions)
         await self._do_sasl_handshake()
 
     def take_large_answers(self) -> None:
         """Raise the response size limit, now that the peer is known."""
-        self._largest = LARGEST_RESPONSE
+        self._max_response_bytes = LARGEST_RESPONSE
 
     async def _do_version_lookup(self) -> None:
         """Send ApiVersions v0 and store the node's supported versions."""
@@ -157,9 +157,9 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._versions = dict(self.ranges)
 
     def send(self, request: Any, expect_response: bool = True) -> Awaitable[Any]:
-        return self._noted(super().send(request, expect_response))
+        return self._track_response(super().send(request, expect_response))
 
-    async def _noted(self, pending: Awaitable[Any]) -> Any:
+    async def _track_response(self, pending: Awaitable[Any]) -> Any:
         """Await a response, and record that the node responded, along with any SASL mechanisms or session lifetime."""
         response = await pending
         self._response_count += 1
@@ -170,7 +170,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             self.offered_mechanisms = tuple(getattr(response, "enabled_mechanisms", self.offered_mechanisms))
             lifetime_ms = getattr(response, "session_lifetime_ms", 0)
             if lifetime_ms > 0:
-                self.renew_at = self._loop.time() + lifetime_ms / 1000 * _KEPT_PART_OF_SESSION
+                self.renew_at = self._loop.time() + lifetime_ms / 1000 * _SESSION_RENEWAL_SHARE
         return response
 
     def authenticator_oauth(self) -> OAuthSteps:
@@ -203,23 +203,23 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def _may_be_response(self, size: int) -> bool:
         """Return whether a frame of this size is plausible and a request is waiting for it."""
-        return 4 <= size <= self._largest and bool(self._requests)
+        return 4 <= size <= self._max_response_bytes and bool(self._requests)
 
-    def _take(self, frame: ResponseFrame) -> None:
+    def _on_frame(self, frame: ResponseFrame) -> None:
         """Handle a received frame, and close the connection if it is invalid."""
         self.came_at = frame.came_at
         try:
-            self._receive(frame)
+            self._dispatch_frame(frame)
         except FOREIGN as error:
             self.close(exc=error)
 
-    def _receive(self, frame: ResponseFrame) -> None:
+    def _dispatch_frame(self, frame: ResponseFrame) -> None:
         """Complete the oldest pending request with this frame. Raises ProtocolError if the correlation IDs differ."""
         correlation_id, request, future = self._requests[0]
         if not isinstance(request, RawRequest):
             self._handle_frame(frame.after(0))
             return
-        header = request.header_of(frame.start(_LONGEST_HEADER))
+        header = request.header_of(frame.start(_MAX_HEADER_BYTES))
         if header.correlation_id != correlation_id:
             raise ProtocolError("the response does not match the request")
         self._requests.popleft()
@@ -249,7 +249,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             transport.close(exc=error)
 
 
-class _Token(AbstractTokenProvider):  # type: ignore[misc]
+class _StaticTokenProvider(AbstractTokenProvider):  # type: ignore[misc]
     """An aiokafka token provider for an OAuth token that has already been fetched."""
 
     def __init__(self, token: Secret, extensions: tuple[tuple[str, str], ...]) -> None:

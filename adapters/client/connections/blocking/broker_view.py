@@ -96,7 +96,7 @@ async def fetch_view(connection: Connection, topic: str | None) -> BrokerView:
         candidates[0] if len(candidates) == 1 else None,
         tuple(ids),
         response.controller_id if response.controller_id >= 0 else None,
-        has_topic=any(each.error_code == 0 for each in response.topics),
+        has_topic=any(entry.error_code == 0 for entry in response.topics),
     )
 
 

@@ -184,11 +184,11 @@ class _Admission:
 
         Raises RequestWithheld if the request must not be sent.
         """
-        view = await self._from_broker(partial(fetch_view, topic=self._topic))
+        view = await self._query_broker(partial(fetch_view, topic=self._topic))
         if view.has_topic:
             return None
         if view.broker is None and has_alternatives:
-            raise self._withheld("the broker at this address is unknown", is_temporary=True)
+            raise self._withheld_error("the broker at this address is unknown", is_temporary=True)
         slots = ClusterSlots(view.cluster_id)
         await self._check_zookeeper(view, slots)
         await self._clear_after_election(view, slots)
@@ -208,9 +208,9 @@ class _Admission:
     ) -> Permit:
         """Poll until the broker's slot can be claimed, refreshing a stale view of the cluster first."""
         while True:
-            if not slots.occupied(_rivals(view)):
+            if not slots.occupied(_conflicting_slots(view)):
                 if is_stale:  # an outdated controller in the record would later pass for a new election
-                    view = await self._from_broker(partial(fetch_view, topic=None))
+                    view = await self._query_broker(partial(fetch_view, topic=None))
                     await self._check_zookeeper(view, slots)
                 if (permit := self._try_claim(view, slots)) is not None:
                     return permit
@@ -227,7 +227,7 @@ class _Admission:
             request = Unanswered(now, overdue_at, view.controller, view.brokers)
             # Write before checking the other slots: of two racing senders, at least one then sees the other.
             slot.write(request)
-            if slots.occupied(_rivals(view)) == [slot]:
+            if slots.occupied(_conflicting_slots(view)) == [slot]:
                 return Permit(slot, request, view)
             slot.write(None)
         slot.lock.release()
@@ -235,9 +235,9 @@ class _Admission:
 
     async def _pause(self, view: BrokerView, slots: ClusterSlots, until: float) -> None:
         """Sleep briefly. Raises WithheldFromBroker if further waiting is pointless."""
-        if slots.stuck(_rivals(view)):
+        if slots.stuck(_conflicting_slots(view)):
             brokers = (slot.broker for slot in slots.stuck((view.broker, *view.brokers)))
-            raise self._withheld(
+            raise self._withheld_error(
                 f"ZooKeeper may be down (no response from {name_brokers(brokers)}). Once it is back, run ktui "
                 "doctor --retry-zookeeper (or :retry-zookeeper in the console)"
             )
@@ -246,7 +246,7 @@ class _Admission:
                 f"{name_brokers([view.broker])} is still working on an earlier request, so ZooKeeper may be slow "
                 "or down. Try again"
             )
-            raise self._withheld(reason, is_temporary=True)
+            raise self._withheld_error(reason, is_temporary=True)
         await asyncio.sleep(_POLL_S * random.uniform(0.5, 1))
 
     async def _check_zookeeper(self, view: BrokerView, slots: ClusterSlots) -> None:
@@ -269,7 +269,7 @@ class _Admission:
         if registered is None:
             return
         if view.broker is not None and view.broker not in registered:
-            raise self._withheld(
+            raise self._withheld_error(
                 f"broker {view.broker} is not registered in ZooKeeper, and the request would block one of its threads"
             )
         _clear_reconnected(slots, registered, time.time())
@@ -292,15 +292,15 @@ class _Admission:
         before = {slot: request for slot, request in slots.abandoned(own) if has_changed(slot, request)}
         if not before:
             return
-        view = await self._from_broker(partial(fetch_view, topic=None))  # the first may predate the record
+        view = await self._query_broker(partial(fetch_view, topic=None))  # the first may predate the record
         # While migrating, a broker names a random controller, and brokers register with the KRaft quorum.
-        if view.controller is None or await self._from_broker(is_migrating):
+        if view.controller is None or await self._query_broker(is_migrating):
             return
         for slot, request in slots.abandoned(own):
             if before.get(slot) == request and has_changed(slot, request):
                 slot.write(None)
 
-    async def _from_broker(self, fetch: Callable[[Connection], Awaitable[T]]) -> T:
+    async def _query_broker(self, fetch: Callable[[Connection], Awaitable[T]]) -> T:
         """Run `fetch` on the connection. Raises ConnectionBroke if the deadline passes."""
         allowed_s = self._deadline - self._loop.time()
         try:
@@ -311,13 +311,13 @@ class _Admission:
                 f"{self._connection.address}: no response within {allowed_s:.3g} s"
             ) from None
 
-    def _withheld(self, reason: str, *, is_temporary: bool = False) -> WithheldFromBroker:
+    def _withheld_error(self, reason: str, *, is_temporary: bool = False) -> WithheldFromBroker:
         """Return the error that says why the request was not sent to this broker."""
         message = f"{self._not_sent}: {reason}"
         return WithheldFromBroker(message, self._connection.address, is_temporary=is_temporary)
 
 
-def _rivals(view: BrokerView) -> tuple[int | None, ...]:
+def _conflicting_slots(view: BrokerView) -> tuple[int | None, ...]:
     """Return the ids of the slots whose request may be on this broker."""
     return (None, *view.brokers) if view.broker is None else (None, view.broker)
 
