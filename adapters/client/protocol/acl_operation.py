@@ -1,4 +1,4 @@
-"""The operations that access rules are about."""
+"""The operations that ACLs allow or deny."""
 
 from __future__ import annotations
 

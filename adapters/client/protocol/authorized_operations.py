@@ -1,4 +1,7 @@
-"""What a principal may do, as brokers tell it in bit fields (KIP-430): bit n stands for AclOperation n."""
+"""Decodes the bit fields in which brokers report a principal's authorized operations (KIP-430).
+
+Bit n stands for the ACL operation with code n.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 __all__ = ["NOT_TOLD", "AclOperation", "operations_of"]
 
 NOT_TOLD: Final = -(2**31)
-"""The broker was not asked, or is too old to tell."""
+"""The value that means that the operations were not requested, or that the broker is too old to report them."""
 
 
 _FIRST_BIT: Final = 3
@@ -17,9 +20,9 @@ _FIRST_BIT: Final = 3
 
 
 def operations_of(bits: int) -> frozenset[AclOperation] | None:
-    """The operations of a bit field; None when it was not told.
+    """Return the operations in a bit field, or None if the broker omitted them.
 
-    None of them: the principal may not Describe it, and so the others are not told (`KafkaApis`).
+    An empty set means that the principal may not describe the resource, so the others are hidden (`KafkaApis`).
     """
     if bits == NOT_TOLD:
         return None

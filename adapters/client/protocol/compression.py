@@ -1,4 +1,4 @@
-"""Kafka's codecs, through cramjam, which lets other threads run meanwhile; its one import."""
+"""Kafka's compression codecs. This is the only module that imports cramjam, which releases the GIL."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from ktui.adapters.client.protocol.decompressed_size import most_inflated, snapp
 from ktui.adapters.common.errors import NotSupported, ProtocolError
 
 MOST_INFLATED: Final = 64 << 20
-"""Bytes that a batch may become: what is larger is passed over, as memory has an end."""
+"""The maximum decompressed size of a batch. Larger batches are skipped, to bound memory use."""
 GZIP: Final = 1
 ZSTD: Final = 4
 _GZIP_BITS: Final = zlib.MAX_WBITS | 16
 _CANNOT: Final = "a compressed batch cannot be read"
 _NO_ROOM: Final = "whole buffer"
-"""What cramjam says when there is more than there is room for."""
+"""Part of cramjam's error message when the output does not fit in the buffer."""
 
 
 class TooLarge(ProtocolError):
-    """A batch that would become larger than there is room for."""
+    """A compressed batch would exceed the size limit when decompressed."""
 
     def __init__(self, size: int) -> None:
         super().__init__(
@@ -38,8 +38,11 @@ def compress(codec: int, data: bytes | bytearray) -> bytes:
 
 
 def decompress(codec: int, data: memoryview) -> bytes:
-    """The records of a batch. NotSupported for a codec that is not known, ProtocolError for bytes that are not of it,
-    TooLarge for what would unpack to too much: that much memory is never taken."""
+    """Decompress a batch's records without ever allocating more than the size limit.
+
+    Raises NotSupported for an unknown codec, ProtocolError for corrupt data, and `TooLarge` if the limit is
+    exceeded.
+    """
     found = _CODECS.get(codec)
     if found is None:
         raise NotSupported(f"a batch uses the unsupported compression codec {codec}")
@@ -62,11 +65,14 @@ def decompress(codec: int, data: memoryview) -> bytes:
 
 
 def _gzip_bounded(data: memoryview) -> bytes:
-    """The outline of gzip says too little: zlib stops where it is told to, and is slower."""
+    """Decompress gzip data, raising `TooLarge` at the size limit.
+
+    gzip's framing gives only a loose bound. zlib is slower than cramjam, but can stop at a given size.
+    """
     unpacking = zlib.decompressobj(wbits=_GZIP_BITS)
     found = unpacking.decompress(data, MOST_INFLATED)
     if not unpacking.eof:
-        # Whether there is more, or the end is missing, is seen by one byte more.
+        # One more byte shows whether the data is too large or truncated.
         if unpacking.decompress(unpacking.unconsumed_tail, 1):
             raise TooLarge(len(data))
         if not unpacking.eof:
@@ -75,7 +81,7 @@ def _gzip_bounded(data: memoryview) -> bytes:
 
 
 def _bounded(into: Callable[[memoryview, bytearray], int], data: memoryview) -> bytes:
-    """Their outlines say at most this much: whether it is, is seen by unpacking into that much room."""
+    """Decompress into a buffer of the maximum size, raising `TooLarge` if the output does not fit."""
     room = bytearray(MOST_INFLATED)
     try:
         return bytes(memoryview(room)[: into(data, room)])
@@ -107,4 +113,4 @@ _BOUNDED: Final[dict[int, Callable[[memoryview], bytes]]] = {
     3: partial(_bounded, cramjam.lz4.decompress_into),
     4: partial(_bounded, cramjam.zstd.decompress_into),
 }
-"""Where the outline leaves it open. That of snappy is exact."""
+"""The decompressors for data whose size bound exceeds the limit. Snappy needs none, as its bound is exact."""

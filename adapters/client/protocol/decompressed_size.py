@@ -1,7 +1,8 @@
-"""How large compressed bytes may become, told from their outline before any of it is unpacked.
+"""Computes an upper bound on decompressed size from the framing alone, without decompressing.
 
-A few kilobytes can be made to unpack to gigabytes. The bound is never below the true size, and close to it for what
-producers write. Sources: RFC 8878 (zstd), lz4's frame format 1.6.2, RFC 1951 (a match of 258 bytes takes two bits).
+A few kilobytes can be crafted to expand to gigabytes. The bound is never below the true size, and is close to
+it for the data that producers write. Sources: RFC 8878 (zstd), LZ4 frame format 1.6.2, RFC 1951 (a match of 258
+bytes takes two bits).
 """
 
 from __future__ import annotations
@@ -13,10 +14,10 @@ from typing import Final
 from ktui.adapters.client.protocol.primitive_types import uvarint
 
 _DEFLATE_MOST: Final = 1_032
-"""Times that deflate can make of its bytes."""
+"""The highest compression ratio that deflate can reach."""
 _XERIAL: Final = b"\x82SNAPPY\0"
 _XERIAL_HEADER_BYTES: Final = 16
-"""The magic, a version and a lowest version, as xerial's snappy-java writes them."""
+"""The size of the magic, version and minimum version that xerial's snappy-java writes."""
 _LZ4: Final = 0x184D2204
 _ZSTD: Final = 0xFD2FB528
 _SKIPPABLE: Final = 0x184D2A50
@@ -25,13 +26,13 @@ _UINT32: Final = struct.Struct("<I")
 
 
 def most_inflated(codec: int, data: memoryview) -> int:
-    """Bytes, at most, of what is compressed with this codec. ValueError or struct.error for what cannot be of it."""
+    """Return an upper bound on the decompressed size. Raises ValueError or struct.error for malformed data."""
     bound = _BOUNDS.get(codec)
     return len(data) if bound is None else bound(data)
 
 
 def snappy_blocks(data: memoryview) -> Iterator[memoryview]:
-    """Plain, or in xerial's frames: after the header blocks, each after its length. ValueError when one is cut off."""
+    """Yield the raw Snappy blocks of plain or xerial-framed data. Raises ValueError if a block is truncated."""
     if bytes(data[: len(_XERIAL)]) != _XERIAL:
         yield data
         return
@@ -46,16 +47,17 @@ def snappy_blocks(data: memoryview) -> Iterator[memoryview]:
 
 
 def _gzip(data: memoryview) -> int:
+    """Return an upper bound on the decompressed size of gzip data."""
     return len(data) * _DEFLATE_MOST
 
 
 def _snappy(data: memoryview) -> int:
-    """A block begins with the length of what is in it."""
+    """Return the decompressed size of Snappy data, which each block declares at its start."""
     return sum(uvarint(bytes(block[:5]), 0)[0] for block in snappy_blocks(data) if len(block))
 
 
 def _lz4(data: memoryview) -> int:
-    """By the number of blocks and the largest that the frame allows; their lengths are in front of them."""
+    """Return an upper bound on the decompressed size of LZ4 frames, from their block lengths and maximum block size."""
     total = position = 0
     while position < len(data):
         after = _after_skippable(data, position)
@@ -76,7 +78,7 @@ def _lz4(data: memoryview) -> int:
 
 
 def _zstd(data: memoryview) -> int:
-    """The same; a block tells its kind and its length."""
+    """Return an upper bound on the decompressed size of zstd frames, from the type and length of each block."""
     total = position = 0
     while position < len(data):
         after = _after_skippable(data, position)
@@ -101,7 +103,7 @@ def _zstd(data: memoryview) -> int:
 
 
 def _after_skippable(data: memoryview, position: int) -> int | None:
-    """Where a frame ends that holds no data; None: it is another one."""
+    """Return the end of the skippable frame at this position, or None if the frame is of another kind."""
     if _UINT32.unpack_from(data, position)[0] & 0xFFFFFFF0 != _SKIPPABLE:
         return None
     return position + 8 + int(_UINT32.unpack_from(data, position + 4)[0])

@@ -7,7 +7,7 @@ from typing import Final
 
 
 class ErrorCode(IntEnum):
-    """Every error code; servers newer than this list may send others."""
+    """Kafka's error codes. Servers newer than this list may send others."""
 
     UNKNOWN_SERVER_ERROR = -1
     NONE = 0
@@ -185,7 +185,7 @@ RETRIABLE: Final = frozenset(
         ErrorCode.SHARE_SESSION_LIMIT_REACHED,
     }
 )
-"""Codes that Kafka's own clients try again after."""
+"""The codes that Kafka's own clients retry."""
 
 PERMISSION: Final = frozenset(
     {
@@ -196,4 +196,4 @@ PERMISSION: Final = frozenset(
         ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
     }
 )
-"""Codes that say that the principal lacks a right."""
+"""The codes that mean that the principal lacks a permission."""

@@ -1,4 +1,4 @@
-"""Error codes of responses as exceptions with a sentence."""
+"""Converts the error codes of responses to exceptions with readable messages."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ _SENTENCES: Final[Mapping[int, str]] = {
 
 
 _NOT_TAKEN: Final = frozenset({ErrorCode.UNSUPPORTED_VERSION, ErrorCode.INVALID_REQUEST})
-"""What servers answer that are not Apache Kafka and lack a request that they said they know."""
+"""The codes that servers other than Apache Kafka return for a request that they advertise but do not implement."""
 
 
 class ThrottledError(RequestError):
@@ -72,7 +72,7 @@ class ThrottledError(RequestError):
 
 
 def name_of(code: int) -> str:
-    """Kafka's name of a code; "ERROR_n" for one that is newer than our list."""
+    """Return Kafka's name for an error code, or "ERROR_n" for an unknown code."""
     try:
         return ErrorCode(code).name
     except ValueError:
@@ -80,17 +80,21 @@ def name_of(code: int) -> str:
 
 
 def sentence_of(code: int) -> str:
-    """The code in words, without a full stop."""
+    """Return a readable description of an error code, without a full stop."""
     return _SENTENCES.get(code) or name_of(code).replace("_", " ").lower()
 
 
 def is_retriable(code: int) -> bool:
-    """Whether Kafka's own clients would try again."""
+    """Return whether Kafka's own clients retry after this error code."""
     return code in RETRIABLE
 
 
 def refusal(code: int, message: str | None = None, *, needs: str | None = None) -> RequestError:
-    """The error for a code that is not 0; AuthorizationError for a missing right, with the right where it is known."""
+    """Return the exception for a non-zero error code.
+
+    An authorization failure becomes an AuthorizationError, which names the permission in `needs` if that is
+    given.
+    """
     if code in PERMISSION:
         text = f"needs {needs}" if needs else message or sentence_of(code)
         return AuthorizationError(code, name_of(code), text)
@@ -102,7 +106,11 @@ def refusal(code: int, message: str | None = None, *, needs: str | None = None) 
 def check(
     code: int, message: str | None = None, *, needs: str | None = None, asked: str | None = None
 ) -> None:
-    """Raise the refusal unless the code is 0; NotSupported where a server does not take what was `asked` at all."""
+    """Raise the exception for an error code, unless the code is 0.
+
+    `needs` names the required permission. `asked` names the request, and turns a code that means that the
+    server does not implement it into NotSupported.
+    """
     if not code:
         return
     if asked is not None and code in _NOT_TAKEN:

@@ -1,6 +1,6 @@
-"""Requests and answers by a table of their fields: for what is asked at every start.
+"""A table-driven encoder and decoder for the requests that are sent at every start-up.
 
-kio knows every request, but making its classes takes a seventh of the time to the first table.
+kio knows every request, but creating its classes takes a seventh of the time until the first table appears.
 """
 
 from __future__ import annotations
@@ -17,40 +17,40 @@ Fields = Mapping[str, object]
 
 
 class WireKind(NamedTuple):
-    """How a value is read and written at a version."""
+    """A wire type: the functions that read and write its values at a given version."""
 
     read: Callable[[WireReader, int], Any]
     write: Callable[[Any, int, bool], bytes]
-    """Of the value, the version, and whether that is a flexible one (KIP-482)."""
+    """A function of the value, the version, and whether the version is flexible (KIP-482)."""
 
 
 class WireField(NamedTuple):
-    """In the order of the wire."""
+    """The definition of one message field. Fields are listed in wire order."""
 
     name: str
     kind: WireKind
     since: int = 0
     tag: int | None = None
-    """Of a tagged field."""
+    """The tag number, if this is a tagged field."""
     default: object = None
-    """Of what is not given, and of a tagged field that is not told."""
+    """The value for a field that the caller omits, and for a tagged field that the response omits."""
 
 
 class WireMessage(NamedTuple):
-    """All versions of one request and its response."""
+    """The field definitions of one request and its response, across all versions."""
 
     versions: range
     flexible_from: int
     request: Sequence[WireField]
     answer: Sequence[WireField] = ()
-    """Empty where the response is large, and read by a decoder of its own."""
+    """The response's fields. Empty if the response is large and has its own decoder."""
 
     def encode(self, version: int, values: Fields) -> bytes:
-        """A version takes those of the values that it has."""
+        """Encode a request body, ignoring values for fields that this version does not have."""
         return _write_fields(self.request, values, version, version >= self.flexible_from)
 
     def decode(self, version: int, data: bytes) -> Any:
-        """ValueError, IndexError or struct.error for bytes that are not such a response."""
+        """Decode a response body. Raises ValueError, IndexError or struct.error if it is malformed."""
         wire = WireReader(data, is_flexible=version >= self.flexible_from)
         response = _read_fields(self.answer, wire, version)
         wire.end()
@@ -59,6 +59,7 @@ class WireMessage(NamedTuple):
 
 
 def _read_fields(fields: Sequence[WireField], wire: WireReader, version: int) -> Any:
+    """Read a struct, and return its fields for this version as a namespace."""
     values, tagged = {}, {}
     for name, kind, since, tag, default in fields:
         if version < since:
@@ -78,6 +79,7 @@ def _read_fields(fields: Sequence[WireField], wire: WireReader, version: int) ->
 def _read_tagged(
     known: Mapping[int, tuple[str, WireKind]], values: dict[str, object], wire: WireReader, version: int
 ) -> None:
+    """Read a struct's tagged fields into `values`, skipping unknown tags."""
     count, wire.position = uvarint(wire.data, wire.position)
     for _ in range(count):
         tag, position = uvarint(wire.data, wire.position)
@@ -89,6 +91,7 @@ def _read_tagged(
 
 
 def _write_fields(fields: Sequence[WireField], values: Fields, version: int, is_flexible: bool) -> bytes:
+    """Encode a struct's fields for this version. Tagged fields with their default value are omitted."""
     parts, tagged = [], []
     for name, kind, since, tag, default in fields:
         value = values.get(name, default)
@@ -103,6 +106,7 @@ def _write_fields(fields: Sequence[WireField], values: Fields, version: int, is_
 
 
 def _number(form: str) -> WireKind:
+    """Return the wire type for a fixed-size value with this `struct` format."""
     packed = struct.Struct(form)
 
     def read(wire: WireReader, _: int) -> Any:
@@ -112,13 +116,17 @@ def _number(form: str) -> WireKind:
 
 
 def _write_text(text: str | None, _: int, is_flexible: bool) -> bytes:
+    """Encode a nullable string, in compact form for flexible versions."""
     data = b"" if text is None else text.encode()
     length = -1 if text is None else len(data)
     return (uvarint_bytes(length + 1) if is_flexible else struct.pack(">h", length)) + data
 
 
 def array(entry: WireKind, *, least_bytes: int) -> WireKind:
-    """Of values that take at least this many bytes each; None is written as null, and null read as empty."""
+    """Return the wire type for an array whose entries take at least `least_bytes` each.
+
+    None is written as null, and null is read as empty.
+    """
 
     def read(wire: WireReader, version: int) -> tuple[Any, ...]:
         return tuple(entry.read(wire, version) for _ in range(wire.array_length(item_bytes=least_bytes)))
@@ -132,7 +140,7 @@ def array(entry: WireKind, *, least_bytes: int) -> WireKind:
 
 
 def struct_of(*fields: WireField) -> WireKind:
-    """Fields within a field."""
+    """Return the wire type for a nested struct with these fields."""
 
     def write(values: Fields, version: int, is_flexible: bool) -> bytes:
         return _write_fields(fields, values, version, is_flexible)
@@ -141,7 +149,7 @@ def struct_of(*fields: WireField) -> WireKind:
 
 
 def nullable_array(entry: WireKind, *, least_bytes: int) -> WireKind:
-    """Return an array that reads null as None, for flexible versions only."""
+    """Return the wire type for an array that reads null as None, for flexible versions only."""
     present = array(entry, least_bytes=least_bytes)
 
     def read(wire: WireReader, version: int) -> Any:
@@ -153,7 +161,7 @@ def nullable_array(entry: WireKind, *, least_bytes: int) -> WireKind:
 
 
 def nullable_struct(*fields: WireField) -> WireKind:
-    """Return a struct that follows a marker byte, which is negative for null (KIP-893)."""
+    """Return the wire type for a struct that follows a marker byte, which is negative for null (KIP-893)."""
     present = struct_of(*fields)
 
     def read(wire: WireReader, version: int) -> Any:
@@ -166,17 +174,19 @@ def nullable_struct(*fields: WireField) -> WireKind:
 
 
 def entries(*fields: WireField) -> WireKind:
-    """An array of structs."""
+    """Return the wire type for an array of structs with these fields."""
     return array(struct_of(*fields), least_bytes=1)
 
 
 def _read_records(wire: WireReader, _: int) -> memoryview:
+    """Read a records field as a view into the response, without copying."""
     length = wire.array_length(item_bytes=1)
     start, wire.position = wire.position, wire.position + length
     return memoryview(wire.data)[start : wire.position]
 
 
 def _only_read(*_: object) -> bytes:
+    """Raise AssertionError. This is the writer for types that appear only in responses."""
     raise AssertionError("only responses have this field type")
 
 
@@ -189,7 +199,7 @@ INT64: Final = _number(">q")
 UUID: Final = _number(">16s")
 TEXT: Final = WireKind(lambda wire, _: wire.nullable_string(), _write_text)
 RECORDS: Final = WireKind(_read_records, _only_read)
-"""Megabytes, as a view of the response; null reads as empty."""
+"""A records field. It can be megabytes, so it is read as a view of the response. Null reads as empty."""
 _MILLISECOND: Final = timedelta(milliseconds=1)
 DURATION: Final = WireKind(
     lambda wire, _: timedelta(milliseconds=wire.int32()),
@@ -198,6 +208,7 @@ DURATION: Final = WireKind(
 
 
 def _read_timestamp(wire: WireReader, version: int) -> datetime | None:
+    """Read a timestamp in ms as a UTC datetime, or None if it is negative."""
     at_ms = INT64.read(wire, version)
     try:
         return None if at_ms < 0 else datetime.fromtimestamp(0, UTC) + at_ms * _MILLISECOND
@@ -206,4 +217,4 @@ def _read_timestamp(wire: WireReader, version: int) -> datetime | None:
 
 
 TIMESTAMP: Final = WireKind(_read_timestamp, _only_read)
-"""Kafka's -1 reads as None."""
+"""A timestamp field. Kafka's -1 reads as None."""

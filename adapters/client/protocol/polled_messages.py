@@ -1,4 +1,4 @@
-"""The fields of what is asked again and again, from Kafka's own message definitions; names are kio's."""
+"""Field tables for the requests that are polled, from Kafka's message definitions and with kio's field names."""
 
 from __future__ import annotations
 
@@ -340,4 +340,3 @@ BY_KEY: Final = {
     65: _DESCRIBE_TRANSACTIONS,
     75: _DESCRIBE_TOPIC_PARTITIONS,
 }
-"""By api key."""

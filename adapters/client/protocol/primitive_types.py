@@ -1,6 +1,7 @@
-"""Reading Kafka's primitive types from bytes (KIP-482 for the flexible forms).
+"""Reads Kafka's primitive types from bytes, including the flexible forms of KIP-482.
 
-Every reader may raise IndexError, struct.error or ValueError on malformed bytes; `decoding` makes that ProtocolError.
+Every reader may raise IndexError, struct.error or ValueError on malformed bytes. `decoding` converts those to
+ProtocolError.
 """
 
 from __future__ import annotations
@@ -16,12 +17,12 @@ _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")
 _INT64: Final = struct.Struct(">q")
 _VARINT_BYTES: Final = 5
-"""A 32-bit number takes no more."""
+"""The maximum size of a 32-bit varint."""
 
 
 @contextmanager
 def decoding(what: str) -> Iterator[None]:
-    """Raise ProtocolError, naming `what`, for whatever malformed bytes provoke inside."""
+    """Convert parsing errors inside the block to a ProtocolError that names the request `what`."""
     try:
         yield
     except (IndexError, struct.error, ValueError, OverflowError) as error:
@@ -29,7 +30,7 @@ def decoding(what: str) -> Iterator[None]:
 
 
 def uvarint(data: bytes, position: int) -> tuple[int, int]:
-    """An unsigned varint at this position, and the position after it."""
+    """Read an unsigned varint, and return it with the position after it."""
     value = shift = 0
     for _ in range(_VARINT_BYTES):
         byte = data[position]
@@ -42,7 +43,7 @@ def uvarint(data: bytes, position: int) -> tuple[int, int]:
 
 
 def after_tags(data: bytes, position: int) -> int:
-    """The position after a struct's tagged fields, none of which is looked at."""
+    """Skip a struct's tagged fields, and return the position after them."""
     tags, position = uvarint(data, position)
     for _ in range(tags):
         _, position = uvarint(data, position)
@@ -54,7 +55,7 @@ def after_tags(data: bytes, position: int) -> int:
 
 
 class WireReader:
-    """Reads field after field; `position` is where the next one starts."""
+    """A sequential reader of Kafka's primitive types. `position` is where the next field starts."""
 
     __slots__ = ("data", "is_flexible", "position")
 
@@ -64,6 +65,7 @@ class WireReader:
         self.position = position
 
     def _scalar(self, form: struct.Struct) -> int:
+        """Read one fixed-size integer and advance past it."""
         value: int = form.unpack_from(self.data, self.position)[0]
         self.position += form.size
         return value
@@ -83,12 +85,14 @@ class WireReader:
         return value != 0
 
     def string(self) -> str:
+        """Read a string. Raises ValueError if it is null."""
         text = self.nullable_string()
         if text is None:
             raise ValueError("a required string is null")
         return text
 
     def nullable_string(self) -> str | None:
+        """Read a string, or return None if it is null."""
         if self.is_flexible:
             length, self.position = uvarint(self.data, self.position)
             length -= 1
@@ -99,7 +103,7 @@ class WireReader:
         return self.take(length).decode()
 
     def take(self, length: int) -> bytes:
-        """This many bytes as they are."""
+        """Read `length` raw bytes. Raises ValueError if fewer remain."""
         end = self.position + length
         if end > len(self.data):
             raise ValueError("the response is truncated")
@@ -108,7 +112,10 @@ class WireReader:
         return part
 
     def array_length(self, *, item_bytes: int) -> int:
-        """Entries of an array (null reads as none) whose entries take at least this many bytes each."""
+        """Read an array's length, counting null as 0.
+
+        Raises ValueError if that many entries of at least `item_bytes` each cannot fit in the remaining data.
+        """
         if self.is_flexible:
             length, self.position = uvarint(self.data, self.position)
             length = max(0, length - 1)
@@ -119,12 +126,12 @@ class WireReader:
         return length
 
     def tags(self) -> None:
-        """Pass over the tagged fields that end a struct; nothing in versions that have none."""
+        """Skip the tagged fields that end a struct. Non-flexible versions have none."""
         if self.is_flexible:
             self.position = after_tags(self.data, self.position)
 
     def end(self) -> None:
-        """Nothing may be left."""
+        """Raise ValueError unless all bytes have been read."""
         if self.position != len(self.data):
             raise ValueError(f"{len(self.data) - self.position} bytes are left over")
 
@@ -133,7 +140,7 @@ _OF_ONE_BYTE: Final = [bytes((value,)) for value in range(0x80)]
 
 
 def uvarint_bytes(value: int) -> bytes:
-    """An unsigned varint."""
+    """Encode an integer as an unsigned varint."""
     if value < 0x80:
         return _OF_ONE_BYTE[value]
     parts = bytearray()

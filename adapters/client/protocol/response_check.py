@@ -1,6 +1,7 @@
-"""Whether a response's lengths can be true, before kio reads it.
+"""Validates the lengths in a response before kio reads it.
 
-kio's reader makes room for as many entries as an array claims to have; a count that cannot be ends the process.
+kio's reader allocates as many entries as an array claims to have, so an impossible count would kill the
+process.
 """
 
 from __future__ import annotations
@@ -13,7 +14,10 @@ from typing import Any, Final, NamedTuple, get_args, get_origin
 from ktui.adapters.client.protocol.primitive_types import uvarint
 
 Pass = Callable[[bytes, int], int]
-"""From the position of a value to the position after it; IndexError or ValueError where the bytes end before."""
+"""A function that takes a value's position and returns the position after it.
+
+It raises IndexError or ValueError if the data ends too early.
+"""
 
 _FIXED: Final = {
     "bool": 1,
@@ -34,13 +38,15 @@ _BYTES: Final = frozenset({"bytes", "records"})
 
 
 class _Field(NamedTuple):
+    """The function that skips a field, and the field's size if that is fixed."""
+
     pass_over: Pass
     fixed: int | None
-    """Its length when it is always the same."""
+    """The size in bytes, or None if it varies."""
 
 
 def check_lengths(cls: Any, data: bytes) -> None:
-    """ValueError or IndexError unless the bytes can be one entity of this kio class, and nothing else."""
+    """Raise ValueError or IndexError unless the data has the exact layout of one entity of this kio class."""
     end = _entity(cls)(data, 0)
     if end != len(data):
         raise ValueError(
@@ -50,6 +56,7 @@ def check_lengths(cls: Any, data: bytes) -> None:
 
 @lru_cache(maxsize=512)
 def _entity(cls: Any) -> Pass:
+    """Return a function that skips one entity of this kio class."""
     steps: list[Pass] = []
     tagged: dict[int, Pass] = {}
     fixed = 0
@@ -78,6 +85,7 @@ def _entity(cls: Any) -> Pass:
 
 
 def _field(cls: Any, field: Any) -> _Field:
+    """Return how to skip one field of a kio class."""
     kafka_type = field.metadata.get("kafka_type")
     is_nullable = type(None) in get_args(field.type)
     item = _array_item(field.type)
@@ -91,7 +99,7 @@ def _field(cls: Any, field: Any) -> _Field:
 
 
 def _array_item(annotation: Any) -> Any:
-    """The type of an array's entries; None for what is not an array."""
+    """Return the entry type of an array annotation, or None if it is not an array."""
     for kind in (annotation, *get_args(annotation)):
         if get_origin(kind) is tuple:
             return get_args(kind)[0]
@@ -99,10 +107,12 @@ def _array_item(annotation: Any) -> Any:
 
 
 def _is_entity(kind: Any) -> bool:
+    """Return whether the type is a kio message or struct class."""
     return isinstance(kind, type) and hasattr(kind, "__version__")
 
 
 def _primitive(kafka_type: str, is_flexible: bool) -> _Field:
+    """Return how to skip a field of a primitive Kafka type."""
     size = _FIXED.get(kafka_type)
     if size is not None:
         return _Field(_skip(size), size)
@@ -112,15 +122,19 @@ def _primitive(kafka_type: str, is_flexible: bool) -> _Field:
 
 
 def _skip(size: int) -> Pass:
+    """Return a function that skips a fixed number of bytes."""
     return lambda data, position: position + size
 
 
 def _compact(data: bytes, position: int) -> int:
+    """Return the position after a compact string or bytes field."""
     length, position = uvarint(data, position)
     return position + max(0, length - 1)
 
 
 def _counted(width: int) -> Pass:
+    """Return a function that skips a value whose length prefix is `width` bytes wide."""
+
     def pass_over(data: bytes, position: int) -> int:
         length = _signed(data, position, width)
         return position + width + max(0, length)
@@ -129,12 +143,15 @@ def _counted(width: int) -> Pass:
 
 
 def _signed(data: bytes, position: int, width: int) -> int:
+    """Read a big-endian signed integer of `width` bytes. Raises ValueError if the data is truncated."""
     if position + width > len(data):
         raise ValueError("the response is truncated")
     return int.from_bytes(data[position : position + width], "big", signed=True)
 
 
 def _array(item: _Field, *, is_flexible: bool) -> Pass:
+    """Return a function that skips an array of these items, and rejects an impossible count."""
+
     def pass_over(data: bytes, position: int) -> int:
         if is_flexible:
             count, position = uvarint(data, position)
@@ -153,7 +170,7 @@ def _array(item: _Field, *, is_flexible: bool) -> Pass:
 
 
 def _optional(entity: Pass) -> Pass:
-    """A struct that may be absent: a byte says so."""
+    """Return a function that skips a nullable struct, whose first byte says whether it is present."""
 
     def pass_over(data: bytes, position: int) -> int:
         return position + 1 if _signed(data, position, 1) < 0 else entity(data, position + 1)
@@ -162,6 +179,8 @@ def _optional(entity: Pass) -> Pass:
 
 
 def _tags(known: dict[int, Pass]) -> Pass:
+    """Return a function that skips tagged fields, and checks the lengths of the known ones."""
+
     def pass_over(data: bytes, position: int) -> int:
         count, position = uvarint(data, position)
         for _ in range(count):

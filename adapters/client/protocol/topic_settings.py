@@ -1,4 +1,4 @@
-"""The few settings of a topic that the model has: their names on topics and on brokers, and texts to values."""
+"""The few topic configs that the cluster model stores: their topic-level and broker-level names, and their parsing."""
 
 from __future__ import annotations
 
@@ -17,11 +17,14 @@ BROKER_NAMES: Final[Mapping[str, tuple[str, int]]] = {
     "log.retention.bytes": ("retention.bytes", 1),
     "log.cleanup.policy": ("cleanup.policy", 1),
 }
-"""The topic's name and the factor of the unit; the finer unit of a time counts before the coarser."""
+"""The topic-level name and unit factor of each broker config. Finer time units take precedence over coarser ones."""
 
 
 def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETTINGS) -> TopicSettings:
-    """Settings from texts by a topic's names; what is missing is as `below`, what is not a number is not known."""
+    """Parse topic-level configs into settings.
+
+    A missing config takes its value from `below`. A number that cannot be parsed is unknown.
+    """
     return TopicSettings(
         min_isr=_number(texts, "min.insync.replicas", below.min_isr),
         retention_ms=_number(texts, "retention.ms", below.retention_ms),
@@ -34,7 +37,7 @@ def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETT
 
 
 def broker_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETTINGS) -> TopicSettings:
-    """The same from texts by a broker's names."""
+    """Parse broker-level configs into the topic settings that they imply. Missing ones come from `below`."""
     values: dict[str, str] = {}
     for name, (key, factor) in BROKER_NAMES.items():
         if name in texts and key not in values:
@@ -43,6 +46,7 @@ def broker_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SET
 
 
 def _number(texts: Mapping[str, str], key: str, below: int | None) -> int | None:
+    """Return a config as an integer, `fallback` if it is missing, or None if it is not a number."""
     text = texts.get(key)
     if text is None:
         return below
@@ -53,6 +57,7 @@ def _number(texts: Mapping[str, str], key: str, below: int | None) -> int | None
 
 
 def _multiplied(text: str, factor: int) -> str:
+    """Multiply a numeric string by `factor`. Any other text is returned unchanged."""
     try:
         return text if factor == 1 else str(int(text) * factor)
     except ValueError:

@@ -1,7 +1,7 @@
-"""IncrementalAlterConfigs (44): keys set and taken away, nothing else touched.
+"""IncrementalAlterConfigs (44): sets and deletes individual configs, and leaves the others unchanged.
 
-The controller takes it in either mode. In ZooKeeper mode the entry of one broker goes to that broker, which checks the
-values against its own (`Admin.incrementalAlterConfigs` does the same).
+The controller handles it in either mode. In ZooKeeper mode, a change to one broker goes to that broker, which
+validates the values against its own (`Admin.incrementalAlterConfigs` does the same).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from ktui.adapters.common.errors import ProtocolError
 
 
 class ConfigStep(IntEnum):
-    """What is done to a key (`AlterConfigOp.OpType`)."""
+    """The operation to apply to one config key (`AlterConfigOp.OpType`)."""
 
     SET = 0
     DELETE = 1
@@ -31,7 +31,10 @@ ConfigSteps = Iterable[tuple[str, ConfigStep, str | None]]
 async def alter_configs(
     link: Link, resources: Mapping[tuple[ResourceType, str], ConfigSteps], *, validate_only: bool = False
 ) -> dict[tuple[ResourceType, str], ChangeResult]:
-    """Resources by kind and name (a broker's id; empty: all brokers), each with what is done to which key."""
+    """Apply config operations, and return the result for each resource.
+
+    Resources are keyed by type and name. A broker's name is its ID, or empty for the cluster-wide defaults.
+    """
     request = {
         "resources": [
             {

@@ -1,4 +1,4 @@
-"""AlterPartitionReassignments (45): other replicas for partitions, or the end of a move; the controller answers."""
+"""AlterPartitionReassignments (45): starts or cancels partition reassignments. The controller handles it."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from ktui.adapters.client.protocol.error_codes import check
 from ktui.adapters.client.requests.change_result import ChangeResult
 
 NewReplicas = Mapping[str, Mapping[int, tuple[int, ...] | None]]
-"""By topic and partition index: the brokers it is to have, the preferred leader first. None: stop moving it."""
+"""The target replicas by topic and partition index, preferred leader first. None cancels the reassignment."""
 
 
 async def alter_reassignments(
     link: Link, moves: NewReplicas, *, timeout_s: float
 ) -> dict[tuple[str, int], ChangeResult]:
-    """By topic and partition index."""
+    """Start or cancel reassignments, and return the results by topic and partition index."""
     request = {
         "timeout": timedelta(seconds=timeout_s),
         "allow_replication_factor_change": True,

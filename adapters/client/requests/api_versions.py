@@ -1,4 +1,4 @@
-"""ApiVersions (18): which requests a node takes, and which features it and the cluster have."""
+"""ApiVersions (18): the requests that a node supports, and the features of the node and the cluster."""
 
 from __future__ import annotations
 
@@ -19,21 +19,23 @@ METADATA_VERSION: Final = "metadata.version"
 
 @frozen
 class ApiVersions:
-    """What a node says of itself, and of the cluster's finalized features."""
+    """A node's supported API versions and features, and the cluster's finalized features."""
 
     ranges: Mapping[int, VersionRange]
-    """By api key."""
+    """The supported versions by API key."""
     supported_features: Mapping[str, VersionRange] = field(default_factory=dict)
     finalized_features: Mapping[str, int] = field(default_factory=dict)
-    """The level of each feature; empty while the epoch is not known, when the levels mean nothing."""
+    """The level of each feature. Empty while the epoch is unknown, because the levels then mean nothing."""
     finalized_epoch: int | None = None
-    """In KRaft mode an offset of the metadata log, moved by its idle records too."""
+    """The epoch of the finalized features. In KRaft mode it is a metadata log offset, which no-op records also
+    advance.
+    """
     is_migrating: bool = False
     """Whether the node has `zookeeper.metadata.migration.enable` set (ZkMigrationReady, KIP-866)."""
 
 
 async def api_versions(link: Link) -> ApiVersions:
-    """Ask anew; `link.versions()` is what was told when the connection was made."""
+    """Send a fresh ApiVersions request. `link.versions()` instead returns the response from connection time."""
     request = {
         "client_software_name": "kafka-ktui",
         "client_software_version": re.sub(r"[^a-zA-Z0-9.-]", "-", __version__).strip("-."),
@@ -56,7 +58,7 @@ async def api_versions(link: Link) -> ApiVersions:
 
 
 def mode_of(versions: ApiVersions) -> Mode:
-    """Return the mode that one node runs in. During a migration, a cluster has brokers of both modes."""
+    """Return whether a node runs in ZooKeeper or KRaft mode. During a migration, a cluster has brokers of both."""
     if ApiKey.LEADER_AND_ISR in versions.ranges or ApiKey.UPDATE_METADATA in versions.ranges:
         return Mode.ZOOKEEPER
     if ApiKey.DESCRIBE_QUORUM in versions.ranges or METADATA_VERSION in versions.finalized_features:

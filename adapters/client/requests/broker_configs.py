@@ -1,4 +1,4 @@
-"""DescribeConfigs (32) of a broker."""
+"""DescribeConfigs (32) for a broker."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ async def describe_broker_configs(
     keys: Sequence[str] | None = None,
     include_documentation: bool = False,
 ) -> Mapping[str, ConfigValue]:
-    """Values in force of a broker, by key; only that broker itself answers.
+    """Return a broker's effective configs by key. The link must lead to that broker.
 
-    `broker_id` None: what was set for all brokers at once, and nothing else; any broker answers.
+    If `broker_id` is None, return only the dynamic cluster-wide defaults, which any broker can serve.
     """
     return config_values(await broker_entries(link, broker_id, keys, documented=include_documentation))
 
@@ -34,7 +34,7 @@ async def broker_entries(
     synonyms: bool = False,
     documented: bool = False,
 ) -> Sequence[Any]:
-    """Return the entries of the response. Raises AuthorizationError without DescribeConfigs on Cluster."""
+    """Return a broker's raw DescribeConfigs entries. Raises AuthorizationError without DescribeConfigs on Cluster."""
     request = {
         "resources": [
             {

@@ -1,4 +1,4 @@
-"""What the files of a broker say of topics: the part of a topic's settings that is not in the metadata log."""
+"""Reads the topic defaults in a broker's static config, which the metadata log does not contain."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ _IN_FILES: Final = frozenset({ConfigSource.STATIC, ConfigSource.DEFAULT})
 
 
 async def describe_broker_defaults(link: Link, broker_id: int) -> TopicSettings:
-    """The settings that a topic gets where neither itself nor the cluster's dynamic configuration says otherwise.
+    """Return the settings that a topic gets unless its own or the cluster's dynamic config overrides them.
 
-    Only the broker itself answers. Raises AuthorizationError without DescribeConfigs on Cluster.
+    The link must lead to that broker. Raises AuthorizationError without DescribeConfigs on Cluster.
     """
     defaults: dict[str, str] = {}
     for entry in await broker_entries(link, broker_id, BROKER_NAMES, synonyms=True):

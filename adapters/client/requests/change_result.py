@@ -1,4 +1,4 @@
-"""What a server says to one part of a request for changes."""
+"""The server's result for one item of a request that changes the cluster."""
 
 from __future__ import annotations
 
@@ -10,29 +10,34 @@ from ktui.frozen import frozen
 
 @frozen
 class ChangeResult:
-    """Code 0 is yes."""
+    """The server's result for one item of a change request. Code 0 means success."""
 
     code: int = 0
     message: str | None = None
-    """The server's own words, where it has some."""
+    """The server's error message, if any."""
     throttled_s: float = 0.0
     topic_id: bytes | None = None
-    """Of a new topic, as are the two numbers, where the server tells them (from 2.4 on)."""
+    """The ID of a new topic. It and the next two fields are set only if the server reports them (Kafka 2.4 and
+    later).
+    """
     partitions: int | None = None
     replication_factor: int | None = None
 
     @staticmethod
     def by(answered: Any, whole: Any = None) -> ChangeResult:
-        """Of an entry with kio's fields; `whole`: the response that it is a part of, for the time of throttling."""
+        """Build a result from the response entry `answered`. `whole` is the full response, which has the
+        throttle time.
+        """
         throttled_s = 0.0 if whole is None else whole.throttle_time.total_seconds()
         return ChangeResult(int(answered.error_code), getattr(answered, "error_message", None), throttled_s)
 
     @property
     def code_name(self) -> str:
+        """Kafka's name for the error code."""
         return name_of(self.code)
 
     @property
     def sentence(self) -> str:
-        """Why not, without a full stop."""
+        """The server's error message, or else a description of the code, without a full stop."""
         words = " ".join((self.message or "").split()).rstrip(".")
         return words or sentence_of(self.code)

@@ -1,4 +1,4 @@
-"""Configuration values as brokers tell them (DescribeConfigs, 32)."""
+"""The config values in a DescribeConfigs (32) response."""
 
 from __future__ import annotations
 
@@ -10,23 +10,23 @@ from ktui.frozen import frozen
 
 
 class ResourceType(IntEnum):
-    """What has a configuration (`ConfigResource.Type`)."""
+    """The type of resource that a config belongs to (`ConfigResource.Type`)."""
 
     TOPIC = 2
     BROKER = 4
 
 
 class ConfigSource(StrEnum):
-    """Where a value comes from; a source before another one wins over it."""
+    """The origin of a config value. Earlier members take precedence over later ones."""
 
     TOPIC = "topic"
     BROKER = "broker"
     BROKER_DEFAULT = "broker-default"
-    """Set for all brokers of the cluster while they run."""
+    """A dynamic default for all brokers of the cluster."""
     STATIC = "static"
-    """In the broker's properties file."""
+    """A value in the broker's properties file."""
     DEFAULT = "default"
-    """Built into Kafka."""
+    """Kafka's built-in default."""
     LOGGER = "logger"
     CLIENT_METRICS = "client-metrics"
     GROUP = "group"
@@ -34,7 +34,7 @@ class ConfigSource(StrEnum):
 
 
 class ConfigType(StrEnum):
-    """What kind of text a value is."""
+    """The data type of a config value."""
 
     BOOLEAN = "boolean"
     STRING = "string"
@@ -64,26 +64,26 @@ _TYPES: Final[Mapping[int, ConfigType]] = dict(enumerate(ConfigType, 1))
 
 @frozen
 class ConfigValue:
-    """The value in force for one key."""
+    """The effective value of one config, with its source and attributes."""
 
     name: str
     value: str | None
-    """None: it is secret, or there is none."""
+    """The value, or None if it is sensitive or unset."""
     source: ConfigSource
     is_sensitive: bool
     is_read_only: bool
     type: ConfigType | None = None
-    """None: brokers before 2.6 do not tell."""
+    """The data type, or None before Kafka 2.6, which does not report it."""
     documentation: str | None = None
 
 
 def source_of(code: int) -> ConfigSource:
-    """The source that a code of a response stands for."""
+    """Return the config source for a code in a response, or UNKNOWN."""
     return _SOURCES.get(code, ConfigSource.UNKNOWN)
 
 
 def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
-    """The entries of one resource of a response, by key."""
+    """Convert one resource's DescribeConfigs entries to config values by key."""
     return {
         one.name: ConfigValue(
             one.name,

@@ -39,7 +39,7 @@ class Unanswered(NamedTuple):
 
 
 class FileLock:
-    """Excludes other threads always, and other processes if the file can be opened for writing."""
+    """A non-blocking lock that always excludes other threads, and other processes if its file is writable."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -77,6 +77,7 @@ class FileLock:
             self._in_process.release()
 
     def _close(self) -> None:
+        """Unlock and close the file, if it is open."""
         descriptor, self.descriptor = self.descriptor, None
         if descriptor is not None:
             with suppress(OSError):  # a forked child would otherwise keep the lock
@@ -85,19 +86,19 @@ class FileLock:
 
 
 class Slot:
-    """The unanswered request of one broker, if any."""
+    """A lockable file that records the unanswered request of one broker, if there is one."""
 
     def __init__(self, path: Path, broker: int | None) -> None:
         self.broker = broker
-        """None stands for a request whose broker is unknown. It counts against every broker."""
+        """The broker ID. None stands for a request whose broker is unknown, which counts against every broker."""
         self.lock = FileLock(path)
         self.queue = FileLock(path.with_suffix(".queue"))
-        """Held by the next sender in line, so that back-to-back requests of one process starve no other."""
+        """The lock held by the next sender in line, so that back-to-back requests of one process starve no other."""
         self._path = path
         self._in_memory: Unanswered | None = None
 
     def read(self) -> Unanswered | None:
-        """Return the recorded request. Needs no lock."""
+        """Return the recorded request, or None if the slot is empty. This needs no lock."""
         if self._in_memory is not None or not self.lock.is_writable:
             return self._in_memory  # a record in a read-only file could never be cleared
         try:
@@ -113,6 +114,7 @@ class Slot:
         self._in_memory = None if is_saved else request
 
     def _save(self, data: bytes) -> bool:
+        """Replace the contents of the locked file, and return whether that succeeded."""
         if self.lock.descriptor is None:
             return False
         try:
@@ -123,7 +125,7 @@ class Slot:
 
 
 def _parse(data: bytes, modified_at: float) -> Unanswered:
-    """Parse a record. A damaged one still counts as an unanswered request."""
+    """Parse a slot file's JSON. A damaged record still counts as an unanswered request."""
     try:
         fields = json.loads(data)
         controller = fields["controller"]
@@ -138,7 +140,7 @@ def _parse(data: bytes, modified_at: float) -> Unanswered:
 
 
 _SLOTS: Final[dict[Path, dict[int | None, Slot]]] = {}
-"""By directory and broker. All pools and threads of a process share them."""
+"""The slots by directory and broker. All pools and threads of a process share them."""
 
 
 def _drain() -> None:
@@ -155,7 +157,7 @@ before_exit(_drain)
 
 
 class ClusterSlots:
-    """The slots of one cluster."""
+    """The per-broker slots for unanswered requests of one cluster."""
 
     def __init__(self, cluster_id: str | None) -> None:
         import platformdirs  # not needed for KRaft clusters, and slow to import
@@ -165,7 +167,7 @@ class ClusterSlots:
         self._slots = _SLOTS.setdefault(self._directory, {})
 
     def of(self, broker: int | None) -> Slot:
-        """Return the slot of a broker."""
+        """Return the slot of a broker, creating it if necessary."""
         if broker not in self._slots:
             path = self._directory / f"{_ANY_BROKER if broker is None else broker}.json"
             self._slots.setdefault(broker, Slot(path, broker))
