@@ -26,4 +26,4 @@ def operations_of(bits: int) -> frozenset[AclOperation] | None:
     """
     if bits == NOT_TOLD:
         return None
-    return frozenset(which for bit, which in enumerate(AclOperation, _FIRST_BIT) if bits >> bit & 1)
+    return frozenset(operation for bit, operation in enumerate(AclOperation, _FIRST_BIT) if bits >> bit & 1)

@@ -18,8 +18,8 @@ MOST_INFLATED: Final = 64 << 20
 GZIP: Final = 1
 ZSTD: Final = 4
 _GZIP_BITS: Final = zlib.MAX_WBITS | 16
-_CANNOT: Final = "a compressed batch cannot be read"
-_NO_ROOM: Final = "whole buffer"
+_UNREADABLE_MESSAGE: Final = "a compressed batch cannot be read"
+_BUFFER_FULL_MESSAGE: Final = "whole buffer"
 """Part of cramjam's error message when the output does not fit in the buffer."""
 
 
@@ -43,13 +43,13 @@ def decompress(codec: int, data: memoryview) -> bytes:
     Raises NotSupported for an unknown codec, ProtocolError for corrupt data, and `TooLarge` if the limit is
     exceeded.
     """
-    found = _CODECS.get(codec)
-    if found is None:
+    decompressor = _DECOMPRESSORS.get(codec)
+    if decompressor is None:
         raise NotSupported(f"a batch uses the unsupported compression codec {codec}")
     try:
         if most_inflated(codec, data) <= MOST_INFLATED:
-            return found(data)
-        bounded = _BOUNDED.get(codec)
+            return decompressor(data)
+        bounded = _BOUNDED_DECOMPRESSORS.get(codec)
         if bounded is not None:
             return bounded(data)
     except (
@@ -60,57 +60,62 @@ def decompress(codec: int, data: memoryview) -> bytes:
         LookupError,
         OverflowError,
     ) as error:
-        raise ProtocolError(f"{_CANNOT}: {error}") from error
+        raise ProtocolError(f"{_UNREADABLE_MESSAGE}: {error}") from error
     raise TooLarge(len(data))
 
 
-def _gzip_bounded(data: memoryview) -> bytes:
+def _decompress_gzip_bounded(data: memoryview) -> bytes:
     """Decompress gzip data, raising `TooLarge` at the size limit.
 
     gzip's framing gives only a loose bound. zlib is slower than cramjam, but can stop at a given size.
     """
-    unpacking = zlib.decompressobj(wbits=_GZIP_BITS)
-    found = unpacking.decompress(data, MOST_INFLATED)
-    if not unpacking.eof:
+    decompressor = zlib.decompressobj(wbits=_GZIP_BITS)
+    output = decompressor.decompress(data, MOST_INFLATED)
+    if not decompressor.eof:
         # One more byte shows whether the data is too large or truncated.
-        if unpacking.decompress(unpacking.unconsumed_tail, 1):
+        if decompressor.decompress(decompressor.unconsumed_tail, 1):
             raise TooLarge(len(data))
-        if not unpacking.eof:
-            raise ProtocolError(f"{_CANNOT}: it is truncated")
-    return found
+        if not decompressor.eof:
+            raise ProtocolError(f"{_UNREADABLE_MESSAGE}: it is truncated")
+    return output
 
 
-def _bounded(into: Callable[[memoryview, bytearray], int], data: memoryview) -> bytes:
+def _decompress_bounded(decompress_into: Callable[[memoryview, bytearray], int], data: memoryview) -> bytes:
     """Decompress into a buffer of the maximum size, raising `TooLarge` if the output does not fit."""
-    room = bytearray(MOST_INFLATED)
+    buffer = bytearray(MOST_INFLATED)
     try:
-        return bytes(memoryview(room)[: into(data, room)])
+        return bytes(memoryview(buffer)[: decompress_into(data, buffer)])
     except cramjam.DecompressionError as error:
-        if _NO_ROOM in str(error):
+        if _BUFFER_FULL_MESSAGE in str(error):
             raise TooLarge(len(data)) from None
         raise
 
 
-def _gzip(data: memoryview) -> bytes:
+def _decompress_gzip(data: memoryview) -> bytes:
     return bytes(cramjam.gzip.decompress(data))
 
 
-def _snappy(data: memoryview) -> bytes:
+def _decompress_snappy(data: memoryview) -> bytes:
     return b"".join(bytes(cramjam.snappy.decompress_raw(block)) for block in snappy_blocks(data))
 
 
-def _lz4(data: memoryview) -> bytes:
+def _decompress_lz4(data: memoryview) -> bytes:
     return bytes(cramjam.lz4.decompress(data))
 
 
-def _zstd(data: memoryview) -> bytes:
+def _decompress_zstd(data: memoryview) -> bytes:
     return bytes(cramjam.zstd.decompress(data))
 
 
-_CODECS: Final[dict[int, Callable[[memoryview], bytes]]] = {1: _gzip, 2: _snappy, 3: _lz4, 4: _zstd}
-_BOUNDED: Final[dict[int, Callable[[memoryview], bytes]]] = {
-    1: _gzip_bounded,
-    3: partial(_bounded, cramjam.lz4.decompress_into),
-    4: partial(_bounded, cramjam.zstd.decompress_into),
+_DECOMPRESSORS: Final[dict[int, Callable[[memoryview], bytes]]] = {
+    1: _decompress_gzip,
+    2: _decompress_snappy,
+    3: _decompress_lz4,
+    4: _decompress_zstd,
+}
+_BOUNDED_DECOMPRESSORS: Final[dict[int, Callable[[memoryview], bytes]]] = {
+    1: _decompress_gzip_bounded,
+    3: partial(_decompress_bounded, cramjam.lz4.decompress_into),
+    4: partial(_decompress_bounded, cramjam.zstd.decompress_into),
 }
 """The decompressors for data whose size bound exceeds the limit. Snappy needs none, as its bound is exact."""

@@ -13,7 +13,7 @@ from typing import Final
 
 from ktui.adapters.client.protocol.primitive_types import uvarint
 
-_DEFLATE_MOST: Final = 1_032
+_MAX_DEFLATE_RATIO: Final = 1_032
 """The highest compression ratio that deflate can reach."""
 _XERIAL: Final = b"\x82SNAPPY\0"
 _XERIAL_HEADER_BYTES: Final = 16
@@ -27,7 +27,7 @@ _UINT32: Final = struct.Struct("<I")
 
 def most_inflated(codec: int, data: memoryview) -> int:
     """Return an upper bound on the decompressed size. Raises ValueError or struct.error for malformed data."""
-    bound = _BOUNDS.get(codec)
+    bound = _SIZE_BOUNDS.get(codec)
     return len(data) if bound is None else bound(data)
 
 
@@ -46,21 +46,21 @@ def snappy_blocks(data: memoryview) -> Iterator[memoryview]:
         position += length
 
 
-def _gzip(data: memoryview) -> int:
+def _gzip_size_bound(data: memoryview) -> int:
     """Return an upper bound on the decompressed size of gzip data."""
-    return len(data) * _DEFLATE_MOST
+    return len(data) * _MAX_DEFLATE_RATIO
 
 
-def _snappy(data: memoryview) -> int:
+def _snappy_size_bound(data: memoryview) -> int:
     """Return the decompressed size of Snappy data, which each block declares at its start."""
     return sum(uvarint(bytes(block[:5]), 0)[0] for block in snappy_blocks(data) if len(block))
 
 
-def _lz4(data: memoryview) -> int:
+def _lz4_size_bound(data: memoryview) -> int:
     """Return an upper bound on the decompressed size of LZ4 frames, from their block lengths and maximum block size."""
     total = position = 0
     while position < len(data):
-        after = _after_skippable(data, position)
+        after = _skippable_frame_end(data, position)
         if after is not None:
             position = after
             continue
@@ -77,11 +77,11 @@ def _lz4(data: memoryview) -> int:
     return total
 
 
-def _zstd(data: memoryview) -> int:
+def _zstd_size_bound(data: memoryview) -> int:
     """Return an upper bound on the decompressed size of zstd frames, from the type and length of each block."""
     total = position = 0
     while position < len(data):
-        after = _after_skippable(data, position)
+        after = _skippable_frame_end(data, position)
         if after is not None:
             position = after
             continue
@@ -102,11 +102,16 @@ def _zstd(data: memoryview) -> int:
     return total
 
 
-def _after_skippable(data: memoryview, position: int) -> int | None:
+def _skippable_frame_end(data: memoryview, position: int) -> int | None:
     """Return the end of the skippable frame at this position, or None if the frame is of another kind."""
     if _UINT32.unpack_from(data, position)[0] & 0xFFFFFFF0 != _SKIPPABLE:
         return None
     return position + 8 + int(_UINT32.unpack_from(data, position + 4)[0])
 
 
-_BOUNDS: Final[dict[int, Callable[[memoryview], int]]] = {1: _gzip, 2: _snappy, 3: _lz4, 4: _zstd}
+_SIZE_BOUNDS: Final[dict[int, Callable[[memoryview], int]]] = {
+    1: _gzip_size_bound,
+    2: _snappy_size_bound,
+    3: _lz4_size_bound,
+    4: _zstd_size_bound,
+}

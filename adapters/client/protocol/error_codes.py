@@ -10,7 +10,7 @@ from ktui.adapters.common.errors import AuthorizationError, NotSupported, Reques
 
 __all__ = ["ErrorCode", "ThrottledError", "check", "is_retriable", "name_of", "refusal", "sentence_of"]
 
-_SENTENCES: Final[Mapping[int, str]] = {
+_MESSAGES: Final[Mapping[int, str]] = {
     ErrorCode.UNKNOWN_SERVER_ERROR: "the server hit an unexpected error; see its log",
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: "no such topic or partition, or not authorized to describe it",
     ErrorCode.LEADER_NOT_AVAILABLE: "the partition has no leader",
@@ -53,7 +53,7 @@ _SENTENCES: Final[Mapping[int, str]] = {
 }
 
 
-_NOT_TAKEN: Final = frozenset({ErrorCode.UNSUPPORTED_VERSION, ErrorCode.INVALID_REQUEST})
+_UNSUPPORTED_CODES: Final = frozenset({ErrorCode.UNSUPPORTED_VERSION, ErrorCode.INVALID_REQUEST})
 """The codes that servers other than Apache Kafka return for a request that they advertise but do not implement."""
 
 
@@ -81,7 +81,7 @@ def name_of(code: int) -> str:
 
 def sentence_of(code: int) -> str:
     """Return a readable description of an error code, without a full stop."""
-    return _SENTENCES.get(code) or name_of(code).replace("_", " ").lower()
+    return _MESSAGES.get(code) or name_of(code).replace("_", " ").lower()
 
 
 def is_retriable(code: int) -> bool:
@@ -113,6 +113,6 @@ def check(
     """
     if not code:
         return
-    if asked is not None and code in _NOT_TAKEN:
+    if asked is not None and code in _UNSUPPORTED_CODES:
         raise NotSupported(f"the server does not support {asked} ({name_of(code)})")
     raise refusal(code, message, needs=needs)

@@ -105,7 +105,7 @@ def _write_fields(fields: Sequence[WireField], values: Fields, version: int, is_
     return b"".join((*parts, uvarint_bytes(len(tagged)) if is_flexible else b"", *tagged))
 
 
-def _number(form: str) -> WireKind:
+def _fixed_size_type(form: str) -> WireKind:
     """Return the wire type for a fixed-size value with this `struct` format."""
     packed = struct.Struct(form)
 
@@ -185,20 +185,20 @@ def _read_records(wire: WireReader, _: int) -> memoryview:
     return memoryview(wire.data)[start : wire.position]
 
 
-def _only_read(*_: object) -> bytes:
+def _write_unsupported(*_: object) -> bytes:
     """Raise AssertionError. This is the writer for types that appear only in responses."""
     raise AssertionError("only responses have this field type")
 
 
-BOOL: Final = _number(">?")
-INT8: Final = _number(">b")
-INT16: Final = _number(">h")
-UINT16: Final = _number(">H")
-INT32: Final = _number(">i")
-INT64: Final = _number(">q")
-UUID: Final = _number(">16s")
+BOOL: Final = _fixed_size_type(">?")
+INT8: Final = _fixed_size_type(">b")
+INT16: Final = _fixed_size_type(">h")
+UINT16: Final = _fixed_size_type(">H")
+INT32: Final = _fixed_size_type(">i")
+INT64: Final = _fixed_size_type(">q")
+UUID: Final = _fixed_size_type(">16s")
 TEXT: Final = WireKind(lambda wire, _: wire.nullable_string(), _write_text)
-RECORDS: Final = WireKind(_read_records, _only_read)
+RECORDS: Final = WireKind(_read_records, _write_unsupported)
 """A records field. It can be megabytes, so it is read as a view of the response. Null reads as empty."""
 _MILLISECOND: Final = timedelta(milliseconds=1)
 DURATION: Final = WireKind(
@@ -216,5 +216,5 @@ def _read_timestamp(wire: WireReader, version: int) -> datetime | None:
         raise ValueError(f"the timestamp {at_ms} is out of range") from None
 
 
-TIMESTAMP: Final = WireKind(_read_timestamp, _only_read)
+TIMESTAMP: Final = WireKind(_read_timestamp, _write_unsupported)
 """A timestamp field. Kafka's -1 reads as None."""

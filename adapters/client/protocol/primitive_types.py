@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import ProtocolError
 _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")
 _INT64: Final = struct.Struct(">q")
-_VARINT_BYTES: Final = 5
+_MAX_VARINT_BYTES: Final = 5
 """The maximum size of a 32-bit varint."""
 
 
@@ -32,7 +32,7 @@ def decoding(what: str) -> Iterator[None]:
 def uvarint(data: bytes, position: int) -> tuple[int, int]:
     """Read an unsigned varint, and return it with the position after it."""
     value = shift = 0
-    for _ in range(_VARINT_BYTES):
+    for _ in range(_MAX_VARINT_BYTES):
         byte = data[position]
         position += 1
         value |= (byte & 0x7F) << shift
@@ -64,20 +64,20 @@ class WireReader:
         self.is_flexible = is_flexible
         self.position = position
 
-    def _scalar(self, form: struct.Struct) -> int:
+    def _read_int(self, form: struct.Struct) -> int:
         """Read one fixed-size integer and advance past it."""
         value: int = form.unpack_from(self.data, self.position)[0]
         self.position += form.size
         return value
 
     def int16(self) -> int:
-        return self._scalar(_INT16)
+        return self._read_int(_INT16)
 
     def int32(self) -> int:
-        return self._scalar(_INT32)
+        return self._read_int(_INT32)
 
     def int64(self) -> int:
-        return self._scalar(_INT64)
+        return self._read_int(_INT64)
 
     def boolean(self) -> bool:
         value = self.data[self.position]
@@ -136,13 +136,13 @@ class WireReader:
             raise ValueError(f"{len(self.data) - self.position} bytes are left over")
 
 
-_OF_ONE_BYTE: Final = [bytes((value,)) for value in range(0x80)]
+_ONE_BYTE_VARINTS: Final = [bytes((value,)) for value in range(0x80)]
 
 
 def uvarint_bytes(value: int) -> bytes:
     """Encode an integer as an unsigned varint."""
     if value < 0x80:
-        return _OF_ONE_BYTE[value]
+        return _ONE_BYTE_VARINTS[value]
     parts = bytearray()
     while value > 0x7F:
         parts.append(value & 0x7F | 0x80)

@@ -19,7 +19,7 @@ Pass = Callable[[bytes, int], int]
 It raises IndexError or ValueError if the data ends too early.
 """
 
-_FIXED: Final = {
+_FIXED_SIZES: Final = {
     "bool": 1,
     "int8": 1,
     "int16": 2,
@@ -47,7 +47,7 @@ class _Field(NamedTuple):
 
 def check_lengths(cls: Any, data: bytes) -> None:
     """Raise ValueError or IndexError unless the data has the exact layout of one entity of this kio class."""
-    end = _entity(cls)(data, 0)
+    end = _entity_skipper(cls)(data, 0)
     if end != len(data):
         raise ValueError(
             f"{len(data) - end} bytes are left over" if end < len(data) else "the response is truncated"
@@ -55,24 +55,24 @@ def check_lengths(cls: Any, data: bytes) -> None:
 
 
 @lru_cache(maxsize=512)
-def _entity(cls: Any) -> Pass:
+def _entity_skipper(cls: Any) -> Pass:
     """Return a function that skips one entity of this kio class."""
     steps: list[Pass] = []
     tagged: dict[int, Pass] = {}
     fixed = 0
     for field in fields(cls):
-        one = _field(cls, field)
+        layout = _field_layout(cls, field)
         if "tag" in field.metadata:
-            tagged[field.metadata["tag"]] = one.pass_over
-        elif one.fixed is not None:
-            fixed += one.fixed
+            tagged[field.metadata["tag"]] = layout.pass_over
+        elif layout.fixed is not None:
+            fixed += layout.fixed
         else:
-            steps += [_skip(fixed), one.pass_over] if fixed else [one.pass_over]
+            steps += [_fixed_skipper(fixed), layout.pass_over] if fixed else [layout.pass_over]
             fixed = 0
     if fixed:
-        steps.append(_skip(fixed))
+        steps.append(_fixed_skipper(fixed))
     if cls.__flexible__:
-        steps.append(_tags(tagged))
+        steps.append(_tagged_fields_skipper(tagged))
 
     def pass_over(data: bytes, position: int) -> int:
         for step in steps:
@@ -84,21 +84,27 @@ def _entity(cls: Any) -> Pass:
     return pass_over
 
 
-def _field(cls: Any, field: Any) -> _Field:
+def _field_layout(cls: Any, field: Any) -> _Field:
     """Return how to skip one field of a kio class."""
     kafka_type = field.metadata.get("kafka_type")
     is_nullable = type(None) in get_args(field.type)
-    item = _array_item(field.type)
+    item = _array_item_type(field.type)
     if item is not None:
-        inner = _Field(_entity(item), None) if _is_entity(item) else _primitive(kafka_type, cls.__flexible__)
-        return _Field(_array(inner, is_flexible=cls.__flexible__), None)
+        inner = (
+            _Field(_entity_skipper(item), None)
+            if _is_entity(item)
+            else _primitive_layout(kafka_type, cls.__flexible__)
+        )
+        return _Field(_array_skipper(inner, is_flexible=cls.__flexible__), None)
     entity = next((kind for kind in (field.type, *get_args(field.type)) if _is_entity(kind)), None)
     if entity is None:
-        return _primitive(kafka_type, cls.__flexible__)
-    return _Field(_optional(_entity(entity)) if is_nullable else _entity(entity), None)
+        return _primitive_layout(kafka_type, cls.__flexible__)
+    return _Field(
+        _nullable_skipper(_entity_skipper(entity)) if is_nullable else _entity_skipper(entity), None
+    )
 
 
-def _array_item(annotation: Any) -> Any:
+def _array_item_type(annotation: Any) -> Any:
     """Return the entry type of an array annotation, or None if it is not an array."""
     for kind in (annotation, *get_args(annotation)):
         if get_origin(kind) is tuple:
@@ -111,45 +117,45 @@ def _is_entity(kind: Any) -> bool:
     return isinstance(kind, type) and hasattr(kind, "__version__")
 
 
-def _primitive(kafka_type: str, is_flexible: bool) -> _Field:
+def _primitive_layout(kafka_type: str, is_flexible: bool) -> _Field:
     """Return how to skip a field of a primitive Kafka type."""
-    size = _FIXED.get(kafka_type)
+    size = _FIXED_SIZES.get(kafka_type)
     if size is not None:
-        return _Field(_skip(size), size)
+        return _Field(_fixed_skipper(size), size)
     if is_flexible:
-        return _Field(_compact, None)
-    return _Field(_counted(4) if kafka_type in _BYTES else _counted(2), None)
+        return _Field(_skip_compact_bytes, None)
+    return _Field(_length_prefixed_skipper(4) if kafka_type in _BYTES else _length_prefixed_skipper(2), None)
 
 
-def _skip(size: int) -> Pass:
+def _fixed_skipper(size: int) -> Pass:
     """Return a function that skips a fixed number of bytes."""
     return lambda data, position: position + size
 
 
-def _compact(data: bytes, position: int) -> int:
+def _skip_compact_bytes(data: bytes, position: int) -> int:
     """Return the position after a compact string or bytes field."""
     length, position = uvarint(data, position)
     return position + max(0, length - 1)
 
 
-def _counted(width: int) -> Pass:
+def _length_prefixed_skipper(width: int) -> Pass:
     """Return a function that skips a value whose length prefix is `width` bytes wide."""
 
     def pass_over(data: bytes, position: int) -> int:
-        length = _signed(data, position, width)
+        length = _read_signed(data, position, width)
         return position + width + max(0, length)
 
     return pass_over
 
 
-def _signed(data: bytes, position: int, width: int) -> int:
+def _read_signed(data: bytes, position: int, width: int) -> int:
     """Read a big-endian signed integer of `width` bytes. Raises ValueError if the data is truncated."""
     if position + width > len(data):
         raise ValueError("the response is truncated")
     return int.from_bytes(data[position : position + width], "big", signed=True)
 
 
-def _array(item: _Field, *, is_flexible: bool) -> Pass:
+def _array_skipper(item: _Field, *, is_flexible: bool) -> Pass:
     """Return a function that skips an array of these items, and rejects an impossible count."""
 
     def pass_over(data: bytes, position: int) -> int:
@@ -157,7 +163,7 @@ def _array(item: _Field, *, is_flexible: bool) -> Pass:
             count, position = uvarint(data, position)
             count -= 1
         else:
-            count, position = _signed(data, position, 4), position + 4
+            count, position = _read_signed(data, position, 4), position + 4
         if count > len(data) - position:
             raise ValueError("an array is truncated")
         if item.fixed is not None:
@@ -169,16 +175,16 @@ def _array(item: _Field, *, is_flexible: bool) -> Pass:
     return pass_over
 
 
-def _optional(entity: Pass) -> Pass:
+def _nullable_skipper(entity: Pass) -> Pass:
     """Return a function that skips a nullable struct, whose first byte says whether it is present."""
 
     def pass_over(data: bytes, position: int) -> int:
-        return position + 1 if _signed(data, position, 1) < 0 else entity(data, position + 1)
+        return position + 1 if _read_signed(data, position, 1) < 0 else entity(data, position + 1)
 
     return pass_over
 
 
-def _tags(known: dict[int, Pass]) -> Pass:
+def _tagged_fields_skipper(known: dict[int, Pass]) -> Pass:
     """Return a function that skips tagged fields, and checks the lengths of the known ones."""
 
     def pass_over(data: bytes, position: int) -> int:

@@ -26,9 +26,9 @@ def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETT
     A missing config takes its value from `below`. A number that cannot be parsed is unknown.
     """
     return TopicSettings(
-        min_isr=_number(texts, "min.insync.replicas", below.min_isr),
-        retention_ms=_number(texts, "retention.ms", below.retention_ms),
-        retention_bytes=_number(texts, "retention.bytes", below.retention_bytes),
+        min_isr=_parse_int_config(texts, "min.insync.replicas", below.min_isr),
+        retention_ms=_parse_int_config(texts, "retention.ms", below.retention_ms),
+        retention_bytes=_parse_int_config(texts, "retention.bytes", below.retention_bytes),
         cleanup_policy=texts.get("cleanup.policy", below.cleanup_policy),
         allows_unclean_election=(
             texts[_UNCLEAN].strip().lower() == "true" if _UNCLEAN in texts else below.allows_unclean_election
@@ -41,22 +41,22 @@ def broker_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SET
     values: dict[str, str] = {}
     for name, (key, factor) in BROKER_NAMES.items():
         if name in texts and key not in values:
-            values[key] = _multiplied(texts[name], factor)
+            values[key] = _scale_number(texts[name], factor)
     return topic_settings(values, below)
 
 
-def _number(texts: Mapping[str, str], key: str, below: int | None) -> int | None:
+def _parse_int_config(texts: Mapping[str, str], key: str, fallback: int | None) -> int | None:
     """Return a config as an integer, `fallback` if it is missing, or None if it is not a number."""
     text = texts.get(key)
     if text is None:
-        return below
+        return fallback
     try:
         return int(text)
     except ValueError:
         return None
 
 
-def _multiplied(text: str, factor: int) -> str:
+def _scale_number(text: str, factor: int) -> str:
     """Multiply a numeric string by `factor`. Any other text is returned unchanged."""
     try:
         return text if factor == 1 else str(int(text) * factor)

@@ -50,8 +50,8 @@ async def alter_configs(
     }
     response = await exchange(link, ApiKey.INCREMENTAL_ALTER_CONFIGS, request)
     results = {
-        (ResourceType(one.resource_type), one.resource_name): ChangeResult.by(one)
-        for one in response.responses
+        (ResourceType(entry.resource_type), entry.resource_name): ChangeResult.by(entry)
+        for entry in response.responses
     }
     missing = [name for kind, name in resources if (kind, name) not in results]
     if missing:

@@ -10,7 +10,7 @@ from ktui.adapters.client.requests.broker_configs import broker_entries
 from ktui.adapters.client.requests.config_values import ConfigSource, source_of
 from ktui.adapters.cluster.topics import TopicSettings
 
-_IN_FILES: Final = frozenset({ConfigSource.STATIC, ConfigSource.DEFAULT})
+_STATIC_SOURCES: Final = frozenset({ConfigSource.STATIC, ConfigSource.DEFAULT})
 
 
 async def describe_broker_defaults(link: Link, broker_id: int) -> TopicSettings:
@@ -21,6 +21,6 @@ async def describe_broker_defaults(link: Link, broker_id: int) -> TopicSettings:
     defaults: dict[str, str] = {}
     for entry in await broker_entries(link, broker_id, BROKER_NAMES, synonyms=True):
         for synonym in entry.synonyms:
-            if source_of(synonym.source) in _IN_FILES and synonym.value is not None:
+            if source_of(synonym.source) in _STATIC_SOURCES and synonym.value is not None:
                 defaults.setdefault(synonym.name, synonym.value)
     return broker_settings(defaults)

@@ -39,5 +39,5 @@ class ChangeResult:
     @property
     def sentence(self) -> str:
         """The server's error message, or else a description of the code, without a full stop."""
-        words = " ".join((self.message or "").split()).rstrip(".")
-        return words or sentence_of(self.code)
+        text = " ".join((self.message or "").split()).rstrip(".")
+        return text or sentence_of(self.code)

@@ -85,14 +85,14 @@ def source_of(code: int) -> ConfigSource:
 def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
     """Convert one resource's DescribeConfigs entries to config values by key."""
     return {
-        one.name: ConfigValue(
-            one.name,
-            one.value,
-            source_of(one.config_source),
-            one.is_sensitive,
-            one.read_only,
-            _TYPES.get(getattr(one, "config_type", 0)),
-            getattr(one, "documentation", None),
+        entry.name: ConfigValue(
+            entry.name,
+            entry.value,
+            source_of(entry.config_source),
+            entry.is_sensitive,
+            entry.read_only,
+            _TYPES.get(getattr(entry, "config_type", 0)),
+            getattr(entry, "documentation", None),
         )
-        for one in told
+        for entry in told
     }

@@ -23,7 +23,7 @@ from ktui.adapters.common.exit_hooks import before_exit
 DRAIN_S: Final = 2.0
 """How long exiting waits for a response. Exiting without it leaves the slot occupied."""
 _ANY_BROKER: Final = "any"
-_LARGEST_RECORD: Final = 1 << 20
+_MAX_RECORD_BYTES: Final = 1 << 20
 _EXITING: Final = threading.Event()
 
 
@@ -103,8 +103,8 @@ class Slot:
             return self._in_memory  # a record in a read-only file could never be cleared
         try:
             with self._path.open("rb") as file:
-                data = file.read(_LARGEST_RECORD)
-                return _parse(data, os.fstat(file.fileno()).st_mtime) if data else None
+                data = file.read(_MAX_RECORD_BYTES)
+                return _parse_record(data, os.fstat(file.fileno()).st_mtime) if data else None
         except OSError:
             return None
 
@@ -124,7 +124,7 @@ class Slot:
             return False
 
 
-def _parse(data: bytes, modified_at: float) -> Unanswered:
+def _parse_record(data: bytes, modified_at: float) -> Unanswered:
     """Parse a slot file's JSON. A damaged record still counts as an unanswered request."""
     try:
         fields = json.loads(data)
