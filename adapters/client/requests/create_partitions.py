@@ -1,4 +1,4 @@
-"""CreatePartitions (37): more partitions of one topic; the controller answers."""
+"""CreatePartitions (37): adds partitions to one topic. The controller handles it."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ async def create_partitions(
     validate_only: bool,
     timeout_s: float,
 ) -> ChangeResult:
-    """`count`: of all partitions afterwards. `assignment`: the brokers of each new one."""
+    """Increase a topic's partition count to `count`. `assignment` lists the brokers of each new partition."""
     rows = None if assignment is None else [{"broker_ids": tuple(row)} for row in assignment]
     request = {
         "topics": [{"name": topic, "count": count, "assignments": rows}],

@@ -1,4 +1,4 @@
-"""CreateTopics (19): outcomes topic by topic, as the response has no error of its own."""
+"""CreateTopics (19): creates topics. The response has a result for each topic and no top-level error."""
 
 from __future__ import annotations
 
@@ -14,26 +14,29 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 _FIRST_WITH_DEFAULTS: Final = 4
-"""The first version in which the cluster chooses numbers that are left to it."""
+"""The first version that can leave the partition count and replication factor to the cluster."""
 _CHOSEN_BY_CLUSTER: Final = -1
 
 
 @frozen
 class NewTopic:
-    """A topic to create. None leaves the number to the cluster's default."""
+    """A topic to create. A partition count or replication factor of None uses the cluster's default."""
 
     name: str
     partitions: int | None = None
     replication_factor: int | None = None
     configs: Mapping[str, str] = field(default_factory=dict)
     assignment: Mapping[int, Sequence[int]] | None = None
-    """Broker ids by partition index, the preferred leader first; excludes the two numbers."""
+    """The broker IDs by partition index, preferred leader first. It replaces `partitions` and `replication_factor`."""
 
 
 async def create_topics(
     link: Link, topics: Sequence[NewTopic], *, validate_only: bool, timeout_s: float
 ) -> dict[str, ChangeResult]:
-    """Ask the controller (in KRaft mode any broker, which forwards). No outcome is raised: read each."""
+    """Create topics, and return the result for each. Per-topic errors are returned, not raised.
+
+    The link must lead to the controller or, in KRaft mode, to any broker, which forwards the request.
+    """
     has_open_numbers = any(
         t.assignment is None and None in (t.partitions, t.replication_factor) for t in topics
     )
@@ -48,6 +51,7 @@ async def create_topics(
 
 
 def _topic(topic: NewTopic) -> dict[str, object]:
+    """Return the CreateTopics request fields for one topic."""
     assignment = topic.assignment or {}
     partitions, factor = (None, None) if assignment else (topic.partitions, topic.replication_factor)
     return {
@@ -62,11 +66,12 @@ def _topic(topic: NewTopic) -> dict[str, object]:
 
 
 def _result(entry: Any, response: Any, *, validate_only: bool) -> ChangeResult:
+    """Convert one topic's response entry to a result with its ID, partition count and replication factor."""
     partitions = getattr(entry, "num_partitions", -1)
     factor = getattr(entry, "replication_factor", -1)
     return replace(
         ChangeResult.by(entry, response),
-        # For a dry run the controllers of KRaft make up an id that is never used.
+        # For a dry run, KRaft controllers generate an ID that is never used.
         topic_id=None if validate_only else id_of(getattr(entry, "topic_id", None)),
         partitions=partitions if partitions >= 0 else None,
         replication_factor=factor if factor >= 0 else None,

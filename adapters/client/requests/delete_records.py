@@ -1,4 +1,4 @@
-"""DeleteRecords (21): everything before an offset, asked of the leaders of the partitions."""
+"""DeleteRecords (21): deletes the records before an offset. The partition leaders handle it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ from ktui.frozen import frozen
 
 @frozen
 class DeletedRecords:
-    """What a leader says of one partition; `earliest` is the first offset afterwards."""
+    """The result of deleting records from one partition.
+
+    `told` is the leader's result, and `earliest` is the new log start offset.
+    """
 
     told: ChangeResult
     earliest: int | None
@@ -23,7 +26,10 @@ class DeletedRecords:
 async def delete_records(
     link: Link, topic: str, before: Mapping[int, int], *, timeout_s: float
 ) -> dict[int, DeletedRecords]:
-    """`before`: by partition index, the offset of the first record that stays."""
+    """Delete records, and return the results by partition index.
+
+    `before` maps each partition index to the offset of the first record to keep.
+    """
     rows = [{"partition_index": index, "offset": offset} for index, offset in before.items()]
     request = {
         "topics": [{"name": topic, "partitions": rows}],

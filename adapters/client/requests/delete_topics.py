@@ -1,4 +1,4 @@
-"""DeleteTopics (20): by id where there is one, so that a new topic of the same name is not hit."""
+"""DeleteTopics (20): deletes by topic ID where possible, so that a new topic with the same name is not affected."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _FIRST_WITH_IDS: Final = 6
 
 @frozen
 class OldTopic:
-    """A topic to delete; without an id it is deleted by its name."""
+    """A topic to delete, by ID if it has one and otherwise by name."""
 
     name: str
     id: bytes | None = None
@@ -28,9 +28,10 @@ class OldTopic:
 async def delete_topics(
     link: Link, topics: Sequence[OldTopic], *, timeout_s: float
 ) -> dict[str, ChangeResult]:
-    """Ask the controller (in KRaft mode any broker, which forwards). No outcome is raised: read each.
+    """Delete topics, and return the result for each. Per-topic errors are returned, not raised.
 
-    NotSupported when an id is given and the server (before 2.8) takes names only.
+    The link must lead to the controller or, in KRaft mode, to any broker, which forwards the request. Raises
+    NotSupported if an ID is given and the server accepts only names (before Kafka 2.8).
     """
     lowest = _FIRST_WITH_IDS if any(topic.id for topic in topics) else 0
     version = await agreed_version(link, ApiKey.DELETE_TOPICS, lowest=lowest)
@@ -47,6 +48,7 @@ async def delete_topics(
 
 
 def _result(topic: OldTopic, response: Any) -> ChangeResult:
+    """Return the topic's result from the response. Raises ProtocolError if it is missing."""
     for entry in response.responses:
         if id_of(getattr(entry, "topic_id", None)) == topic.id if topic.id else entry.name == topic.name:
             return ChangeResult.by(entry, response)

@@ -1,4 +1,4 @@
-"""DescribeCluster (60): the brokers, the fenced ones too where the broker is new enough to tell (version 2, 4.0)."""
+"""DescribeCluster (60): lists brokers or controllers. Fenced brokers are included from version 2 (Kafka 4.0)."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from ktui.adapters.common.steps import in_steps
 from ktui.frozen import frozen
 
 _BROKERS = 1
-"""The endpoint type."""
+"""The endpoint type for brokers."""
 _CONTROLLERS = 2
 
 
 @frozen
 class DescribedBroker:
-    """A registered broker, with its address for the listener that was asked."""
+    """A registered broker, with its address on the listener that received the request."""
 
     id: int
     host: str
@@ -34,18 +34,21 @@ class DescribedBroker:
 
 @frozen
 class ClusterDescription:
-    """The brokers as one of them knows them. (Its word on the controller means nothing in KRaft mode.)"""
+    """The cluster ID and brokers as one broker reports them.
+
+    The controller is omitted, because the reported one is meaningless in KRaft mode.
+    """
 
     cluster_id: str | None
     brokers: tuple[DescribedBroker, ...]
     tells_fenced: bool
-    """Whether fenced brokers would be among them."""
+    """Whether `brokers` would include fenced brokers."""
     operations: frozenset[AclOperation] | None = None
-    """What the principal may do with the cluster, where that was asked for and told."""
+    """The principal's authorized operations on the cluster, if they were requested and reported."""
 
 
 async def describe_cluster(link: Link, *, include_operations: bool = False) -> ClusterDescription:
-    """Brokers before 2.8 do not know this request: their Metadata tells as much, about no topic."""
+    """Return the cluster's ID and brokers. Before Kafka 2.8, this falls back to a Metadata request for no topics."""
     if not await supports(link, ApiKey.DESCRIBE_CLUSTER):
         return await _from_metadata(link, include_operations=include_operations)
     request = {
@@ -68,13 +71,19 @@ async def describe_cluster(link: Link, *, include_operations: bool = False) -> C
 
 
 async def cluster_of_controller(link: Link) -> str | None:
-    """The id of a controller's cluster. None: it does not tell, as before 3.7 and to who may not alter the cluster."""
+    """Return a controller's cluster ID, or None if the controller does not report it.
+
+    That is the case before Kafka 3.7, and without Alter on Cluster.
+    """
     response = await _describe_controllers(link)
     return None if response is None else str(response.cluster_id)
 
 
 async def controllers_by_id(link: Link) -> Mapping[int, Address]:
-    """All that are registered, as one of them knows them; empty where it does not tell, as above."""
+    """Return the addresses of the registered controllers, as one controller reports them.
+
+    The result is empty before Kafka 3.7, and without Alter on Cluster.
+    """
     response = await _describe_controllers(link)
     return (
         {}
@@ -84,6 +93,7 @@ async def controllers_by_id(link: Link) -> Mapping[int, Address]:
 
 
 async def _describe_controllers(link: Link) -> Any:
+    """Send DescribeCluster for controllers, and return the response, or None if it is unsupported or has an error."""
     request = {
         "include_cluster_authorized_operations": False,
         "endpoint_type": _CONTROLLERS,
@@ -97,6 +107,7 @@ async def _describe_controllers(link: Link) -> Any:
 
 
 async def _from_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:
+    """Describe the cluster with a Metadata request, for brokers that lack DescribeCluster."""
     raw = await fetch_metadata(link, [], include_operations=include_operations)
     header = (await in_steps(MetadataDecoder().named(raw))).header
     brokers = tuple(DescribedBroker(b.id, b.host, b.port, b.rack) for b in header.brokers)

@@ -1,4 +1,4 @@
-"""DescribeProducers (61): who has written to partitions of late, as their leader remembers it (2.8)."""
+"""DescribeProducers (61): the recent producers of partitions, as tracked by their leader (Kafka 2.8)."""
 
 from __future__ import annotations
 
@@ -14,23 +14,26 @@ _NONE: Final = -1
 
 
 class ActiveProducer(NamedTuple):
-    """One that is idempotent or transactional: others are not remembered."""
+    """An idempotent or transactional producer's state on one partition. Brokers do not track other producers."""
 
     id: int
     epoch: int
     last_sequence: int
     last_write_ms: int
-    """Of its newest batch, by the batch's timestamp."""
+    """The timestamp of the producer's latest batch."""
     open_since_offset: int | None
-    """The first record of its open transaction on this partition; None: it has none here."""
+    """The first offset of its open transaction on this partition, or None if it has none."""
     coordinator_epoch: int = _NONE
-    """Of the last marker that was written for it, or -1. An abort must not use a higher one."""
+    """The coordinator epoch of the producer's last marker, or -1. An abort must not use a higher one."""
 
 
 async def describe_producers(
     link: Link, partitions: Mapping[str, Sequence[int]]
 ) -> dict[tuple[str, int], tuple[ActiveProducer, ...] | RequestError]:
-    """By topic and partition index, asked of the leader. Needs Read on the topics."""
+    """Return the active producers or an error for each partition.
+
+    The link must lead to the partitions' leader. Requires Read on the topics.
+    """
     request = {
         "topics": [{"name": name, "partition_indexes": list(indexes)} for name, indexes in partitions.items()]
     }

@@ -1,4 +1,4 @@
-"""DescribeQuorum (55): the active controller, which is the leader of the metadata log, and how far the others are."""
+"""DescribeQuorum (55): the active controller, which leads the metadata log, and the lag of the other replicas."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _PERMISSION: Final = "Describe on Cluster"
 
 
 class NotQuorumLeader(RequestError):
-    """There is no leader now, or the controller that was asked is not the one; both pass."""
+    """The quorum has no leader, or the queried controller is not the leader. Both are temporary."""
 
     def __init__(self, code: int, leader_id: int | None, leader_epoch: int | None) -> None:
         super().__init__(code, name_of(code), sentence_of(code))
@@ -32,11 +32,14 @@ class QuorumResponse:
 
     quorum: Quorum
     listeners: Mapping[int, Mapping[str, Address]]
-    """Of each voter by listener name; empty where the servers are too old to tell (below version 2, 3.9)."""
+    """Each voter's addresses by listener name. Empty before version 2 (Kafka 3.9)."""
 
 
 async def describe_quorum(link: Link) -> QuorumResponse:
-    """Brokers forward this to the controller, and while there is none hold it for up to a minute."""
+    """Return the state of the KRaft quorum. Raises `NotQuorumLeader` if no leader responds.
+
+    Brokers forward this request to the controller, and hold it for up to a minute while there is none.
+    """
     response = await exchange(link, ApiKey.DESCRIBE_QUORUM, {"topics": [_LOG]})
     _check(response.error_code, getattr(response, "error_message", None), None)
     partition = next((part for topic in response.topics for part in topic.partitions), None)
@@ -49,6 +52,7 @@ async def describe_quorum(link: Link) -> QuorumResponse:
 
 
 def _check(code: int, message: str | None, partition: Any) -> None:
+    """Raise `NotQuorumLeader` for a leadership error, and the usual exception for any other non-zero code."""
     if code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_CONTROLLER):
         is_reported = partition is not None and partition.leader_id >= 0
         raise NotQuorumLeader(
@@ -60,6 +64,7 @@ def _check(code: int, message: str | None, partition: Any) -> None:
 
 
 def _quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping[str, Address]]]:
+    """Return the quorum and each node's listeners from a DescribeQuorum response."""
     listeners = {
         node.node_id: {one.name: Address(one.host, one.port) for one in node.listeners}
         for node in getattr(response, "nodes", ())
@@ -88,6 +93,7 @@ def _quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping
 
 
 def _lag(state: Any, leader: Any) -> int | None:
+    """Return how many offsets a replica is behind the leader, or None if that is unknown."""
     if leader is None or min(state.log_end_offset, leader.log_end_offset) < 0:
         return None
     lag: int = leader.log_end_offset - state.log_end_offset
@@ -95,7 +101,10 @@ def _lag(state: Any, leader: Any) -> int | None:
 
 
 def _age_s(state: Any, leader: Any) -> float | None:
-    """By the leader's clock, which it tells as the moment at which it had itself caught up (`LeaderState.java`)."""
+    """Return the time since a replica was last caught up, or None if that is unknown.
+
+    This uses the leader's clock, which the leader reports as its own caught-up time (`LeaderState.java`).
+    """
     now = getattr(leader, "last_caught_up_timestamp", -1)
     caught_up = getattr(state, "last_caught_up_timestamp", -1)
     if now < 0 or caught_up < 0:

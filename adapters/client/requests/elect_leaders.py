@@ -1,4 +1,4 @@
-"""ElectLeaders (43): give partitions back to their preferred leaders; the controller answers."""
+"""ElectLeaders (43): elects the preferred leaders of partitions. The controller handles it."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ _PREFERRED: Final = 0
 async def elect_preferred(
     link: Link, partitions: Mapping[str, Sequence[int]], *, timeout_s: float
 ) -> dict[tuple[str, int], ChangeResult]:
-    """By topic and partition index. ELECTION_NOT_NEEDED is a yes: the preferred replica leads already."""
+    """Elect preferred leaders, and return the results by topic and partition index.
+
+    ELECTION_NOT_NEEDED counts as success, because the preferred replica already leads.
+    """
     request = {
         "election_type": _PREFERRED,
         "topic_partitions": [

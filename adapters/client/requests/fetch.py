@@ -1,4 +1,4 @@
-"""Fetch requests to one broker: agree on a version, send, read the envelope."""
+"""Sends a Fetch request to one broker: negotiates a version, sends it and decodes the response's envelope."""
 
 from __future__ import annotations
 
@@ -14,17 +14,20 @@ from ktui.frozen import frozen
 
 @frozen
 class FetchedTopic:
-    """What a fetch names."""
+    """The name and ID that identify a topic in a Fetch request."""
 
     name: str
     id: bytes | None
-    """None where the cluster has no topic ids."""
+    """The topic ID, or None if the cluster has no topic IDs."""
 
 
 async def fetch(
     link: Link, topic: FetchedTopic, asks: Sequence[PartitionFetch], terms: FetchOptions
 ) -> FetchResponse:
-    """AdapterError; what is wrong with single partitions stands in their parts."""
+    """Fetch the partitions in `asks` from one broker, with the options in `terms`.
+
+    Raises AdapterError if the whole request fails. Per-partition errors are in the response's `parts`.
+    """
     offered = (await link.versions()).get(fetch_wire.API_KEY)
     version = fetch_wire.version_for(offered, has_topic_id=topic.id is not None)
     body = fetch_wire.encode(version, topic.name, topic.id, asks, terms)
@@ -38,5 +41,5 @@ async def fetch(
 
 
 def needs_read(topic: str, code: int) -> AdapterError:
-    """The refusal of a partition."""
+    """Return the exception for a partition's Fetch error code. An authorization error names Read on the topic."""
     return refusal(code, needs=f"Read on topic {topic}")

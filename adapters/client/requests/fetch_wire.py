@@ -1,4 +1,4 @@
-"""Fetch (1) by hand, versions 4 to 16: the request, and the response's envelope with record sets left where they are.
+"""A hand-written codec for Fetch (1), versions 4 to 16. Record sets stay in place in the response's bytes.
 
 Source: FetchRequest.json and FetchResponse.json of Kafka 4.4.
 """
@@ -17,7 +17,7 @@ API_KEY: Final = 1
 LOWEST: Final = 4
 HIGHEST: Final = 16
 LAST_WITH_NAMES: Final = 12
-"""Later versions name topics by id only."""
+"""The last version that identifies topics by name. Later versions use only IDs."""
 _FIRST_WITH_LOG_START: Final = 5
 _FIRST_WITH_SESSION: Final = 7
 _FIRST_WITH_EPOCH: Final = 9
@@ -25,27 +25,27 @@ _FIRST_WITH_RACK: Final = 11
 _FIRST_FLEXIBLE: Final = 12
 _FIRST_WITHOUT_REPLICA: Final = 15
 _NO_REPLICA: Final = -1
-"""The replica id of consumers. One of a broker would take part in replication."""
+"""The replica ID of consumers. With a broker's ID, the fetch would take part in replication."""
 _NO_SESSION: Final = struct.pack(">ii", 0, -1)
-"""Session 0, epoch -1: a whole request and no session afterwards (KIP-227)."""
+"""Session 0 and epoch -1: a full request that creates no fetch session (KIP-227)."""
 _DIVERGING_EPOCH: Final = 0
 NOTHING: Final = -1
 
 
 class PartitionFetch(NamedTuple):
-    """One partition of a request."""
+    """The offset and size limit for one partition in a Fetch request."""
 
     partition: int
     offset: int
     max_bytes: int
     epoch: int = NOTHING
-    """The leader epoch that we know: another one is answered with an error (KIP-320)."""
+    """The current leader epoch as the client knows it. A mismatch causes an error (KIP-320)."""
     last_epoch: int = NOTHING
-    """The epoch of the last record that was read: a log that was cut back since is told (version 12)."""
+    """The epoch of the last record read, so that the broker can report a log truncation (version 12)."""
 
 
 class FetchOptions(NamedTuple):
-    """What holds for the whole request."""
+    """The options that apply to a whole Fetch request."""
 
     max_wait_ms: int
     max_bytes: int
@@ -55,7 +55,7 @@ class FetchOptions(NamedTuple):
 
 
 class FetchedPartition(NamedTuple):
-    """What was answered for one partition. Offsets that the version or the broker does not tell are -1."""
+    """One partition of a Fetch response. Offsets that the version or the broker does not report are -1."""
 
     partition: int
     error: int
@@ -63,19 +63,19 @@ class FetchedPartition(NamedTuple):
     last_stable: int
     log_start: int
     aborted: tuple[tuple[int, int], ...]
-    """Producer id and first offset of the aborted transactions in the record set."""
+    """The producer ID and first offset of each aborted transaction in the record set."""
     preferred: int
-    """The replica that the broker would rather be read from (KIP-392); -1: itself."""
+    """The preferred read replica (KIP-392), or -1 for this broker."""
     start: int
-    """The record set lies in `Fetched.data` from here…"""
+    """The start of the record set in `FetchResponse.data`."""
     end: int
-    """…up to here."""
+    """The end of the record set in `FetchResponse.data`."""
     diverged_at: int = NOTHING
-    """The log has other records from this offset on than those that were read before; -1: it has not."""
+    """The offset from which the log differs from the records read earlier, or -1 if it does not."""
 
 
 class FetchResponse(NamedTuple):
-    """A response; its record sets are not looked at yet."""
+    """A Fetch response whose record sets are not parsed yet."""
 
     data: bytes
     throttle_ms: int
@@ -84,7 +84,7 @@ class FetchResponse(NamedTuple):
 
 
 def version_for(offered: VersionRange | None, *, has_topic_id: bool) -> int:
-    """The highest version that the node takes and we know; NotSupported when there is none."""
+    """Return the highest Fetch version that both the node and ktui support. Raises NotSupported if there is none."""
     if offered is None:
         raise NotSupported("the server does not support Fetch")
     highest = HIGHEST if has_topic_id else LAST_WITH_NAMES
@@ -98,13 +98,14 @@ def version_for(offered: VersionRange | None, *, has_topic_id: bool) -> int:
 
 
 def is_flexible(version: int) -> bool:
+    """Return whether this Fetch version uses the flexible encoding (KIP-482)."""
     return version >= _FIRST_FLEXIBLE
 
 
 def encode(
     version: int, topic: str, topic_id: bytes | None, asks: Sequence[PartitionFetch], terms: FetchOptions
 ) -> bytes:
-    """The request for partitions of one topic (body after the request header)."""
+    """Encode the body of a Fetch request for partitions of one topic."""
     head = b"" if version >= _FIRST_WITHOUT_REPLICA else struct.pack(">i", _NO_REPLICA)
     head += struct.pack(
         ">iiib", terms.max_wait_ms, terms.min_bytes, terms.max_bytes, int(terms.reads_committed)
@@ -129,6 +130,7 @@ def encode(
 
 
 def _encode_partition(version: int, fetched: PartitionFetch) -> bytes:
+    """Encode one partition entry of a Fetch request."""
     row = struct.pack(">i", fetched.partition)
     if version >= _FIRST_WITH_EPOCH:
         row += struct.pack(">i", fetched.epoch)
@@ -142,7 +144,7 @@ def _encode_partition(version: int, fetched: PartitionFetch) -> bytes:
 
 
 def decode(version: int, data: bytes) -> FetchResponse:
-    """Of a response to a request for one topic. ProtocolError."""
+    """Decode the envelope of a Fetch response for one topic. Raises ProtocolError."""
     with decoding("Fetch"):
         reader = WireReader(data, is_flexible=is_flexible(version))
         throttle_ms, error = reader.int32(), 0
@@ -163,6 +165,7 @@ def decode(version: int, data: bytes) -> FetchResponse:
 
 
 def _part(reader: WireReader, version: int) -> FetchedPartition:
+    """Read one partition entry of a Fetch response."""
     partition, error = reader.int32(), reader.int16()
     high_watermark, last_stable = reader.int64(), reader.int64()
     log_start = reader.int64() if version >= _FIRST_WITH_LOG_START else NOTHING
@@ -180,6 +183,7 @@ def _part(reader: WireReader, version: int) -> FetchedPartition:
 
 
 def _record_set(reader: WireReader) -> tuple[int, int]:
+    """Advance past a record set, and return its start and end positions."""
     if reader.is_flexible:
         length, reader.position = uvarint(reader.data, reader.position)
         length -= 1
@@ -193,7 +197,7 @@ def _record_set(reader: WireReader) -> tuple[int, int]:
 
 
 def _diverging_end(reader: WireReader) -> int:
-    """The end offset in the tagged field DivergingEpoch: an epoch, an offset and no tags."""
+    """Read a partition's tagged fields, and return the end offset in DivergingEpoch, or -1 if it is absent."""
     data, found = reader.data, NOTHING
     count, position = uvarint(data, reader.position)
     for _ in range(count):

@@ -41,6 +41,7 @@ async def max_timestamps(
 
 
 def _timestamp(topic: str, partition: Any) -> int | RequestError | None:
+    """Return the timestamp or error in a partition's response entry, or None if it has no timestamp."""
     if partition.error_code:
         return refusal(partition.error_code, needs=f"Describe on topic {topic}")
     return int(partition.timestamp) if partition.offset >= 0 and partition.timestamp >= 0 else None

@@ -1,4 +1,4 @@
-"""ListOffsets (2): the first or the end offset of partitions, or that of a moment, asked of their leader."""
+"""ListOffsets (2): the earliest or latest offsets of partitions, or those at a timestamp, from their leader."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import RequestError
 
 _NO_REPLICA: Final = -1
-"""The id of consumers: with a broker's own id the response would be another one."""
+"""The replica ID of consumers. A broker's ID would get a different response."""
 _READ_UNCOMMITTED: Final = 0
 _READ_COMMITTED: Final = 1
 _REMOTE_TIMEOUT: Final = timedelta(seconds=10)
-"""For offsets that have to be looked up in tiered storage (version 10)."""
+"""The timeout for offsets that must be looked up in tiered storage (version 10)."""
 _EARLIEST_LOCAL: Final = -4
 _TIERED_STORAGE_VERSION: Final = 8
 """The first version with `_EARLIEST_LOCAL` (KIP-405). Older brokers have no tiered storage."""
 
 _AT_ONCE: Final = 1_000
-"""Partitions in one response, which is read in one go."""
+"""The maximum partitions per request, because a response is decoded without yielding to the event loop."""
 
 
 async def list_offsets(
@@ -34,10 +34,10 @@ async def list_offsets(
     *,
     reads_committed: bool = False,
 ) -> dict[str, dict[int, int | RequestError]]:
-    """Offsets by topic and partition index; partitions of other leaders are refused.
+    """Return an offset or an error by topic and partition index. Partitions that this broker does not lead fail.
 
-    `at` may be a time in ms since the epoch: the offset of the first record of this time or later, -1 where there is
-    none. `reads_committed`: the end is before the first open transaction.
+    If `at` is a timestamp in ms, the result is the first offset at or after it, or -1 if there is none. With
+    `reads_committed`, the latest offset is the last stable offset.
     """
     request = {
         "replica_id": _NO_REPLICA,
@@ -76,7 +76,7 @@ async def known_offsets(
     *,
     reads_committed: bool = False,
 ) -> dict[tuple[str, int], int]:
-    """The same of any number of partitions, without those that are refused."""
+    """List the offsets of any number of partitions on one leader, omitting the partitions that return an error."""
     found: dict[tuple[str, int], int] = {}
     for piece in in_pieces(partitions, _AT_ONCE):
         for topic, offsets in (

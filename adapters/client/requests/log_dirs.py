@@ -1,6 +1,7 @@
-"""DescribeLogDirs (35) of one broker: its directories, their volumes, and the bytes of every replica.
+"""DescribeLogDirs (35): one broker's log directories, their volumes, and the size of every replica.
 
-Read by hand, in steps: a broker may hold tens of thousands of replicas. Source: DescribeLogDirsResponse.json.
+The decoder is hand-written and incremental, because a broker may hold tens of thousands of replicas. Source:
+DescribeLogDirsResponse.json.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from ktui.frozen import frozen
 
 _PERMISSION: Final = "Describe on Cluster"
 _REPLICA: Final = struct.Struct(">iqq?")
-"""Partition index, size, lag, and whether it is a replica that is being moved to this directory."""
+"""A replica entry: partition index, size, lag, and whether the replica is being moved to this directory."""
 _REPLICA_FLEXIBLE: Final = struct.Struct(">iqq?B")
 _FIRST_FLEXIBLE: Final = 2
 _FIRST_WITH_ERROR: Final = 3
@@ -31,16 +32,19 @@ ReplicaSizes = dict[str, dict[int, int]]
 
 @frozen
 class LogDirs:
-    """What one broker has on its disks."""
+    """One broker's log directories and replica sizes. `answer_bytes` is the size of the response."""
 
     directories: tuple[DirectoryUse, ...]
     replica_bytes: Mapping[str, Mapping[int, int]]
-    """By topic and partition index, without replicas that are still being moved to another directory."""
+    """The sizes by topic and partition index, excluding future replicas that are moving between directories."""
     answer_bytes: int = 0
 
 
 async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] | None = None) -> LogDirs:
-    """Ask the broker for these replicas, or for all that it has. AuthorizationError needs Describe on Cluster."""
+    """Return the broker's log directories and the sizes of these replicas, or of all of them.
+
+    Raises AuthorizationError without Describe on Cluster.
+    """
     api = ApiKey.DESCRIBE_LOG_DIRS
     version = await agreed_version(link, api, lowest=1, highest=_FIRST_WITH_CORDON)
     codec = codec_of(api, version)
@@ -52,7 +56,7 @@ async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] 
 
 
 def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
-    """Decode a response of versions 1 to 5."""
+    """Incrementally decode a DescribeLogDirs response of version 1 to 5."""
     with decoding(ApiKey.DESCRIBE_LOG_DIRS.title):
         pace = StepPace()
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
@@ -67,12 +71,13 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
         wire.end()
     check(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
     if not directories:
-        # A broker always has a directory; before version 3 this is how a missing right looks.
+        # A broker always has a directory. Before version 3, an empty list means a missing permission.
         raise refusal(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
     return LogDirs(tuple(directories), sizes, len(data))
 
 
 def _directory(wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepPace) -> Steps[DirectoryUse]:
+    """Incrementally read one log directory, and add its replicas to `sizes`."""
     code = wire.int16()
     path = wire.string()
     for _ in range(wire.array_length(item_bytes=3)):
@@ -94,14 +99,14 @@ def _directory(wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepPa
         sentence_of(code) if code else None,
         total
         if total >= max(usable, 0)
-        else None,  # A volume with more room than it has in all has no known size.
+        else None,  # The size is unknown if the usable space exceeds the total.
         usable if usable >= 0 else None,
         is_cordoned,
     )
 
 
 def _replicas(wire: WireReader) -> dict[int, int]:
-    """Bytes by partition index of one topic."""
+    """Read one topic's replica sizes by partition index, excluding future replicas."""
     form = _REPLICA_FLEXIBLE if wire.is_flexible else _REPLICA
     count = wire.array_length(item_bytes=form.size)
     start = wire.position
@@ -113,6 +118,7 @@ def _replicas(wire: WireReader) -> dict[int, int]:
 
 
 def _tagged_replica(wire: WireReader) -> tuple[int, ...]:
+    """Read one replica entry and skip its tagged fields."""
     row = _REPLICA.unpack(wire.take(_REPLICA.size))
     wire.position = after_tags(wire.data, wire.position)
     return row

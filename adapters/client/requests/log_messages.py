@@ -1,6 +1,6 @@
-"""Fetch and FetchSnapshot as one asks them who is not a member of the quorum: only the fields that such a one needs.
+"""Field tables for Fetch and FetchSnapshot, limited to what a client outside the KRaft quorum needs.
 
-kio would make sixteen classes of them before the first request, and copy each response of eight megabytes.
+kio would create sixteen classes before the first request, and copy each response of eight megabytes.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ from ktui.adapters.client.protocol.plain_messages import (
 )
 
 NOBODY: Final = -1
-"""The replica id of one who is not a member, and the id of a leader that is not known."""
+"""The replica ID of a client outside the quorum, and the ID of an unknown leader."""
 _LAST_WITH_REPLICA: Final = 14
 _REPLICA: Final = WireKind(
     INT32.read, lambda value, version, _: struct.pack(">i", value) if version <= _LAST_WITH_REPLICA else b""
 )
-"""Later versions of Fetch tell it in a tagged field, which members write."""
+"""The replica ID field. Later versions of Fetch move it to a tagged field, which only quorum members write."""
 _LEADER: Final = struct_of(WireField("leader_id", INT32), WireField("leader_epoch", INT32))
 _NO_LEADER: Final = SimpleNamespace(leader_id=NOBODY, leader_epoch=NOBODY)
 _END: Final = struct_of(WireField("epoch", INT32), WireField("end_offset", INT64))
@@ -41,7 +41,7 @@ _NOWHERE: Final = SimpleNamespace(epoch=-1, end_offset=-1)
 _NODE: Final = WireField("node_id", INT32), WireField("host", TEXT)
 
 FETCH: Final = WireMessage(
-    versions=range(13, 19),  # controllers from 3.1 on want the topic's id
+    versions=range(13, 19),  # controllers require the topic ID from Kafka 3.1 on
     flexible_from=12,
     request=(
         WireField("cluster_id", TEXT, tag=0),

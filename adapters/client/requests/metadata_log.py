@@ -1,7 +1,8 @@
-"""Fetch (1) and FetchSnapshot (59) of the metadata log, as one who is not a member of the quorum: replica id -1.
+"""Fetch (1) and FetchSnapshot (59) for the KRaft metadata log, sent with replica ID -1 as a non-member.
 
-The leader keeps no state of such a one (`LeaderState.updateReplicaState`); an id from 0 on would show in its quorum.
-Source of what controllers check: `KafkaRaftClient.handleFetchRequest`, `handleFetchSnapshotRequest`.
+The leader keeps no state for such a client (`LeaderState.updateReplicaState`), whereas an ID of 0 or more would
+appear in its quorum. For the checks that controllers make, see `KafkaRaftClient.handleFetchRequest` and
+`handleFetchSnapshotRequest`.
 """
 
 from __future__ import annotations
@@ -35,24 +36,24 @@ _BROKERS_SAY: Final = frozenset({ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.UNKNOWN_T
 
 @frozen
 class Leader:
-    """Who leads the log, as far as the node that was asked knows."""
+    """The leader of the metadata log, as far as the queried node knows."""
 
     id: int | None
     epoch: int
     addresses: Mapping[int, Address]
-    """Of controllers by id; empty below 3.9."""
+    """The controllers' addresses by ID. Empty before Kafka 3.9."""
 
 
 @frozen
 class SnapshotId:
-    """The state up to (not including) an offset."""
+    """The exclusive end offset and the epoch that identify a snapshot or a position in the metadata log."""
 
     end_offset: int
     epoch: int
 
 
 class LeaderMoved(RequestError):
-    """The node that was asked does not lead the log, or not in this epoch; `leader` is what it knows."""
+    """The queried node does not lead the metadata log in this epoch. `leader` is the leader that it knows of."""
 
     def __init__(self, code: int, leader: Leader) -> None:
         super().__init__(code, name_of(code), sentence_of(code))
@@ -60,35 +61,35 @@ class LeaderMoved(RequestError):
 
 
 class NotALog(RequestError):
-    """A broker was asked."""
+    """The metadata log was requested from a broker, but only controllers serve it."""
 
 
 class SnapshotGone(RequestError):
-    """The leader does not have this snapshot any more: there is a newer one."""
+    """The leader no longer has the requested snapshot, because a newer one replaced it."""
 
 
 @frozen
 class FetchedLog:
-    """A response of the leader."""
+    """The leader's response to a fetch from the metadata log."""
 
     records: memoryview
-    """Batches; the last one may be cut off, the first one may begin before the offset that was asked for."""
+    """The record batches. The last may be truncated, and the first may start before the requested offset."""
     high_watermark: int
-    """What is below it is committed; -1: a new leader does not know yet."""
+    """The offset below which records are committed, or -1 if a new leader does not know it yet."""
     log_start: int
     leader: Leader
     snapshot: SnapshotId | None
-    """The offset that was asked for is not in the log: the state up to there has to be fetched."""
+    """The snapshot to fetch first, if the requested offset is no longer in the log."""
     diverging: SnapshotId | None
-    """What was read after this end offset is not in this leader's log."""
+    """The point after which the records read earlier are not in this leader's log, if there is one."""
 
 
 @frozen
 class SnapshotSlice:
-    """Bytes of a snapshot; they end anywhere."""
+    """A byte range of a metadata snapshot, which need not end at a batch boundary."""
 
     size: int
-    """Of the whole."""
+    """The size of the whole snapshot."""
     position: int
     records: memoryview
 
@@ -103,9 +104,9 @@ async def fetch_log(
     cluster_id: str | None,
     wait_s: float,
 ) -> FetchedLog:
-    """Ask for what follows an offset; the response comes at once, or when something is appended, or after the wait.
+    """Fetch the metadata log from an offset, waiting up to `wait_s` for new records.
 
-    Raises LeaderMoved; AuthorizationError; RequestError (INCONSISTENT_CLUSTER_ID: another cluster).
+    Raises `LeaderMoved`, AuthorizationError, or RequestError (INCONSISTENT_CLUSTER_ID for another cluster).
     """
     partition = {
         "current_leader_epoch": leader_epoch,
@@ -136,7 +137,10 @@ async def fetch_log(
 
 
 async def known_leader(link: Link, *, cluster_id: str | None) -> Leader:
-    """Whom this controller takes for the leader. Asked with an epoch of the past, so that nobody sends records."""
+    """Return the metadata log's leader according to this controller.
+
+    The request uses a past epoch, so that no records are sent.
+    """
     try:
         result = await fetch_log(
             link, 0, last_epoch=0, leader_epoch=0, high_watermark=-1, cluster_id=cluster_id, wait_s=0
@@ -149,7 +153,7 @@ async def known_leader(link: Link, *, cluster_id: str | None) -> Leader:
 async def fetch_snapshot(
     link: Link, snapshot: SnapshotId, position: int, *, leader_epoch: int, cluster_id: str | None
 ) -> SnapshotSlice:
-    """Ask for the bytes of a snapshot from a position on. Raises LeaderMoved, SnapshotGone, AuthorizationError."""
+    """Fetch a snapshot's bytes from a position. Raises `LeaderMoved`, `SnapshotGone` or AuthorizationError."""
     partition = {
         "current_leader_epoch": leader_epoch,
         "snapshot_id": {"end_offset": snapshot.end_offset, "epoch": snapshot.epoch},
@@ -171,6 +175,7 @@ async def fetch_snapshot(
 
 
 async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Fields) -> Any:
+    """Send a request at the highest common version, and return the decoded response. Raises NotSupported."""
     offered = (await link.versions()).get(api)
     common = [
         version for version in message.versions if offered and offered.lowest <= version <= offered.highest
@@ -184,6 +189,7 @@ async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Field
 
 
 def _partition_of(topics: Any, what: str) -> Any:
+    """Return the first partition entry of a response. Raises ProtocolError if there is none."""
     result = next((partition for topic in topics for partition in topic.partitions), None)
     if result is None:
         raise ProtocolError(f"{what}: the response contains no partition")
@@ -191,6 +197,7 @@ def _partition_of(topics: Any, what: str) -> Any:
 
 
 def _leader(result: Any, response: Any) -> Leader:
+    """Return the current leader and the controllers' addresses from a response."""
     addresses = {
         node.node_id: Address(node.host, int(node.port)) for node in getattr(response, "node_endpoints", ())
     }
@@ -199,6 +206,7 @@ def _leader(result: Any, response: Any) -> Leader:
 
 
 def _check_partition(code: int, leader: Leader) -> None:
+    """Raise the exception for a partition's error code, unless the code is 0."""
     if code in _MOVED:
         raise LeaderMoved(code, leader)
     if code in _BROKERS_SAY:
@@ -210,4 +218,5 @@ def _check_partition(code: int, leader: Leader) -> None:
 
 
 def _point(result: Any) -> SnapshotId | None:
+    """Convert an offset and epoch field to a `SnapshotId`, or None if it is unset."""
     return SnapshotId(result.end_offset, result.epoch) if result.end_offset >= 0 else None

@@ -50,6 +50,8 @@ class PartitionResponse(NamedTuple):
 
 
 class ProduceResponse(NamedTuple):
+    """The per-partition results and the throttle time of a Produce request."""
+
     partitions: Mapping[TopicPartition, PartitionResponse]
     throttle_s: float
     """How long the broker will ignore this connection because a quota was exceeded."""
@@ -127,6 +129,7 @@ async def produce(
 
 
 def _partition_response(part: Any) -> PartitionResponse:
+    """Convert one partition entry of a Produce response."""
     invalid = tuple(error.batch_index for error in getattr(part, "record_errors", ()))
     return PartitionResponse(part.error_code, part.base_offset, invalid)
 
@@ -143,12 +146,13 @@ async def end_transaction(link: Link, transactional_id: str, producer: ProducerI
 
 
 def _check(code: int, transactional_id: str | None, topic: str | None = None) -> None:
+    """Raise the producer's exception for an error code, unless the code is 0."""
     if code:
         raise producer_error(code, transactional_id, topic)
 
 
 def producer_error(code: int, transactional_id: str | None, topic: str | None) -> RequestError:
-    """Return the error for a code in the response to one of these requests."""
+    """Return the exception for an error code in the response to a produce or transaction request."""
     if code in _FENCED and transactional_id is not None:
         return refusal(
             code,

@@ -1,4 +1,4 @@
-"""ListPartitionReassignments (46): which replicas are being moved."""
+"""ListPartitionReassignments (46): the partition reassignments in progress."""
 
 from __future__ import annotations
 
@@ -12,16 +12,19 @@ from ktui.frozen import frozen
 
 @frozen
 class Reassignment:
-    """Broker ids."""
+    """The broker IDs involved in a partition's ongoing reassignment."""
 
     adding: tuple[int, ...]
     removing: tuple[int, ...]
     replicas: tuple[int, ...]
-    """All of now, those that are added and removed among them."""
+    """All current replicas, including those being added and removed."""
 
 
 async def list_reassignments(link: Link, *, timeout_s: float = 10.0) -> dict[str, dict[int, Reassignment]]:
-    """By topic and partition index. The controller answers; brokers forward to it in KRaft mode only."""
+    """Return the ongoing reassignments by topic and partition index.
+
+    The controller serves this request. Brokers forward it only in KRaft mode.
+    """
     request = {"timeout": timedelta(seconds=timeout_s), "topics": None}
     response = await exchange(link, ApiKey.LIST_PARTITION_REASSIGNMENTS, request)
     check(

@@ -1,4 +1,4 @@
-"""SaslHandshake (17): which mechanisms a listener offers for a login."""
+"""SaslHandshake (17): the SASL mechanisms that a listener offers."""
 
 from __future__ import annotations
 
@@ -7,6 +7,9 @@ from ktui.adapters.client.connections.link import Link
 
 
 async def enabled_mechanisms(link: Link) -> tuple[str, ...]:
-    """Empty: this listener takes no login. Another request on the same connection would be refused."""
+    """Return the listener's SASL mechanisms, which are empty if it does not use SASL.
+
+    The broker rejects any further request on the same connection.
+    """
     response = await exchange(link, ApiKey.SASL_HANDSHAKE, {"mechanism": ""})
     return tuple(response.mechanisms)

@@ -1,4 +1,4 @@
-"""DescribeConfigs (32) of topics: few keys of many topics, or everything of one."""
+"""DescribeConfigs (32) for topics: a few configs of many topics, or all configs of one."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from ktui.adapters.client.requests.config_values import ConfigValue, ResourceTyp
 from ktui.adapters.common.errors import ProtocolError, RequestError
 
 BATCH: Final = 1000
-"""Topics in a request: a response is read in one go, and no step may hold the loop for long."""
+"""The maximum topics per request, because a response is decoded without yielding to the event loop."""
 
 
 async def describe_topic_configs(
     link: Link, names: Sequence[str], keys: Sequence[str], *, batch: int = BATCH
 ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
-    """Values in force by topic and key, or why a topic's may not be read or does not exist."""
+    """Return each topic's effective values for these keys, or its error if it is missing or not authorized."""
     configs: dict[str, Mapping[str, ConfigValue] | RequestError] = {}
     for start in range(0, len(names), batch):
         configs |= await _describe(link, names[start : start + batch], keys)
@@ -30,7 +30,7 @@ async def describe_topic_configs(
 async def describe_topic_configs_all(
     link: Link, name: str, *, include_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
-    """All values in force of one topic, by key. Raises its refusal."""
+    """Return all effective configs of one topic by key. Raises RequestError if the broker returns an error."""
     configs = (await _describe(link, [name], None, include_documentation=include_documentation)).get(name)
     if configs is None:
         raise ProtocolError(f"DescribeConfigs: the response does not include topic {name}")
@@ -42,6 +42,7 @@ async def describe_topic_configs_all(
 async def _describe(
     link: Link, names: Sequence[str], keys: Sequence[str] | None, *, include_documentation: bool = False
 ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
+    """Send one DescribeConfigs request, and return each topic's configs or error."""
     wanted = None if keys is None else tuple(keys)
     request = {
         "resources": [

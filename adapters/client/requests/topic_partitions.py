@@ -1,4 +1,4 @@
-"""DescribeTopicPartitions (75): the partitions of one topic with their eligible leaders (KIP-966; KRaft, 3.8)."""
+"""DescribeTopicPartitions (75): partitions with their eligible leader replicas (KIP-966; KRaft, Kafka 3.8)."""
 
 from __future__ import annotations
 
@@ -13,12 +13,15 @@ from ktui.adapters.common.errors import ProtocolError
 from ktui.frozen import frozen
 
 PAGE: Final = 2000
-"""Partitions of a response; brokers give no more by default (max.request.partition.size.limit)."""
+"""The number of partitions per response, which is the brokers' default max.request.partition.size.limit."""
 
 
 @frozen
 class ElrPartition:
-    """One partition. Broker ids; a leader of -1 with error code 5 is none, with another error unknown."""
+    """A partition's state, including its eligible leader replicas (ELR). Replicas are given as broker IDs.
+
+    A leader of -1 means no leader with error code 5, and an unknown leader with any other error.
+    """
 
     index: int
     leader: int
@@ -27,7 +30,7 @@ class ElrPartition:
     isr: tuple[int, ...]
     offline: tuple[int, ...]
     eligible: tuple[int, ...] | None
-    """Out of the ISR, but holding all that was committed: may lead without loss. None: not told."""
+    """The replicas outside the ISR that have all committed records and can lead safely, or None if not reported."""
     error_code: int = 0
     last_known: tuple[int, ...] = ()
     """The last known ELR. Controllers keep the last leader of an offline partition here."""
@@ -35,19 +38,22 @@ class ElrPartition:
 
 @frozen
 class TopicPartitions:
-    """A topic as one broker knows it now."""
+    """A topic and its partitions, from one broker's DescribeTopicPartitions responses."""
 
     name: str
     id: bytes | None
     is_internal: bool
     partitions: tuple[ElrPartition, ...]
-    """By index."""
+    """The partitions, ordered by index."""
     operations: frozenset[AclOperation] | None
-    """What the principal may do with the topic."""
+    """The principal's authorized operations on the topic."""
 
 
 async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
-    """Page by page, so not of one moment. Raises RequestError if there is no such topic, or it may not be seen."""
+    """Describe one topic's partitions page by page, so the result is not an atomic snapshot.
+
+    Raises RequestError if the topic does not exist or may not be described.
+    """
     rows: dict[int, ElrPartition] = {}
     cursor: dict[str, object] | None = None
     while True:
@@ -93,6 +99,7 @@ async def describe_partitions_of(link: Link, names: Sequence[str]) -> dict[str, 
 
 
 def _partition(part: Any) -> ElrPartition:
+    """Convert one partition entry of a DescribeTopicPartitions response."""
     eligible = part.eligible_leader_replicas
     return ElrPartition(
         part.partition_index,

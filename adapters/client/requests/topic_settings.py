@@ -1,6 +1,7 @@
-"""DescribeConfigs (32) of many topics for the few settings that the model has, many thousands at once.
+"""DescribeConfigs (32) for thousands of topics at once, limited to the few settings that the model stores.
 
-Most topics are set alike: what follows a name in a response is read once, and compared from then on.
+Most topics have identical settings, so the bytes after a topic's name are decoded once and only compared
+afterwards.
 """
 
 from __future__ import annotations
@@ -25,11 +26,11 @@ _TOPIC: Final = 2
 _TYPES_FROM: Final = 3
 _FLEXIBLE_FROM: Final = 4
 _KINDS: Final = 32
-"""This many different ways of being set are compared with; a topic that is set in another way is read."""
+"""The number of distinct settings to cache for comparison. Topics with any other settings are decoded in full."""
 
 
 class TopicSettingsResponse(NamedTuple):
-    """What a response says by topic."""
+    """The settings, or the error in `refusals`, of each topic in a DescribeConfigs response."""
 
     settings: dict[str, TopicSettings]
     refusals: dict[str, RequestError]
@@ -38,19 +39,20 @@ class TopicSettingsResponse(NamedTuple):
 async def fetch_topic_settings(
     link: Link, names: Sequence[str], keys: Sequence[str]
 ) -> TopicSettingsResponse:
-    """The settings in force with these names, of these topics; those that were not asked for are None."""
+    """Return the effective settings of these topics. Settings that are not in `keys` are None."""
     offered = (await link.versions()).get(API_KEY)
     version = 0 if offered is None else min(HIGHEST, offered.highest)
     if offered is None or version < max(LOWEST, offered.lowest):
         raise NotSupported(f"the server does not support DescribeConfigs versions {LOWEST} to {HIGHEST}")
     body = encode_request(version, names, keys)
     response = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
-    await asyncio.sleep(0)  # who waits for the connection asks before this is read
+    # let a task that waits for the connection send its request before decoding starts
+    await asyncio.sleep(0)
     return decode_response(version, response)
 
 
 def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> bytes:
-    """The body of a request: neither synonyms nor documentation."""
+    """Encode the body of a DescribeConfigs request for topics, without synonyms or documentation."""
     is_flexible = version >= _FLEXIBLE_FROM
     end = b"\0" if is_flexible else b""
     wanted = _length(len(keys), is_flexible=is_flexible)
@@ -63,26 +65,27 @@ def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> b
 
 
 def decode_response(version: int, answer: bytes) -> TopicSettingsResponse:
-    """ProtocolError for bytes that are none."""
+    """Decode a DescribeConfigs response into topic settings. Raises ProtocolError if it is malformed."""
     with decoding("DescribeConfigs"):
         return _Walk(version, answer).run()
 
 
 class _Walk:
-    """One answer, topic by topic."""
+    """A decoder for one DescribeConfigs response, which reuses the result for topics with identical settings."""
 
     def __init__(self, version: int, answer: bytes) -> None:
         self._version: Final = version
         self._wire: Final = WireReader(answer, is_flexible=version >= _FLEXIBLE_FROM)
         self._head = b""
-        """What stands before the name of a topic that is told of without an error."""
+        """The bytes that precede the name in a topic entry without an error."""
         self._kinds: Final[list[tuple[bytes, TopicSettings]]] = []
-        """What followed names so far, and what it said."""
+        """The distinct byte sequences seen after topic names, each with its decoded settings."""
         self._response: Final = TopicSettingsResponse({}, {})
 
     def run(self) -> TopicSettingsResponse:
+        """Decode all topics of the response."""
         wire = self._wire
-        wire.int32()  # how long the request was held back
+        wire.int32()  # throttle time
         for _ in range(wire.array_length(item_bytes=6)):
             if not self._pass_known():
                 self._read()
@@ -91,7 +94,7 @@ class _Walk:
         return self._response
 
     def _pass_known(self) -> bool:
-        """Take a topic that is set as one before it."""
+        """Consume the next topic if its settings match an earlier topic's, and return whether they did."""
         wire, data, head = self._wire, self._wire.data, self._head
         if not head or not data.startswith(head, wire.position):
             return False
@@ -110,9 +113,10 @@ class _Walk:
         return False
 
     def _read(self) -> None:
+        """Decode the next topic in full, and cache its settings for later topics."""
         wire, start = self._wire, self._wire.position
         code, message = wire.int16(), wire.nullable_string()
-        wire.take(1)  # it is a topic
+        wire.take(1)  # resource type
         head = wire.data[start : wire.position]
         name = wire.string()
         end = wire.position
@@ -128,7 +132,7 @@ class _Walk:
             self._kinds.append((wire.data[end : wire.position], settings))
 
     def _value(self) -> tuple[str, str | None]:
-        """Name and text of one setting."""
+        """Read one config entry, and return its name and value."""
         wire = self._wire
         name, text = wire.string(), wire.nullable_string()
         wire.take(3)  # read-only, source, sensitive
