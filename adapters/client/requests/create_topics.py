@@ -37,20 +37,20 @@ async def create_topics(
 
     The link must lead to the controller or, in KRaft mode, to any broker, which forwards the request.
     """
-    has_open_numbers = any(
-        t.assignment is None and None in (t.partitions, t.replication_factor) for t in topics
-    )
+    uses_defaults = any(t.assignment is None and None in (t.partitions, t.replication_factor) for t in topics)
     request = {
-        "topics": [_topic(topic) for topic in topics],
+        "topics": [_request_entry(topic) for topic in topics],
         "timeout": timedelta(seconds=timeout_s),
         "validate_only": validate_only,
     }
-    lowest = _FIRST_WITH_DEFAULTS if has_open_numbers else 0
+    lowest = _FIRST_WITH_DEFAULTS if uses_defaults else 0
     response = await exchange(link, ApiKey.CREATE_TOPICS, request, lowest=lowest)
-    return {one.name: _result(one, response, validate_only=validate_only) for one in response.topics}
+    return {
+        entry.name: _parse_result(entry, response, validate_only=validate_only) for entry in response.topics
+    }
 
 
-def _topic(topic: NewTopic) -> dict[str, object]:
+def _request_entry(topic: NewTopic) -> dict[str, object]:
     """Return the CreateTopics request fields for one topic."""
     assignment = topic.assignment or {}
     partitions, factor = (None, None) if assignment else (topic.partitions, topic.replication_factor)
@@ -65,7 +65,7 @@ def _topic(topic: NewTopic) -> dict[str, object]:
     }
 
 
-def _result(entry: Any, response: Any, *, validate_only: bool) -> ChangeResult:
+def _parse_result(entry: Any, response: Any, *, validate_only: bool) -> ChangeResult:
     """Convert one topic's response entry to a result with its ID, partition count and replication factor."""
     partitions = getattr(entry, "num_partitions", -1)
     factor = getattr(entry, "replication_factor", -1)

@@ -40,9 +40,9 @@ async def delete_records(
         part.partition_index: DeletedRecords(
             ChangeResult.by(part), part.low_watermark if part.low_watermark >= 0 else None
         )
-        for one in response.topics
-        for part in one.partitions
-        if one.name == topic
+        for entry in response.topics
+        for part in entry.partitions
+        if entry.name == topic
     }
 
 

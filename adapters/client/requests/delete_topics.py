@@ -44,10 +44,10 @@ async def delete_topics(
         "timeout": timedelta(seconds=timeout_s),
     }
     response = await exchange(link, ApiKey.DELETE_TOPICS, request, lowest=version, highest=version)
-    return {topic.name: _result(topic, response) for topic in topics}
+    return {topic.name: _find_result(topic, response) for topic in topics}
 
 
-def _result(topic: OldTopic, response: Any) -> ChangeResult:
+def _find_result(topic: OldTopic, response: Any) -> ChangeResult:
     """Return the topic's result from the response. Raises ProtocolError if it is missing."""
     for entry in response.responses:
         if id_of(getattr(entry, "topic_id", None)) == topic.id if topic.id else entry.name == topic.name:

@@ -50,7 +50,7 @@ class ClusterDescription:
 async def describe_cluster(link: Link, *, include_operations: bool = False) -> ClusterDescription:
     """Return the cluster's ID and brokers. Before Kafka 2.8, this falls back to a Metadata request for no topics."""
     if not await supports(link, ApiKey.DESCRIBE_CLUSTER):
-        return await _from_metadata(link, include_operations=include_operations)
+        return await _describe_with_metadata(link, include_operations=include_operations)
     request = {
         "include_cluster_authorized_operations": include_operations,
         "endpoint_type": _BROKERS,
@@ -88,7 +88,7 @@ async def controllers_by_id(link: Link) -> Mapping[int, Address]:
     return (
         {}
         if response is None
-        else {each.broker_id: Address(each.host, each.port) for each in response.brokers}
+        else {node.broker_id: Address(node.host, node.port) for node in response.brokers}
     )
 
 
@@ -106,7 +106,7 @@ async def _describe_controllers(link: Link) -> Any:
     return None if response.error_code else response
 
 
-async def _from_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:
+async def _describe_with_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:
     """Describe the cluster with a Metadata request, for brokers that lack DescribeCluster."""
     raw = await fetch_metadata(link, [], include_operations=include_operations)
     header = (await in_steps(MetadataDecoder().named(raw))).header

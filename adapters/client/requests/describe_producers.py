@@ -45,14 +45,14 @@ async def describe_producers(
         if part.error_code
         else tuple(
             ActiveProducer(
-                one.producer_id,
-                one.producer_epoch,
-                one.last_sequence,
-                one.last_timestamp,
-                None if one.current_txn_start_offset == _NONE else one.current_txn_start_offset,
-                one.coordinator_epoch,
+                producer.producer_id,
+                producer.producer_epoch,
+                producer.last_sequence,
+                producer.last_timestamp,
+                None if producer.current_txn_start_offset == _NONE else producer.current_txn_start_offset,
+                producer.coordinator_epoch,
             )
-            for one in part.active_producers
+            for producer in part.active_producers
         )
         for topic in response.topics
         for part in topic.partitions

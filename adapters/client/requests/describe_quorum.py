@@ -13,7 +13,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.frozen import frozen
 
-_LOG: Final = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
+_METADATA_PARTITION: Final = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
 _PERMISSION: Final = "Describe on Cluster"
 
 
@@ -40,18 +40,18 @@ async def describe_quorum(link: Link) -> QuorumResponse:
 
     Brokers forward this request to the controller, and hold it for up to a minute while there is none.
     """
-    response = await exchange(link, ApiKey.DESCRIBE_QUORUM, {"topics": [_LOG]})
-    _check(response.error_code, getattr(response, "error_message", None), None)
+    response = await exchange(link, ApiKey.DESCRIBE_QUORUM, {"topics": [_METADATA_PARTITION]})
+    _raise_for_error(response.error_code, getattr(response, "error_message", None), None)
     partition = next((part for topic in response.topics for part in topic.partitions), None)
     if partition is None:
         raise ProtocolError("DescribeQuorum: the response contains no partition")
-    _check(partition.error_code, getattr(partition, "error_message", None), partition)
+    _raise_for_error(partition.error_code, getattr(partition, "error_message", None), partition)
     if partition.leader_id < 0:
         raise NotQuorumLeader(ErrorCode.LEADER_NOT_AVAILABLE, None, partition.leader_epoch)
-    return QuorumResponse(*_quorum(response, partition))
+    return QuorumResponse(*_parse_quorum(response, partition))
 
 
-def _check(code: int, message: str | None, partition: Any) -> None:
+def _raise_for_error(code: int, message: str | None, partition: Any) -> None:
     """Raise `NotQuorumLeader` for a leadership error, and the usual exception for any other non-zero code."""
     if code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_CONTROLLER):
         is_reported = partition is not None and partition.leader_id >= 0
@@ -63,10 +63,10 @@ def _check(code: int, message: str | None, partition: Any) -> None:
     check(code, message, needs=_PERMISSION, asked=ApiKey.DESCRIBE_QUORUM.title)
 
 
-def _quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping[str, Address]]]:
+def _parse_quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping[str, Address]]]:
     """Return the quorum and each node's listeners from a DescribeQuorum response."""
     listeners = {
-        node.node_id: {one.name: Address(one.host, one.port) for one in node.listeners}
+        node.node_id: {listener.name: Address(listener.host, listener.port) for listener in node.listeners}
         for node in getattr(response, "nodes", ())
     }
     states = (*partition.current_voters, *partition.observers)
@@ -77,8 +77,8 @@ def _quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping
         return QuorumReplica(
             state.replica_id,
             state.log_end_offset if state.log_end_offset >= 0 else None,
-            _lag(state, leader),
-            _age_s(state, leader),
+            _replica_lag(state, leader),
+            _seconds_since_caught_up(state, leader),
             str(address) if address else None,
         )
 
@@ -92,7 +92,7 @@ def _quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping
     return quorum, listeners
 
 
-def _lag(state: Any, leader: Any) -> int | None:
+def _replica_lag(state: Any, leader: Any) -> int | None:
     """Return how many offsets a replica is behind the leader, or None if that is unknown."""
     if leader is None or min(state.log_end_offset, leader.log_end_offset) < 0:
         return None
@@ -100,7 +100,7 @@ def _lag(state: Any, leader: Any) -> int | None:
     return max(0, lag)
 
 
-def _age_s(state: Any, leader: Any) -> float | None:
+def _seconds_since_caught_up(state: Any, leader: Any) -> float | None:
     """Return the time since a replica was last caught up, or None if that is unknown.
 
     This uses the leader's clock, which the leader reports as its own caught-up time (`LeaderState.java`).

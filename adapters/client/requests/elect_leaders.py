@@ -31,11 +31,11 @@ async def elect_preferred(
     response = await exchange(link, ApiKey.ELECT_LEADERS, request)
     check(getattr(response, "error_code", 0), needs="Alter on Cluster")
     results = {
-        (one.topic, part.partition_id): ChangeResult.by(part)
-        for one in response.replica_election_results
-        for part in one.partition_result
+        (entry.topic, part.partition_id): ChangeResult.by(part)
+        for entry in response.replica_election_results
+        for part in entry.partition_result
     }
     return {
-        key: ChangeResult(0) if one.code == ErrorCode.ELECTION_NOT_NEEDED else one
-        for key, one in results.items()
+        key: ChangeResult(0) if result.code == ErrorCode.ELECTION_NOT_NEEDED else result
+        for key, result in results.items()
     }

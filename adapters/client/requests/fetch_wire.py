@@ -116,9 +116,9 @@ def encode(
     rack = terms.rack.encode()
     if is_flexible(version):
         name = topic.encode()
-        whom = topic_id if version > LAST_WITH_NAMES else uvarint_bytes(len(name) + 1) + name
-        assert whom is not None
-        parts = [head, b"\x02", whom, uvarint_bytes(len(rows) + 1), *rows, b"\0"]
+        topic_field = topic_id if version > LAST_WITH_NAMES else uvarint_bytes(len(name) + 1) + name
+        assert topic_field is not None
+        parts = [head, b"\x02", topic_field, uvarint_bytes(len(rows) + 1), *rows, b"\0"]
         return b"".join((*parts, b"\x01", uvarint_bytes(len(rack) + 1), rack, b"\0"))
     name = topic.encode()
     parts = [head, struct.pack(">ih", 1, len(name)), name, struct.pack(">i", len(rows)), *rows]
@@ -157,14 +157,14 @@ def decode(version: int, data: bytes) -> FetchResponse:
                 reader.take(16)
             else:
                 reader.string()
-            parts += [_part(reader, version) for _ in range(reader.array_length(item_bytes=22))]
+            parts += [_read_partition(reader, version) for _ in range(reader.array_length(item_bytes=22))]
             reader.tags()
         reader.tags()
         reader.end()
     return FetchResponse(data, throttle_ms, error, tuple(parts))
 
 
-def _part(reader: WireReader, version: int) -> FetchedPartition:
+def _read_partition(reader: WireReader, version: int) -> FetchedPartition:
     """Read one partition entry of a Fetch response."""
     partition, error = reader.int32(), reader.int16()
     high_watermark, last_stable = reader.int64(), reader.int64()
@@ -174,15 +174,15 @@ def _part(reader: WireReader, version: int) -> FetchedPartition:
         aborted.append((reader.int64(), reader.int64()))
         reader.tags()
     preferred = reader.int32() if version >= _FIRST_WITH_RACK else NOTHING
-    start, end = _record_set(reader)
-    diverged_at = _diverging_end(reader) if reader.is_flexible else NOTHING
+    start, end = _skip_record_set(reader)
+    diverged_at = _read_diverging_offset(reader) if reader.is_flexible else NOTHING
     return FetchedPartition(
         partition, error, high_watermark, last_stable, log_start, tuple(aborted), preferred, start, end,
         diverged_at,
     )  # fmt: skip
 
 
-def _record_set(reader: WireReader) -> tuple[int, int]:
+def _skip_record_set(reader: WireReader) -> tuple[int, int]:
     """Advance past a record set, and return its start and end positions."""
     if reader.is_flexible:
         length, reader.position = uvarint(reader.data, reader.position)
@@ -196,17 +196,17 @@ def _record_set(reader: WireReader) -> tuple[int, int]:
     return start, reader.position
 
 
-def _diverging_end(reader: WireReader) -> int:
+def _read_diverging_offset(reader: WireReader) -> int:
     """Read a partition's tagged fields, and return the end offset in DivergingEpoch, or -1 if it is absent."""
-    data, found = reader.data, NOTHING
+    data, end_offset = reader.data, NOTHING
     count, position = uvarint(data, reader.position)
     for _ in range(count):
         tag, position = uvarint(data, position)
         size, position = uvarint(data, position)
         if tag == _DIVERGING_EPOCH:
-            (found,) = struct.unpack_from(">q", data, position + 4)
+            (end_offset,) = struct.unpack_from(">q", data, position + 4)
         position += size
         if position > len(data):
             raise ValueError("a tagged field is truncated")
     reader.position = position
-    return found
+    return end_offset

@@ -34,13 +34,13 @@ async def max_timestamps(
     }
     response = await exchange(link, ApiKey.LIST_OFFSETS, request, lowest=_FIRST_VERSION)
     return {
-        (topic.name, partition.partition_index): _timestamp(topic.name, partition)
+        (topic.name, partition.partition_index): _parse_timestamp(topic.name, partition)
         for topic in response.topics
         for partition in topic.partitions
     }
 
 
-def _timestamp(topic: str, partition: Any) -> int | RequestError | None:
+def _parse_timestamp(topic: str, partition: Any) -> int | RequestError | None:
     """Return the timestamp or error in a partition's response entry, or None if it has no timestamp."""
     if partition.error_code:
         return refusal(partition.error_code, needs=f"Describe on topic {topic}")

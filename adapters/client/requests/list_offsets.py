@@ -23,7 +23,7 @@ _EARLIEST_LOCAL: Final = -4
 _TIERED_STORAGE_VERSION: Final = 8
 """The first version with `_EARLIEST_LOCAL` (KIP-405). Older brokers have no tiered storage."""
 
-_AT_ONCE: Final = 1_000
+_PARTITIONS_PER_REQUEST: Final = 1_000
 """The maximum partitions per request, because a response is decoded without yielding to the event loop."""
 
 
@@ -77,10 +77,12 @@ async def known_offsets(
     reads_committed: bool = False,
 ) -> dict[tuple[str, int], int]:
     """List the offsets of any number of partitions on one leader, omitting the partitions that return an error."""
-    found: dict[tuple[str, int], int] = {}
-    for piece in in_pieces(partitions, _AT_ONCE):
+    results: dict[tuple[str, int], int] = {}
+    for piece in in_pieces(partitions, _PARTITIONS_PER_REQUEST):
         for topic, offsets in (
             await list_offsets(link, dict(piece), at, reads_committed=reads_committed)
         ).items():
-            found |= {(topic, index): one for index, one in offsets.items() if isinstance(one, int)}
-    return found
+            results |= {
+                (topic, index): offset for index, offset in offsets.items() if isinstance(offset, int)
+            }
+    return results

@@ -65,7 +65,7 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
         directories: list[DirectoryUse] = []
         sizes: ReplicaSizes = {}
         for _ in range(wire.array_length(item_bytes=4)):
-            directory = yield from _directory(wire, version, sizes, pace)
+            directory = yield from _read_directory(wire, version, sizes, pace)
             directories.append(directory)
         wire.tags()
         wire.end()
@@ -76,15 +76,17 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
     return LogDirs(tuple(directories), sizes, len(data))
 
 
-def _directory(wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepPace) -> Steps[DirectoryUse]:
+def _read_directory(
+    wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepPace
+) -> Steps[DirectoryUse]:
     """Incrementally read one log directory, and add its replicas to `sizes`."""
     code = wire.int16()
     path = wire.string()
     for _ in range(wire.array_length(item_bytes=3)):
         topic = wire.string()
-        found = _replicas(wire)
-        if found:
-            sizes.setdefault(topic, {}).update(found)
+        replicas = _read_replica_sizes(wire)
+        if replicas:
+            sizes.setdefault(topic, {}).update(replicas)
         wire.tags()
         if pace.is_over():
             yield
@@ -105,7 +107,7 @@ def _directory(wire: WireReader, version: int, sizes: ReplicaSizes, pace: StepPa
     )
 
 
-def _replicas(wire: WireReader) -> dict[int, int]:
+def _read_replica_sizes(wire: WireReader) -> dict[int, int]:
     """Read one topic's replica sizes by partition index, excluding future replicas."""
     form = _REPLICA_FLEXIBLE if wire.is_flexible else _REPLICA
     count = wire.array_length(item_bytes=form.size)
@@ -113,11 +115,11 @@ def _replicas(wire: WireReader) -> dict[int, int]:
     rows = list(form.iter_unpack(wire.take(count * form.size)))
     if wire.is_flexible and any(row[4] for row in rows):
         wire.position = start
-        rows = [_tagged_replica(wire) for _ in range(count)]
+        rows = [_read_tagged_replica(wire) for _ in range(count)]
     return {index: size for index, size, _, is_future, *_ in rows if not is_future}
 
 
-def _tagged_replica(wire: WireReader) -> tuple[int, ...]:
+def _read_tagged_replica(wire: WireReader) -> tuple[int, ...]:
     """Read one replica entry and skip its tagged fields."""
     row = _REPLICA.unpack(wire.take(_REPLICA.size))
     wire.position = after_tags(wire.data, wire.position)

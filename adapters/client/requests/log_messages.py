@@ -37,7 +37,7 @@ _LEADER: Final = struct_of(WireField("leader_id", INT32), WireField("leader_epoc
 _NO_LEADER: Final = SimpleNamespace(leader_id=NOBODY, leader_epoch=NOBODY)
 _END: Final = struct_of(WireField("epoch", INT32), WireField("end_offset", INT64))
 _SNAPSHOT: Final = struct_of(WireField("end_offset", INT64), WireField("epoch", INT32))
-_NOWHERE: Final = SimpleNamespace(epoch=-1, end_offset=-1)
+_NO_POSITION: Final = SimpleNamespace(epoch=-1, end_offset=-1)
 _NODE: Final = WireField("node_id", INT32), WireField("host", TEXT)
 
 FETCH: Final = WireMessage(
@@ -89,9 +89,9 @@ FETCH: Final = WireMessage(
                         WireField("high_watermark", INT64),
                         WireField("last_stable_offset", INT64),
                         WireField("log_start_offset", INT64),
-                        WireField("diverging_epoch", _END, tag=0, default=_NOWHERE),
+                        WireField("diverging_epoch", _END, tag=0, default=_NO_POSITION),
                         WireField("current_leader", _LEADER, tag=1, default=_NO_LEADER),
-                        WireField("snapshot_id", _SNAPSHOT, tag=2, default=_NOWHERE),
+                        WireField("snapshot_id", _SNAPSHOT, tag=2, default=_NO_POSITION),
                         WireField(
                             "aborted_transactions",
                             entries(WireField("producer_id", INT64), WireField("first_offset", INT64)),

@@ -24,14 +24,14 @@ from ktui.frozen import frozen
 PERMISSION: Final = "ClusterAction on Cluster (on the controllers' listener)"
 _TOPIC: Final = bytes(15) + b"\1"
 _TOPIC_NAME: Final = "__cluster_metadata"
-_MOST_BYTES: Final = 8 << 20
-_MOVED: Final = frozenset(
+_MAX_FETCH_BYTES: Final = 8 << 20
+_LEADER_MOVED_CODES: Final = frozenset(
     {
         ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.UNKNOWN_LEADER_EPOCH,
         ErrorCode.BROKER_NOT_AVAILABLE,
     }
 )  # fmt: skip
-_BROKERS_SAY: Final = frozenset({ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION})
+_NOT_A_CONTROLLER_CODES: Final = frozenset({ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION})
 
 
 @frozen
@@ -112,27 +112,27 @@ async def fetch_log(
         "current_leader_epoch": leader_epoch,
         "fetch_offset": offset,
         "last_fetched_epoch": last_epoch,
-        "partition_max_bytes": _MOST_BYTES,
+        "partition_max_bytes": _MAX_FETCH_BYTES,
         "high_watermark": high_watermark,
     }
     request = {
         "cluster_id": cluster_id,
         "max_wait": timedelta(seconds=wait_s),
-        "max_bytes": _MOST_BYTES,
+        "max_bytes": _MAX_FETCH_BYTES,
         "topics": [{"topic_id": _TOPIC, "partitions": [partition]}],
     }
     response = await _exchange(link, ApiKey.FETCH, FETCH, request)
     check(response.error_code, needs=PERMISSION)
-    result = _partition_of(response.topics, "Fetch")
-    leader = _leader(result, response)
+    result = _first_partition(response.topics, "Fetch")
+    leader = _parse_leader(result, response)
     _check_partition(result.error_code, leader)
     return FetchedLog(
         result.records,
         result.high_watermark,
         result.log_start_offset,
         leader,
-        _point(result.snapshot_id),
-        _point(result.diverging_epoch),
+        _parse_snapshot_id(result.snapshot_id),
+        _parse_snapshot_id(result.diverging_epoch),
     )
 
 
@@ -161,16 +161,16 @@ async def fetch_snapshot(
     }
     request = {
         "cluster_id": cluster_id,
-        "max_bytes": _MOST_BYTES,
+        "max_bytes": _MAX_FETCH_BYTES,
         "topics": [{"name": _TOPIC_NAME, "partitions": [partition]}],
     }
     response = await _exchange(link, ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT, request)
     check(response.error_code, needs=PERMISSION)
-    result = _partition_of(response.topics, "FetchSnapshot")
+    result = _first_partition(response.topics, "FetchSnapshot")
     code = result.error_code
     if code in (ErrorCode.SNAPSHOT_NOT_FOUND, ErrorCode.POSITION_OUT_OF_RANGE):
         raise SnapshotGone(code, name_of(code), sentence_of(code))
-    _check_partition(code, _leader(result, response))
+    _check_partition(code, _parse_leader(result, response))
     return SnapshotSlice(result.size, result.position, result.records)
 
 
@@ -188,15 +188,15 @@ async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Field
         return message.decode(version, response)
 
 
-def _partition_of(topics: Any, what: str) -> Any:
+def _first_partition(topics: Any, api_name: str) -> Any:
     """Return the first partition entry of a response. Raises ProtocolError if there is none."""
     result = next((partition for topic in topics for partition in topic.partitions), None)
     if result is None:
-        raise ProtocolError(f"{what}: the response contains no partition")
+        raise ProtocolError(f"{api_name}: the response contains no partition")
     return result
 
 
-def _leader(result: Any, response: Any) -> Leader:
+def _parse_leader(result: Any, response: Any) -> Leader:
     """Return the current leader and the controllers' addresses from a response."""
     addresses = {
         node.node_id: Address(node.host, int(node.port)) for node in getattr(response, "node_endpoints", ())
@@ -207,9 +207,9 @@ def _leader(result: Any, response: Any) -> Leader:
 
 def _check_partition(code: int, leader: Leader) -> None:
     """Raise the exception for a partition's error code, unless the code is 0."""
-    if code in _MOVED:
+    if code in _LEADER_MOVED_CODES:
         raise LeaderMoved(code, leader)
-    if code in _BROKERS_SAY:
+    if code in _NOT_A_CONTROLLER_CODES:
         raise NotALog(
             code, name_of(code), "this node is a broker, and only controllers serve the metadata log"
         )
@@ -217,6 +217,6 @@ def _check_partition(code: int, leader: Leader) -> None:
         raise refusal(code, needs=PERMISSION)
 
 
-def _point(result: Any) -> SnapshotId | None:
+def _parse_snapshot_id(result: Any) -> SnapshotId | None:
     """Convert an offset and epoch field to a `SnapshotId`, or None if it is unset."""
     return SnapshotId(result.end_offset, result.epoch) if result.end_offset >= 0 else None

@@ -79,7 +79,7 @@ async def init_producer_id(link: Link, transactional_id: str | None, txn_timeout
     """Return a new producer ID or epoch. This fences the previous user of the ID and ends its open transaction."""
     request = {"transactional_id": transactional_id, "transaction_timeout": txn_timeout}
     response = await exchange(link, ApiKey.INIT_PRODUCER_ID, request, highest=_HIGHEST)
-    _check(response.error_code, transactional_id)
+    _raise_for_error(response.error_code, transactional_id)
     return ProducerId(response.producer_id, response.producer_epoch)
 
 
@@ -94,7 +94,9 @@ async def add_partitions(
         "v3_and_below_transactional_id": transactional_id,
         "v3_and_below_producer_id": producer.id,
         "v3_and_below_producer_epoch": producer.epoch,
-        "v3_and_below_topics": [{"name": name, "partitions": tuple(some)} for name, some in by_topic.items()],
+        "v3_and_below_topics": [
+            {"name": name, "partitions": tuple(indexes)} for name, indexes in by_topic.items()
+        ],
     }
     response = await exchange(link, ApiKey.ADD_PARTITIONS_TO_TXN, request, highest=_HIGHEST)
     codes = [
@@ -102,8 +104,8 @@ async def add_partitions(
         for topic in response.results_by_topic_v3_and_below
         for part in topic.results_by_partition
     ]
-    for code, name in sorted(codes, key=lambda each: each[0] == ErrorCode.OPERATION_NOT_ATTEMPTED):
-        _check(code, transactional_id, name)
+    for code, name in sorted(codes, key=lambda entry: entry[0] == ErrorCode.OPERATION_NOT_ATTEMPTED):
+        _raise_for_error(code, transactional_id, name)
 
 
 async def produce(
@@ -142,10 +144,12 @@ async def end_transaction(link: Link, transactional_id: str, producer: ProducerI
         "producer_epoch": producer.epoch,
         "committed": commits,
     }
-    _check((await exchange(link, ApiKey.END_TXN, request, highest=_HIGHEST)).error_code, transactional_id)
+    _raise_for_error(
+        (await exchange(link, ApiKey.END_TXN, request, highest=_HIGHEST)).error_code, transactional_id
+    )
 
 
-def _check(code: int, transactional_id: str | None, topic: str | None = None) -> None:
+def _raise_for_error(code: int, transactional_id: str | None, topic: str | None = None) -> None:
     """Raise the producer's exception for an error code, unless the code is 0."""
     if code:
         raise producer_error(code, transactional_id, topic)

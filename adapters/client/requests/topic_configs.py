@@ -22,7 +22,7 @@ async def describe_topic_configs(
     """Return each topic's effective values for these keys, or its error if it is missing or not authorized."""
     configs: dict[str, Mapping[str, ConfigValue] | RequestError] = {}
     for start in range(0, len(names), batch):
-        configs |= await _describe(link, names[start : start + batch], keys)
+        configs |= await _describe_batch(link, names[start : start + batch], keys)
         await asyncio.sleep(0)
     return configs
 
@@ -31,7 +31,9 @@ async def describe_topic_configs_all(
     link: Link, name: str, *, include_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
     """Return all effective configs of one topic by key. Raises RequestError if the broker returns an error."""
-    configs = (await _describe(link, [name], None, include_documentation=include_documentation)).get(name)
+    configs = (await _describe_batch(link, [name], None, include_documentation=include_documentation)).get(
+        name
+    )
     if configs is None:
         raise ProtocolError(f"DescribeConfigs: the response does not include topic {name}")
     if isinstance(configs, RequestError):
@@ -39,7 +41,7 @@ async def describe_topic_configs_all(
     return configs
 
 
-async def _describe(
+async def _describe_batch(
     link: Link, names: Sequence[str], keys: Sequence[str] | None, *, include_documentation: bool = False
 ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
     """Send one DescribeConfigs request, and return each topic's configs or error."""

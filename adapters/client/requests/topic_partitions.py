@@ -59,17 +59,17 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
     while True:
         request = {"topics": [{"name": name}], "response_partition_limit": PAGE, "cursor": cursor}
         response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
-        topic = next((one for one in response.topics if one.name == name), None)
+        topic = next((entry for entry in response.topics if entry.name == name), None)
         if topic is None:
             raise ProtocolError(f"DescribeTopicPartitions: the response does not include topic {name}")
-        asked = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
-        check(topic.error_code, needs=f"Describe on topic {name}", asked=asked)
+        api_name = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
+        check(topic.error_code, needs=f"Describe on topic {name}", asked=api_name)
         before = len(rows)
-        rows |= {part.partition_index: _partition(part) for part in topic.partitions}
-        following = response.next_cursor
-        if following is None or following.topic_name != name or len(rows) == before:
+        rows |= {part.partition_index: _parse_partition(part) for part in topic.partitions}
+        next_cursor = response.next_cursor
+        if next_cursor is None or next_cursor.topic_name != name or len(rows) == before:
             break
-        cursor = {"topic_name": name, "partition_index": following.partition_index}
+        cursor = {"topic_name": name, "partition_index": next_cursor.partition_index}
     return TopicPartitions(
         name,
         topic.topic_id if any(topic.topic_id) else None,
@@ -81,7 +81,7 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
 
 async def describe_partitions_of(link: Link, names: Sequence[str]) -> dict[str, list[ElrPartition]]:
     """Describe several topics, page by page. A topic that is missing or may not be described has no partitions."""
-    found: dict[str, list[ElrPartition]] = {}
+    partitions: dict[str, list[ElrPartition]] = {}
     start: tuple[str, int] | None = None
     while True:
         cursor = None if start is None else {"topic_name": start[0], "partition_index": start[1]}
@@ -89,16 +89,16 @@ async def describe_partitions_of(link: Link, names: Sequence[str]) -> dict[str, 
         request = {"topics": topics, "response_partition_limit": PAGE, "cursor": cursor}
         response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
         for topic in response.topics:
-            found.setdefault(topic.name, []).extend(map(_partition, topic.partitions))
-        following = response.next_cursor
-        if following is None or not any(topic.partitions for topic in response.topics):
-            return found
-        previous, start = start, (following.topic_name, following.partition_index)
+            partitions.setdefault(topic.name, []).extend(map(_parse_partition, topic.partitions))
+        next_cursor = response.next_cursor
+        if next_cursor is None or not any(topic.partitions for topic in response.topics):
+            return partitions
+        previous, start = start, (next_cursor.topic_name, next_cursor.partition_index)
         if previous is not None and start <= previous:
             raise ProtocolError("DescribeTopicPartitions: the cursor does not advance")
 
 
-def _partition(part: Any) -> ElrPartition:
+def _parse_partition(part: Any) -> ElrPartition:
     """Convert one partition entry of a DescribeTopicPartitions response."""
     eligible = part.eligible_leader_replicas
     return ElrPartition(

@@ -25,7 +25,7 @@ _TOPIC: Final = 2
 """`ConfigResource.Type`."""
 _TYPES_FROM: Final = 3
 _FLEXIBLE_FROM: Final = 4
-_KINDS: Final = 32
+_MAX_CACHED_VARIANTS: Final = 32
 """The number of distinct settings to cache for comparison. Topics with any other settings are decoded in full."""
 
 
@@ -55,11 +55,11 @@ def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> b
     """Encode the body of a DescribeConfigs request for topics, without synonyms or documentation."""
     is_flexible = version >= _FLEXIBLE_FROM
     end = b"\0" if is_flexible else b""
-    wanted = _length(len(keys), is_flexible=is_flexible)
-    wanted += b"".join(_text(key, is_flexible=is_flexible) for key in keys) + end
-    parts = [_length(len(names), is_flexible=is_flexible)]
+    wanted = _encode_array_length(len(keys), is_flexible=is_flexible)
+    wanted += b"".join(_encode_string(key, is_flexible=is_flexible) for key in keys) + end
+    parts = [_encode_array_length(len(names), is_flexible=is_flexible)]
     for name in names:
-        parts += (bytes((_TOPIC,)), _text(name, is_flexible=is_flexible), wanted)
+        parts += (bytes((_TOPIC,)), _encode_string(name, is_flexible=is_flexible), wanted)
     parts += (b"\0\0" if version >= _TYPES_FROM else b"\0", end)
     return b"".join(parts)
 
@@ -67,18 +67,18 @@ def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> b
 def decode_response(version: int, answer: bytes) -> TopicSettingsResponse:
     """Decode a DescribeConfigs response into topic settings. Raises ProtocolError if it is malformed."""
     with decoding("DescribeConfigs"):
-        return _Walk(version, answer).run()
+        return _SettingsDecoder(version, answer).run()
 
 
-class _Walk:
+class _SettingsDecoder:
     """A decoder for one DescribeConfigs response, which reuses the result for topics with identical settings."""
 
-    def __init__(self, version: int, answer: bytes) -> None:
+    def __init__(self, version: int, data: bytes) -> None:
         self._version: Final = version
-        self._wire: Final = WireReader(answer, is_flexible=version >= _FLEXIBLE_FROM)
+        self._wire: Final = WireReader(data, is_flexible=version >= _FLEXIBLE_FROM)
         self._head = b""
         """The bytes that precede the name in a topic entry without an error."""
-        self._kinds: Final[list[tuple[bytes, TopicSettings]]] = []
+        self._variants: Final[list[tuple[bytes, TopicSettings]]] = []
         """The distinct byte sequences seen after topic names, each with its decoded settings."""
         self._response: Final = TopicSettingsResponse({}, {})
 
@@ -87,13 +87,13 @@ class _Walk:
         wire = self._wire
         wire.int32()  # throttle time
         for _ in range(wire.array_length(item_bytes=6)):
-            if not self._pass_known():
-                self._read()
+            if not self._read_cached_topic():
+                self._read_topic()
         wire.tags()
         wire.end()
         return self._response
 
-    def _pass_known(self) -> bool:
+    def _read_cached_topic(self) -> bool:
         """Consume the next topic if its settings match an earlier topic's, and return whether they did."""
         wire, data, head = self._wire, self._wire.data, self._head
         if not head or not data.startswith(head, wire.position):
@@ -105,14 +105,14 @@ class _Walk:
         else:
             length, start = int.from_bytes(data[start : start + 2], "big"), start + 2
         end = start + length
-        for kind, settings in self._kinds:
-            if data.startswith(kind, end):
+        for variant, settings in self._variants:
+            if data.startswith(variant, end):
                 self._response.settings[data[start:end].decode()] = settings
-                wire.position = end + len(kind)
+                wire.position = end + len(variant)
                 return True
         return False
 
-    def _read(self) -> None:
+    def _read_topic(self) -> None:
         """Decode the next topic in full, and cache its settings for later topics."""
         wire, start = self._wire, self._wire.position
         code, message = wire.int16(), wire.nullable_string()
@@ -120,7 +120,7 @@ class _Walk:
         head = wire.data[start : wire.position]
         name = wire.string()
         end = wire.position
-        texts = dict(self._value() for _ in range(wire.array_length(item_bytes=5)))
+        texts = dict(self._read_config() for _ in range(wire.array_length(item_bytes=5)))
         wire.tags()
         if code:
             self._response.refusals[name] = refusal(code, message, needs=f"DescribeConfigs on topic {name}")
@@ -128,10 +128,10 @@ class _Walk:
         settings = topic_settings({key: text for key, text in texts.items() if text is not None})
         self._response.settings[name] = settings
         self._head = head
-        if len(self._kinds) < _KINDS:
-            self._kinds.append((wire.data[end : wire.position], settings))
+        if len(self._variants) < _MAX_CACHED_VARIANTS:
+            self._variants.append((wire.data[end : wire.position], settings))
 
-    def _value(self) -> tuple[str, str | None]:
+    def _read_config(self) -> tuple[str, str | None]:
         """Read one config entry, and return its name and value."""
         wire = self._wire
         name, text = wire.string(), wire.nullable_string()
@@ -148,10 +148,10 @@ class _Walk:
         return name, text
 
 
-def _length(count: int, *, is_flexible: bool) -> bytes:
+def _encode_array_length(count: int, *, is_flexible: bool) -> bytes:
     return uvarint_bytes(count + 1) if is_flexible else struct.pack(">i", count)
 
 
-def _text(text: str, *, is_flexible: bool) -> bytes:
+def _encode_string(text: str, *, is_flexible: bool) -> bytes:
     data = text.encode()
     return (uvarint_bytes(len(data) + 1) if is_flexible else struct.pack(">h", len(data))) + data
