@@ -25,17 +25,17 @@ _AFTER_AUTHORIZATION: Final = frozenset({
 
 @frozen
 class Transaction:
-    """What the coordinator keeps of one transactional id."""
+    """The coordinator's state for one transactional ID."""
 
     transactional_id: str
     producer_id: int
     producer_epoch: int
     state: str
-    """In Kafka's own words: Ongoing, PrepareCommit, …"""
+    """Kafka's name for the state, such as Ongoing or PrepareCommit."""
     timeout_s: float
-    """After this long the coordinator aborts it."""
+    """The time after which the coordinator aborts the transaction."""
     started_at: float | None
-    """Seconds since the epoch; None: none is open."""
+    """The start time in seconds since the epoch, or None if no transaction is open."""
     partitions: frozenset[tuple[str, int]] = frozenset()
     """The partitions that still await a marker. Kafka omits topics that the principal may not describe."""
 
@@ -51,7 +51,7 @@ async def transactions_of(links: Iterable[Link], producers: Collection[int]) -> 
 
 
 async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str, ...]:
-    """Those that have these producer ids now; only those that the principal may Describe."""
+    """Return the transactional IDs that currently use these producer IDs and that the principal may describe."""
     request = {
         "state_filters": [],
         "producer_id_filters": sorted(producers),
@@ -64,7 +64,7 @@ async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str
 
 
 async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transaction, ...]:
-    """Describe the IDs, skipping those that have expired. Raises AdapterError for any other error."""
+    """Describe these transactional IDs, skipping those that have expired. Raises AdapterError for any other error."""
     if not ids:
         return ()
     response = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
@@ -87,7 +87,10 @@ async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transac
 
 
 async def may_describe(link: Link, ids: Sequence[str]) -> bool:
-    """Check whether the principal may describe all of these IDs, which need not exist. Any broker can be queried."""
+    """Return whether the principal may describe all of these transactional IDs.
+
+    The IDs need not exist, and any broker can be queried.
+    """
     if not ids:
         return True
     response = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
@@ -100,4 +103,5 @@ async def may_describe(link: Link, ids: Sequence[str]) -> bool:
 
 
 def _check(code: int) -> None:
+    """Raise the exception for a transaction coordinator's error code, unless the code is 0."""
     check(code, _MESSAGES.get(code), needs=_NEEDS)

@@ -1,4 +1,4 @@
-"""UnregisterBroker (64, KRaft): the controllers forget a broker."""
+"""UnregisterBroker (64): removes a broker's registration from a KRaft cluster."""
 
 from __future__ import annotations
 
@@ -8,5 +8,5 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 
 
 async def unregister_broker(link: Link, broker_id: int) -> ChangeResult:
-    """NotSupported by brokers that keep their metadata in ZooKeeper."""
+    """Unregister a broker. Raises NotSupported in ZooKeeper mode."""
     return ChangeResult.by(await exchange(link, ApiKey.UNREGISTER_BROKER, {"broker_id": broker_id}))

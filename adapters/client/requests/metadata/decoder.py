@@ -1,4 +1,4 @@
-"""Metadata answers to what changed: a topic whose bytes are as they were in the last answer is not decoded again."""
+"""Decodes Metadata responses into changes. A topic whose bytes match the previous response is not decoded again."""
 
 from __future__ import annotations
 
@@ -24,53 +24,56 @@ __all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "in_steps", "top
 OnPart = Callable[[Sequence[TopicState]], None]
 
 _RUN: Final = 1024
-"""Unchanged topics between two looks at the clock."""
+"""The number of unchanged topics to process between checks of the time budget."""
 _CHANGED_AT_ONCE: Final = 64
-"""Changed ones."""
+"""The number of changed topics to process between checks of the time budget."""
 _DOUBTED: Final = b"\x7f\xff"
-"""Stands for the error code of a topic that is to be told of again: no response has it."""
+"""An error code that no response has. It overwrites a cached topic's code, so that the topic counts as changed."""
 
 
 @frozen
 class WholeMetadata:
-    """What a response about all topics told."""
+    """A decoded Metadata response for all topics, expressed as changes since the previous one."""
 
     header: MetadataHeader
     changed: list[TopicState]
-    """Topics that are new or differ from the last whole response, in no order."""
+    """The topics that are new or differ from the previous full response, in no particular order."""
     removed: list[str]
     topic_errors: Mapping[str, int]
-    """Codes of topics that the broker named without telling of them; they count neither as changed nor as removed."""
+    """The error codes of topics that the broker listed without data. They count as neither changed nor removed."""
     partition_errors: Mapping[int, int]
-    """Code to number of partitions in the cluster, without LEADER_NOT_AVAILABLE, which is a row without a leader."""
+    """The number of partitions by error code, except LEADER_NOT_AVAILABLE, which appears as a leaderless row."""
     topic_count: int
 
 
 @frozen
 class NamedMetadata:
-    """What a response about named topics told."""
+    """A decoded Metadata response for specific topics."""
 
     header: MetadataHeader
     topics: list[TopicState]
     topic_errors: Mapping[str, int]
-    """UNKNOWN_TOPIC_OR_PARTITION: there is none. TOPIC_AUTHORIZATION_FAILED: it may not be seen."""
+    """The error codes by topic: UNKNOWN_TOPIC_OR_PARTITION if it is missing, TOPIC_AUTHORIZATION_FAILED if hidden."""
     partition_errors: Mapping[int, int]
     operations: Mapping[str, frozenset[AclOperation]]
-    """What the principal may do with a topic, where that was asked for and told."""
+    """The principal's authorized operations by topic, if they were requested and reported."""
 
 
 @dataclass(slots=True)
 class _Kept:
-    """The topics of the last whole response."""
+    """The raw topic entries and errors of the previous full Metadata response."""
 
     layout: Layout | None
     topics: list[bytes]
-    """As they were on the wire, in the order of the response."""
+    """The topics' wire bytes, in response order."""
     troubles: dict[bytes, TopicProblem]
 
 
 class MetadataDecoder:
-    """Decodes the responses of one cluster, one at a time; nothing changes until a response was read to its end."""
+    """A decoder for one cluster's Metadata responses, which caches the last full response to detect changes.
+
+    Decode one response at a time. The cache changes only after a response has been read to its end.
+    """
 
     def __init__(self) -> None:
         self._kept = _Kept(None, [], {})
@@ -78,17 +81,18 @@ class MetadataDecoder:
         self._doubted: set[bytes] = set()
 
     def doubt(self, names: Iterable[str]) -> None:
-        """Make the next whole response tell of these topics, changed or not: somebody else told of them meanwhile."""
+        """Make the next full response report these topics as changed, because another source updated them meanwhile."""
         self._doubted.update(name.encode() for name in names)
 
     def forget(self) -> None:
-        """Make the next whole response tell of every topic; what is gone by then is not told as removed."""
+        """Make the next full response report every topic. Topics deleted by then are not reported as removed."""
         self._kept = _Kept(None, [], {})
 
     def whole(self, raw: RawMetadata, on_part: OnPart | None = None) -> Steps[WholeMetadata]:
-        """Decode a response about all topics. ProtocolError; RequestError for an error of the whole response.
+        """Incrementally decode a response for all topics, and return the changes since the previous one.
 
-        `on_part` hears of topics that changed while the rest is still being read.
+        `on_part` receives changed topics while the rest is still being read. Raises ProtocolError, or
+        RequestError for a top-level error.
         """
         with decoding("Metadata"):
             if self._doubted:
@@ -101,23 +105,24 @@ class MetadataDecoder:
         return response
 
     def named(self, raw: RawMetadata) -> Steps[NamedMetadata]:
-        """Decode a response about named topics; what is kept of the last whole response is not touched."""
+        """Incrementally decode a response for specific topics, without affecting the cached full response."""
         with decoding("Metadata"):
             return (yield from _named(raw, self._regions_of(raw.version)))
 
     def _regions_of(self, version: int) -> Regions:
+        """Return the cache of decoded replica arrays for this Metadata version."""
         layout = layout_of(version)
         return self._regions.setdefault(layout, Regions(layout))
 
 
 class _Walk:
-    """One whole response, topic by topic, beside the topics that are kept."""
+    """One pass over a full Metadata response that compares each topic with the cache and decodes the changed ones."""
 
     def __init__(self, raw: RawMetadata, kept: _Kept, regions: Regions, on_part: OnPart | None) -> None:
         layout = layout_of(raw.version)
         self._on_part: Final = on_part
         self._published = 0
-        """States that `on_part` has heard of."""
+        """The number of topic states already passed to `on_part`."""
         self._data: Final = raw.data
         self._layout: Final = layout
         self._pace: Final = StepPace()
@@ -128,12 +133,13 @@ class _Walk:
         self._needs_index = False
         self._index: dict[bytes, int] | None = None
         self._expected = 0
-        """The kept topic that probably comes next."""
+        """The index of the cached topic that probably comes next."""
         self._troubles: dict[bytes, TopicProblem] = {}
         self._order: Final[list[bytes]] = []
         self._changed: Final[set[bytes]] = set()
 
     def run(self) -> Steps[WholeMetadata]:
+        """Incrementally read the whole response, and return the changes."""
         wire = WireReader(self._data, is_flexible=self._layout.is_flexible)
         header = read_header(wire, self._layout)
         count = wire.array_length(item_bytes=7)
@@ -168,17 +174,18 @@ class _Walk:
         )
 
     def _flush(self) -> Steps[None]:
+        """Finish decoding the pending topics, and pass the new states to `on_part`."""
         yield from self._reader.flush()
         if self._on_part is not None:
             self._on_part(self._reader.states[self._published :])
             self._published = len(self._reader.states)
 
     def kept(self) -> _Kept:
-        """What to keep, once `run` is over."""
+        """Return the cache for the next response. Call this after `run` has finished."""
         return _Kept(self._layout, self._order, self._troubles)
 
     def _pass_unchanged(self, position: int, most: int) -> tuple[int, int]:
-        """The position after the topics that are as they were and in the same order, and how many they are."""
+        """Skip up to `limit` topics that match the cache in order, and return the new position and their count."""
         if not self._is_comparable:
             return position, 0
         first, starts_with = self._expected, self._data.startswith
@@ -195,13 +202,13 @@ class _Walk:
         return position, same
 
     def _expects(self, position: int) -> bool:
-        """Whether the kept topic that probably comes next is here as it was."""
+        """Return whether the next expected cached topic appears unchanged at this position."""
         if not self._is_comparable or self._expected >= len(self._old.topics):
             return False
         return self._data.startswith(self._old.topics[self._expected], position)
 
     def _read_quickly(self, position: int) -> int | None:
-        """The position after this topic; None: read it slowly."""
+        """Read one topic without yielding, and return the position after it, or None if it needs the slow path."""
         head = topic_head(self._data, position, self._layout)
         topics, place = self._old.topics, self._expected
         if place >= len(topics) or self._name_of(topics[place]) != head.name:
@@ -222,6 +229,7 @@ class _Walk:
         return end
 
     def _read_slowly(self, position: int) -> Steps[int]:
+        """Incrementally read a topic that needs the name index or per-partition decoding, and return its end."""
         if self._needs_index and self._index is None:
             yield from self._make_index()
             end = self._read_quickly(position)
@@ -233,13 +241,14 @@ class _Walk:
         return end
 
     def _note(self, name: bytes, position: int, end: int) -> None:
+        """Mark a topic as changed and cache its bytes. Raises ValueError if it appears twice."""
         if name in self._changed:
             raise ValueError("a topic appears twice")
         self._order.append(self._data[position:end])
         self._changed.add(name)
 
     def _make_index(self) -> Steps[None]:
-        """Find kept topics by name from now on: this response's order is another one."""
+        """Incrementally index the cached topics by name, because this response lists them in a different order."""
         index: dict[bytes, int] = {}
         for place, topic in enumerate(self._old.topics):
             index[self._name_of(topic)] = place
@@ -249,10 +258,12 @@ class _Walk:
         self._index = index
 
     def _name_of(self, topic: bytes) -> bytes:
+        """Return the name in a cached topic's wire bytes."""
         assert self._old.layout is not None
         return topic_head(topic, 0, self._old.layout).name
 
     def _removed(self) -> Steps[list[bytes]]:
+        """Incrementally collect the names of the cached topics that this response does not contain."""
         removed: list[bytes] = []
         place = self._seen.find(0)
         while place >= 0:
@@ -264,7 +275,7 @@ class _Walk:
         return removed
 
     def _standing_troubles(self, removed: list[bytes]) -> dict[bytes, TopicProblem]:
-        """Those of topics that did not change stand."""
+        """Return this response's topic errors together with the cached errors of unchanged topics."""
         troubles = dict(self._old.troubles)
         for name in (*self._changed, *removed) if troubles else ():
             troubles.pop(name, None)
@@ -272,7 +283,7 @@ class _Walk:
 
 
 def _mark(kept: _Kept, doubted: set[bytes]) -> Steps[None]:
-    """Let what is kept of these topics be like no response."""
+    """Incrementally alter the cached bytes of these topics, so that they match no response."""
     layout, pace = kept.layout, StepPace()
     for place, topic in enumerate(kept.topics):
         if layout is not None and topic_head(topic, 0, layout).name in doubted:
@@ -283,13 +294,19 @@ def _mark(kept: _Kept, doubted: set[bytes]) -> Steps[None]:
 
 
 def _check_is_up(header: MetadataHeader, *, has_topics: bool) -> None:
-    """A broker that is only starting knows of nothing for a moment, not even of itself (KAFKA-7924)."""
+    """Raise NoResponseError if the response lists neither brokers nor topics.
+
+    A broker that is still starting briefly knows nothing, not even itself (KAFKA-7924).
+    """
     if not header.brokers and not has_topics:
         raise NoResponseError("the broker is still starting")
 
 
 def topics_part(raw: RawMetadata) -> bytes:
-    """A response without what comes before the topics: on KRaft each one names another broker as the controller."""
+    """Return the response's bytes from the topics on.
+
+    The header is unstable, because in KRaft mode each response names a different broker as the controller.
+    """
     layout = layout_of(raw.version)
     with decoding("Metadata"):
         wire = WireReader(raw.data, is_flexible=layout.is_flexible)
@@ -298,6 +315,7 @@ def topics_part(raw: RawMetadata) -> bytes:
 
 
 def _named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
+    """Incrementally decode a Metadata response for specific topics."""
     layout, pace = layout_of(raw.version), StepPace()
     wire = WireReader(raw.data, is_flexible=layout.is_flexible)
     header = read_header(wire, layout)
@@ -317,6 +335,7 @@ def _named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
 
 
 def _errors(troubles: Mapping[bytes, TopicProblem]) -> tuple[dict[str, int], dict[int, int]]:
+    """Return the error code of each failed topic, and the number of partitions with each error code."""
     partition_errors: Counter[int] = Counter()
     for trouble in troubles.values():
         partition_errors.update(trouble.partition_errors)

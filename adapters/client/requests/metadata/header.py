@@ -1,4 +1,4 @@
-"""What a Metadata response tells besides topics: brokers, cluster id, controller."""
+"""The parts of a Metadata response other than topics: brokers, cluster ID and controller."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.frozen import frozen
 
 @frozen
 class MetadataBroker:
-    """An active broker and where it says that it listens."""
+    """A live broker and its advertised address."""
 
     id: int
     host: str
@@ -23,19 +23,19 @@ class MetadataBroker:
 
 @frozen
 class MetadataHeader:
-    """The fields of the whole response."""
+    """The top-level fields of a Metadata response."""
 
     brokers: tuple[MetadataBroker, ...]
     cluster_id: str | None
     controller_id: int | None
-    """In ZooKeeper mode the controller; in KRaft mode any live broker, which means nothing."""
+    """The controller in ZooKeeper mode. In KRaft mode it is an arbitrary live broker, and means nothing."""
     throttle_ms: int
     cluster_operations: frozenset[AclOperation] | None = None
-    """Versions 8 to 10, where asked for."""
+    """The principal's authorized operations on the cluster, if requested (versions 8 to 10)."""
 
 
 def read_header(wire: WireReader, layout: Layout) -> MetadataHeader:
-    """Read up to the topics."""
+    """Read the fields that precede the topics in a Metadata response."""
     throttle_ms = wire.int32() if layout.has_throttle else 0
     brokers = []
     for _ in range(wire.array_length(item_bytes=10)):
@@ -50,7 +50,7 @@ def read_header(wire: WireReader, layout: Layout) -> MetadataHeader:
 
 
 def read_trailer(wire: WireReader, layout: Layout, header: MetadataHeader) -> MetadataHeader:
-    """Read what comes after the topics, to the end; RequestError for an error of the whole response."""
+    """Read the fields after the topics, and return the completed header. Raises RequestError for a top-level error."""
     if layout.has_cluster_operations:
         header = replace(header, cluster_operations=operations_of(wire.int32()))
     code = wire.int16() if layout.has_error else 0

@@ -1,6 +1,6 @@
-"""Where the fields of a Metadata response lie, for versions 1 to 13.
+"""The byte layout of a Metadata response, for versions 1 to 13.
 
-Source: MetadataResponse.json of Kafka 4.4; version 0 lacks the controller and is never asked for.
+Source: MetadataResponse.json of Kafka 4.4. Version 0 lacks the controller and is never requested.
 """
 
 from __future__ import annotations
@@ -22,13 +22,13 @@ _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")
 _NO_ID: Final = bytes(16)
 _REMEMBERED_PARTITIONS: Final = 256
-"""Most topics have no more; what is compared with is made anew for larger ones."""
+"""The largest partition count whose comparison pattern is cached. Most topics are smaller."""
 _UNPACKED_AT_ONCE: Final = 256
 
 
 @frozen
 class Layout:
-    """Which fields a version has."""
+    """The fields and sizes of one version of the Metadata response."""
 
     version: int
     is_flexible: bool
@@ -42,18 +42,18 @@ class Layout:
     has_error: bool
 
     partition_head: int
-    """Bytes of a partition before its replicas: error code, index, leader, leader epoch."""
+    """The size of a partition's fields before its replicas: error code, index, leader and leader epoch."""
     array_count: int
     """How many arrays a partition has: replicas, ISR, offline replicas."""
     least_partition: int
-    """Bytes of a partition without any replica."""
+    """The size of a partition entry without any replicas."""
     plain_end: bytes
-    """What follows a topic's partitions when no operations are told and there are no tagged fields."""
+    """The bytes after a topic's partitions if it has no authorized operations and no tagged fields."""
 
 
 @lru_cache(maxsize=16)
 def layout_of(version: int) -> Layout:
-    """ValueError for a version that is not read."""
+    """Return the layout of a Metadata version. Raises ValueError if the version is unsupported."""
     if not LOWEST <= version <= HIGHEST:
         raise ValueError(f"Metadata version {version}")
     is_flexible = version >= 9
@@ -90,7 +90,10 @@ class TopicHead(NamedTuple):
 
 
 def topic_head(data: bytes, position: int, layout: Layout) -> TopicHead:
-    """The head of the topic at this position, whose partitions can be there as far as their number tells."""
+    """Read the fields of the topic at this position, up to its partitions.
+
+    Raises ValueError if the declared number of partitions cannot fit in the remaining data.
+    """
     if not layout.is_flexible:
         return _legacy_head(data, position, layout)
     error = 0
@@ -123,6 +126,7 @@ def topic_head(data: bytes, position: int, layout: Layout) -> TopicHead:
 
 
 def _legacy_head(data: bytes, position: int, layout: Layout) -> TopicHead:
+    """Read a topic's fields before its partitions, in a non-flexible version."""
     error, length = _LEGACY_HEAD.unpack_from(data, position)
     if length < 0:
         raise ValueError("a topic has no name")
@@ -136,7 +140,7 @@ def _legacy_head(data: bytes, position: int, layout: Layout) -> TopicHead:
 
 
 def topic_end(data: bytes, position: int, layout: Layout) -> tuple[int | None, int]:
-    """The authorised operations that follow a topic's partitions, where told, and where the topic ends."""
+    """Read the fields after a topic's partitions, and return its authorized operations, if any, and its end."""
     plain = layout.plain_end
     if data[position : position + len(plain)] == plain:
         return None, position + len(plain)
@@ -152,10 +156,11 @@ def topic_end(data: bytes, position: int, layout: Layout) -> tuple[int | None, i
 
 
 class PartitionsShape:
-    """Partitions without an error, without tags, and with this many replicas, ISR and offline replicas: all as long.
+    """The fixed byte layout of partitions with the same numbers of replicas, ISR members and offline replicas.
 
-    A replica that left the ISR with its broker is among the offline ones: the partition is as long as before. If
-    `is_loose`, only the length is the same, and who uses it has to look whether the arrays fill it.
+    It applies only to partitions without an error or tagged fields. A replica that left the ISR with its broker
+    is listed as offline, so the partition keeps its length. With `is_loose`, only the length must be equal, and
+    the caller must check that the arrays fill it.
     """
 
     __slots__ = ("_expected", "_fixed", "_forms", "_places", "_region", "arrays", "is_loose", "stride")
@@ -176,7 +181,7 @@ class PartitionsShape:
             position += 1
         self.is_loose: Final = is_loose
         self.arrays: Final = tuple(arrays)
-        """Where the brokers of each array begin, and how many they are."""
+        """The start position and number of broker IDs of each array."""
         self.stride: Final = position
         self._region: Final = f"{head}x{end - head}s{position - end}x"
         self._forms: Final[dict[int, struct.Struct]] = {}
@@ -185,9 +190,10 @@ class PartitionsShape:
         self._expected: Final[dict[int, bytes]] = {}
 
     def fits(self, block: bytes, partitions: int) -> bool:
-        """Whether the block is this many partitions of this shape.
+        """Return whether the block consists of exactly this many partitions of this shape.
 
-        By induction: the first has this length, so the second starts where its counts are looked for, and so on.
+        This holds by induction: the first partition has the expected length, so the second starts where its
+        counts are checked, and so on.
         """
         stride = self.stride
         if len(block) != partitions * stride:  # The response ends earlier, so some partitions are shorter.
@@ -200,7 +206,7 @@ class PartitionsShape:
         return b"".join([block[place::stride] for place in self._places]) == expected
 
     def regions(self, block: bytes, partitions: int) -> Sequence[bytes]:
-        """The arrays with their counts, cut out of each partition."""
+        """Return the bytes of each partition's replica arrays, including their counts."""
         parts: list[bytes] = []
         for start in range(0, partitions, _UNPACKED_AT_ONCE):
             size = min(_UNPACKED_AT_ONCE, partitions - start)
@@ -213,11 +219,12 @@ class PartitionsShape:
 
 @lru_cache(maxsize=4096)
 def _shape(layout: Layout, sizes: tuple[int, ...], *, is_loose: bool) -> PartitionsShape:
+    """Return the shared `PartitionsShape` for these array sizes."""
     return PartitionsShape(layout, sizes, is_loose=is_loose)
 
 
 def shape_at(data: bytes, position: int, layout: Layout, *, is_loose: bool = False) -> PartitionsShape | None:
-    """The shape of the partition at this position; None when a count does not fit in one byte."""
+    """Return the shape of the partition at this position, or None if an array count does not fit in one byte."""
     position += layout.partition_head
     sizes = []
     for _ in range(layout.array_count):

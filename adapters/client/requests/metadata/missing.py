@@ -1,4 +1,4 @@
-"""Topics that a response about all of them left out: gone, or not to be described by this principal."""
+"""Determines whether topics that a full Metadata response omitted were deleted or are hidden by ACLs."""
 
 from __future__ import annotations
 
@@ -13,14 +13,20 @@ from ktui.adapters.client.requests.metadata.request import fetch_metadata
 
 @dataclass(slots=True)
 class MissingNames:
-    """Names that a response about all topics left out. Of the others nothing is known yet."""
+    """The topics omitted from a full Metadata response, split into deleted (`gone`) and unauthorized (`hidden`).
+
+    Nothing is known yet about a name that is in neither list.
+    """
 
     gone: list[str] = field(default_factory=list)
     hidden: list[str] = field(default_factory=list)
 
 
 async def missing_names(link: Link, names: Sequence[str]) -> MissingNames:
-    """Which they are, by asking for them. Where no topic may be described, those that are gone are hidden as well."""
+    """Request these topics by name to learn which were deleted and which are hidden by ACLs.
+
+    If the principal may describe no topic, deleted topics also appear as hidden.
+    """
     found = MissingNames()
     raw = await fetch_metadata(link, names)
     for name, code in (await in_steps(MetadataDecoder().named(raw))).topic_errors.items():

@@ -1,4 +1,4 @@
-"""Asking for Metadata (api key 3), in a way that can never create a topic."""
+"""Sends Metadata (3) requests that can never auto-create a topic."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from ktui.frozen import frozen
 
 API_KEY: Final = 3
 _NAMES_FROM: Final = 4
-"""The first version in which a broker can be told not to create the topics that are named."""
+"""The first version in which a request can forbid the auto-creation of the topics that it names."""
 _NO_ID: Final = bytes(16)
 _NO_TAGS: Final = b"\0"
 
 
 @frozen
 class RawMetadata:
-    """A response that is not decoded yet."""
+    """An undecoded Metadata response and its version."""
 
     version: int
     data: bytes
@@ -32,7 +32,7 @@ class RawMetadata:
 async def fetch_metadata(
     link: Link, topics: Sequence[str] | None, *, include_operations: bool = False
 ) -> RawMetadata:
-    """Ask for all topics (None), no topic but the brokers (empty), or these topics."""
+    """Request metadata for these topics, for all topics if None, or only for the brokers if empty."""
     offered = (await link.versions()).get(API_KEY)
     if offered is None:
         raise refusal(ErrorCode.MISMATCHED_ENDPOINT_TYPE, "the node is a controller, not a broker")
@@ -48,7 +48,10 @@ async def fetch_metadata(
 
 
 def encode_metadata(version: int, topics: Sequence[str] | None, *, include_operations: bool = False) -> bytes:
-    """The body of a request. NotSupported for named topics below version 4, where a broker might create them."""
+    """Encode the body of a Metadata request.
+
+    Raises NotSupported for named topics below version 4, where the broker might auto-create them.
+    """
     if topics and version < _NAMES_FROM:
         raise NotSupported(
             f"requesting metadata by topic name requires Metadata version {_NAMES_FROM}, because older "
@@ -76,6 +79,7 @@ def encode_metadata(version: int, topics: Sequence[str] | None, *, include_opera
 
 
 def _array_length(length: int | None, *, is_flexible: bool) -> bytes:
+    """Encode an array's length, or null for None."""
     if is_flexible:
         return uvarint_bytes(0 if length is None else length + 1)
     return struct.pack(">i", -1 if length is None else length)

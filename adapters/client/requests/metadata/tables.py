@@ -1,4 +1,4 @@
-"""From partitions on the wire to tables: columns cut out of many partitions at once where they are all as long."""
+"""Converts partitions from wire format to column tables, many at a time where they have the same length."""
 
 from __future__ import annotations
 
@@ -26,28 +26,29 @@ from ktui.adapters.cluster.replica_sets import (
 
 WIDTH: Final = 4
 MAX_INDEX: Final = 1_000_000
-"""No topic has more partitions; a higher index is a broken answer."""
+"""The highest plausible partition index. A higher one means that the response is corrupt."""
 
 _REMEMBERED_REGIONS: Final = 100_000
 _REMEMBERED_PARTITIONS: Final = 256
-"""Orders of larger topics are worked out each time."""
+"""The largest partition count whose sort order is cached."""
 _MINUS_ONE: Final = array("i", [-1]).tobytes()
 _SHORT: Final = -4
-"""Stands in the place of the broker that should lead where the ISR is short."""
+"""The marker that replaces the expected leader if the ISR is smaller than the replica set."""
 _SHORT_BYTES: Final = array("i", [_SHORT]).tobytes()
 _NOBODY_BYTES: Final = array("i", [NOBODY]).tobytes()
 _SETS: Final = 3
-"""Replicas, ISR, offline replicas."""
+"""The number of replica sets per partition: replicas, ISR and offline replicas."""
 _NUMBERS: Final = struct.Struct("=iiii")
-"""These, and who leads if all is well."""
+"""The three replica set numbers, followed by the expected leader of a healthy partition."""
 _INT32: Final = struct.Struct(">i")
 _UNKNOWN: Final = {Column.LEADER: NOT_LOADED, Column.LEADER_EPOCH: NOT_LOADED, Column.VERSION: -1}
 
 
 class Regions(dict[bytes, bytes]):
-    """The arrays of a partition as they are on the wire, to native int32: their replica sets, and who should lead.
+    """A cache from a partition's raw replica arrays to its replica set numbers and expected leader, as native int32.
 
-    That is the first replica, NOBODY where that alone does not say that all is well, or `_SHORT`.
+    The expected leader is the first replica. It is `_UNDER_REPLICATED` if the ISR is short, and NOBODY if the
+    leader alone cannot show that the partition is healthy.
     """
 
     def __init__(self, layout: Layout) -> None:
@@ -55,15 +56,17 @@ class Regions(dict[bytes, bytes]):
         self._layout = layout
 
     def __missing__(self, region: bytes) -> bytes:
+        """Decode and cache a region that is not cached yet."""
         value, _ = self._read(region)
         self._keep(region, value)
         return value
 
     def are_whole(self, regions: Sequence[bytes]) -> bool:
-        """Whether each of these bytes is the arrays of a partition and nothing else; only such ones are kept here."""
+        """Return whether each region holds exactly the arrays of one partition. Only such regions are cached."""
         return all(map(self.__contains__, regions)) or all(map(self._is_whole, regions))
 
     def _is_whole(self, region: bytes) -> bool:
+        """Return whether the region holds exactly the arrays of one partition, and cache it if so."""
         if region in self:
             return True
         try:
@@ -75,12 +78,13 @@ class Regions(dict[bytes, bytes]):
         return end == len(region)
 
     def _keep(self, region: bytes, value: bytes) -> None:
+        """Cache a decoded region, clearing the cache first if it is full."""
         if len(self) >= _REMEMBERED_REGIONS:
             self.clear()
         self[region] = value
 
     def _read(self, region: bytes) -> tuple[bytes, int]:
-        """The numbers, and where the arrays end."""
+        """Return a region's packed replica set numbers and expected leader, and the position where its arrays end."""
         position, numbers = 0, [EMPTY, EMPTY, EMPTY]
         for which in range(self._layout.array_count):
             if self._layout.is_flexible:
@@ -100,13 +104,13 @@ class Regions(dict[bytes, bytes]):
         return _NUMBERS.pack(*numbers, expected), position
 
     def columns(self, regions: Iterable[bytes]) -> list[bytes]:
-        """The replica sets, ISRs and offline replicas of partitions as columns, and who leads if all is well."""
+        """Return four int32 columns for these partitions: replicas, ISR, offline replicas and expected leader."""
         numbers = memoryview(b"".join(map(self.__getitem__, regions))).cast("i")
         return [numbers[which :: _SETS + 1].tobytes() for which in range(_SETS + 1)]
 
 
 class Columns:
-    """Columns of native int32 over partitions, one after another."""
+    """Native int32 columns that accumulate the partitions of consecutive topics."""
 
     __slots__ = ("_columns", "_layout", "_regions")
 
@@ -114,10 +118,10 @@ class Columns:
         self._layout: Final = layout
         self._regions: Final = regions
         self._columns: list[bytes] = []
-        """Who leads if all is well, the indexes, and then the columns of a table."""
+        """The expected leaders, the partition indexes, and then the columns of a table."""
 
     def add(self, block: bytes, shape: PartitionsShape) -> None:
-        """Append partitions of one shape; at most some ten thousand, as other threads wait meanwhile."""
+        """Append partitions of one shape. Pass at most a few tens of thousands, because this holds the GIL."""
         stride = shape.stride
         partitions = len(block) // stride
         unknown = _MINUS_ONE * partitions
@@ -133,9 +137,9 @@ class Columns:
         self._columns = [*map(bytes.__add__, self._columns, added)] if self._columns else added
 
     def table(self, first: int, partitions: int) -> tuple[bytes, Standing | None]:
-        """The table of the topic whose partitions start at this place, and what is seen at once of its standing.
+        """Return the table of the topic whose partitions start at row `first`, and its health if that is obvious.
 
-        ValueError for impossible indexes.
+        Raises ValueError for invalid partition indexes.
         """
         start, end = WIDTH * first, WIDTH * (first + partitions)
         expected, indexes, *parts = [column[start:end] for column in self._columns]
@@ -150,7 +154,7 @@ class Columns:
 
 
 def _sets_in(block: bytes, shape: PartitionsShape) -> list[bytes] | None:
-    """What `Regions.columns` gives, made of whole columns; None: they have to be looked up one by one."""
+    """Compute the result of `Regions.columns` from whole columns, or return None if each row needs a lookup."""
     if shape.is_loose:
         return None
     columns = [numbers_in(block, place, shape.stride, size) for place, size in shape.arrays]
@@ -169,7 +173,7 @@ def _sets_in(block: bytes, shape: PartitionsShape) -> list[bytes] | None:
 
 
 def big_endian_column(block: bytes, offset: int, stride: int) -> bytes:
-    """The big-endian int32 at this offset of each row, as native ones."""
+    """Extract the big-endian int32 at this offset of each row, and return them as native int32."""
     native = bytearray(WIDTH * (len(block) // stride))
     for place in range(WIDTH):
         to = WIDTH - 1 - place if sys.byteorder == "little" else place
@@ -178,7 +182,7 @@ def big_endian_column(block: bytes, offset: int, stride: int) -> bytes:
 
 
 def in_order(indexes: bytes, columns: Sequence[array[int]]) -> bytes:
-    """A table from columns in any order of partitions; ValueError when an index is there twice or impossible."""
+    """Pack columns into a table ordered by partition index. Raises ValueError for a duplicate or invalid index."""
     if indexes == ascending(len(indexes) // WIDTH):
         return pack(columns)
     is_small = len(indexes) <= WIDTH * _REMEMBERED_PARTITIONS
@@ -190,12 +194,15 @@ def in_order(indexes: bytes, columns: Sequence[array[int]]) -> bytes:
 
 @lru_cache(maxsize=1024)
 def _known_permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
-    """Brokers that send partitions unsorted send those of topics of the same size in the same order."""
+    """Return the cached `_permutation` for these indexes.
+
+    Brokers that send partitions unsorted use the same order for all topics of the same size.
+    """
     return _permutation(indexes)
 
 
 def _permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
-    """What picks partitions 0, 1, 2 … from a column; None when some are missing or twice there."""
+    """Return a getter that sorts a column by partition index, or None if an index is missing or duplicated."""
     order = ints(indexes).tolist()
     places = {index: place for place, index in enumerate(order)}
     if len(order) < 2 or len(places) != len(order) or min(places) or max(places) != len(order) - 1:
@@ -204,6 +211,7 @@ def _permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
 
 
 def _with_holes(order: Sequence[int], columns: Sequence[array[int]]) -> bytes:
+    """Build a table in which missing partition indexes are unknown rows. Raises ValueError for invalid indexes."""
     if len(set(order)) != len(order) or min(order) < 0 or max(order) > MAX_INDEX:
         raise ValueError("invalid partition indexes")
     size = max(order) + 1
@@ -217,6 +225,7 @@ def _with_holes(order: Sequence[int], columns: Sequence[array[int]]) -> bytes:
 
 
 def ints(data: bytes) -> array[int]:
+    """Return the bytes as an array of native int32."""
     values = array("i")
     values.frombytes(data)
     return values
@@ -224,5 +233,5 @@ def ints(data: bytes) -> array[int]:
 
 @lru_cache(maxsize=512)
 def ascending(count: int, first: int = 0) -> bytes:
-    """This many numbers from the first one on, as native int32."""
+    """Return `count` consecutive integers starting at `first`, as native int32 bytes."""
     return array("i", range(first, first + count)).tobytes()

@@ -1,4 +1,4 @@
-"""Topics of a Metadata response, one after another, to `TopicState`; errors apart from rows."""
+"""Decodes the topics of a Metadata response into `TopicState` values, and collects their errors separately."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ from ktui.adapters.common.steps import StepPace, Steps
 from ktui.frozen import frozen
 
 _BATCH: Final = 4096
-"""Partitions whose columns are cut at once: long enough to pay, short enough for one step."""
+"""The number of partitions converted to columns at once: enough to be efficient, and few enough for one step."""
 
 _TOPICS_AT_ONCE: Final = 128
-"""Tables made between two looks at the clock."""
+"""The number of tables built between checks of the time budget."""
 _PIECE: Final = 512
-"""Partitions between two looks at the clock."""
+"""The number of partitions read between checks of the time budget."""
 
 _HEAD: Final = struct.Struct(">hiii")
 _HEAD_WITHOUT_EPOCH: Final = struct.Struct(">hii")
@@ -41,15 +41,15 @@ _CODE: Final = itemgetter(0)
 
 @frozen
 class TopicProblem:
-    """What a topic's part of the response reports besides rows."""
+    """The topic-level and partition-level error codes of one topic in a Metadata response."""
 
     topic_error: int
     partition_errors: Mapping[int, int]
-    """Code to number of partitions, without LEADER_NOT_AVAILABLE, which is a row without a leader."""
+    """The number of partitions by error code, except LEADER_NOT_AVAILABLE, which appears as a leaderless row."""
 
 
 class _Batch:
-    """Topics of one shape that wait for their columns."""
+    """Topics of one partition shape that are waiting to be converted to columns."""
 
     __slots__ = ("blocks", "heads")
 
@@ -59,9 +59,10 @@ class _Batch:
 
 
 class TopicReader:
-    """Reads topics at given positions; `states`, `troubles` and `operations` fill as it goes.
+    """A decoder for the topic entries of one Metadata response.
 
-    Topics whose partitions are all as long wait for `flush`, which cuts the columns of many at once.
+    It fills `states`, `troubles` (the errors) and `operations`. Topics whose partitions all have the same
+    length wait for `flush`, which converts many of them to columns at once.
     """
 
     def __init__(self, data: bytes, layout: Layout, regions: Regions, pace: StepPace) -> None:
@@ -79,11 +80,14 @@ class TopicReader:
 
     @property
     def is_full(self) -> bool:
-        """Whether it is time to flush."""
+        """Whether enough partitions are pending that `flush` should be called."""
         return self._waiting >= _BATCH
 
     def read_uniform(self, head: TopicHead) -> int | None:
-        """Put a topic whose partitions are all as long aside for `flush`; where it ends. None: use `read_mixed`."""
+        """Queue a topic whose partitions all have the same length for `flush`, and return its end position.
+
+        Return None if the topic needs `read_mixed` instead.
+        """
         partitions, data = head.partitions, self._data
         if head.error or not partitions:
             return None
@@ -104,7 +108,7 @@ class TopicReader:
         return self._end(head, end)
 
     def _shape_of(self, head: TopicHead) -> PartitionsShape | None:
-        """That of all partitions of the topic, if they have one."""
+        """Return the shape that all of the topic's partitions share, or None if they differ."""
         if self._shape is not None and self._has_shape(head, self._shape):
             return self._shape
         for is_loose in (False, True):
@@ -115,13 +119,14 @@ class TopicReader:
         return None
 
     def _has_shape(self, head: TopicHead, shape: PartitionsShape) -> bool:
+        """Return whether all of the topic's partitions have this shape."""
         block = self._data[head.first : head.first + head.partitions * shape.stride]
         if not shape.fits(block, head.partitions):
             return False
         return not shape.is_loose or self._regions.are_whole(shape.regions(block, head.partitions))
 
     def read_mixed(self, head: TopicHead) -> Steps[int]:
-        """Read a topic partition by partition; where it ends."""
+        """Incrementally read a topic one partition at a time, and return its end position."""
         mixed: Mixed = yield from mixed_partitions(self._data, head, self._layout, self._pace)
         if head.error:
             self.troubles[head.name] = TopicProblem(head.error, {})
@@ -132,7 +137,7 @@ class TopicReader:
         return self._end(head, mixed.end)
 
     def flush(self) -> Steps[None]:
-        """Make states of the topics that wait."""
+        """Incrementally convert the queued topics and append them to `states`."""
         for shape, batch in self._batches.items():
             columns = Columns(self._layout, self._regions)
             block, piece = b"".join(batch.blocks), _BATCH * shape.stride
@@ -152,31 +157,33 @@ class TopicReader:
         self._waiting = 0
 
     def _add(self, head: TopicHead, table: bytes, standing: Standing | None = None) -> None:
+        """Append the state of a decoded topic to `states`."""
         state = TopicState(head.name.decode(), head.id, head.is_internal, table, standing=standing)
         self.states.append(state)
 
     def _end(self, head: TopicHead, position: int) -> int:
+        """Read the fields after a topic's partitions, store its authorized operations, and return its end position."""
         operations, end = topic_end(self._data, position, self._layout)
         if operations is not None and operations != NOT_TOLD:
             self.operations[head.name.decode()] = operations
         return end
 
 
-# Partitions of one topic, read one by one: with errors, with ISRs of different sizes, in any order.
+# The slow path reads partitions one by one, so they may have errors, ISRs of different sizes, and any order.
 @frozen
 class Mixed:
-    """What was read of one topic."""
+    """The raw partitions of one topic, read one by one because they do not share a shape."""
 
     heads: list[tuple[int, ...]]
-    """Error, index, leader and, where the version has it, leader epoch."""
+    """Each partition's error code, index, leader and, if the version has it, leader epoch."""
     regions: list[bytes]
-    """The arrays with their counts, as they are on the wire."""
+    """Each partition's replica arrays with their counts, in wire format."""
     errors: Mapping[int, int]
-    """Code to number of partitions, without LEADER_NOT_AVAILABLE."""
+    """The number of partitions by error code, except LEADER_NOT_AVAILABLE."""
     end: int
 
     def table(self, numbers: Regions) -> bytes:
-        """The table; ValueError for indexes that cannot be."""
+        """Build the topic's partition table. Raises ValueError for invalid partition indexes."""
         if not self.heads:
             return b""
         codes, indexes, leaders, *epochs = zip(*self.heads, strict=True)
@@ -194,13 +201,13 @@ class Mixed:
 
 
 def _leader(code: int, leader: int) -> int:
-    """Not known, rather than none, when the error is another one than that there is none."""
+    """Return the leader, or NOT_LOADED if it is missing because of an error other than LEADER_NOT_AVAILABLE."""
     is_reported = leader != NO_LEADER or code in (ErrorCode.NONE, ErrorCode.LEADER_NOT_AVAILABLE)
     return leader if is_reported else NOT_LOADED
 
 
 def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPace) -> Steps[Mixed]:
-    """Read the partitions that follow this head."""
+    """Incrementally read the partitions of a topic one by one."""
     heads: list[tuple[int, ...]] = []
     regions: list[bytes] = []
     position, left = head.first, head.partitions
@@ -225,7 +232,10 @@ def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPac
 def _read_flexible(
     data: bytes, position: int, partitions: int, heads: list[tuple[int, ...]], regions: list[bytes]
 ) -> int:
-    """The position after this many partitions (versions from 9 all have an epoch and three arrays)."""
+    """Append the partitions of a flexible version to `heads` and `regions`, and return the position after them.
+
+    All versions from 9 on have a leader epoch and three arrays.
+    """
     unpack_head = _HEAD.unpack_from
     for _ in range(partitions):
         heads.append(unpack_head(data, position))
@@ -246,6 +256,7 @@ def _read_flexible(
 
 
 def _after_arrays(data: bytes, position: int) -> int:
+    """Return the position after a partition's three compact replica arrays."""
     for _ in range(3):
         count, position = uvarint(data, position)
         if not count:
@@ -262,7 +273,7 @@ def _read_legacy(
     regions: list[bytes],
     layout: Layout,
 ) -> int:
-    """The position after this many partitions."""
+    """Append the partitions of a non-flexible version to `heads` and `regions`, and return the position after them."""
     form = _HEAD if layout.has_epoch else _HEAD_WITHOUT_EPOCH
     for _ in range(partitions):
         heads.append(form.unpack_from(data, position))

@@ -1,4 +1,4 @@
-"""Partitions in pieces, where one request for all of them would be too much at once."""
+"""Splits partitions into chunks, for cases where one request for all of them would be too large."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ktui.adapters.client.requests.offsets.wire import OffsetsEntry
 
 
 def in_pieces(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[list[OffsetsEntry]]:
-    """In their order, this many partitions at a time."""
+    """Yield the partitions in order, grouped by topic, in chunks of at most `most` partitions."""
     piece: list[OffsetsEntry] = []
     room = most
     for name, indexes in parts.items():

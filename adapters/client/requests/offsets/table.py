@@ -1,4 +1,4 @@
-"""The response to ListOffsets as columns, read in steps. Source: ListOffsetsResponse.json of Kafka 4.4."""
+"""Incrementally decodes a ListOffsets response into columns. Source: ListOffsetsResponse.json of Kafka 4.4."""
 
 from __future__ import annotations
 
@@ -19,38 +19,38 @@ _INT32: Final = struct.Struct(">i")
 
 @frozen(eq=False)
 class Rows:
-    """What a response says beside the offsets, row by row; the same object as long as it says the same."""
+    """The columns of a ListOffsets response other than the offsets. The object is reused while they stay the same."""
 
     topics: tuple[tuple[str, int, int], ...]
-    """Name, first row and the row after the last; brokers give topics and partitions in any order."""
+    """Each topic's name, first row and exclusive end row. Brokers return topics and partitions in any order."""
     indexes: array[int]
     epochs: array[int]
-    """Leader epochs; -1 before version 4 and beside an error."""
+    """The leader epochs, which are -1 before version 4 and in rows with an error."""
     errors: array[int]
-    """Error codes; 0 is none."""
+    """The error codes, where 0 means no error."""
 
 
 class EndOffsets(NamedTuple):
-    """One answer."""
+    """One decoded ListOffsets response, with a row for each partition."""
 
     rows: Rows
     offsets: Sequence[int]
-    """The offset of the next record by row; means nothing beside an error."""
+    """The offset of the next record in each row. It is meaningless in a row with an error."""
     throttle_ms: int
 
 
 class Decoded(NamedTuple):
-    """A response, and where its entries lie."""
+    """A decoded ListOffsets response, with the byte positions of its entries."""
 
     answer: EndOffsets
     starts: array[int]
     """Byte position of the first entry of each topic."""
     has_tags: bool
-    """Whether any entry has tagged fields, so that entries are not all of one width."""
+    """Whether any entry has tagged fields, so that the entries differ in width."""
 
 
 def decode(version: int, data: bytes) -> Steps[Decoded]:
-    """Read a response of any shape, in steps. ProtocolError."""
+    """Incrementally decode any ListOffsets response. Raises ProtocolError."""
     table = _Table(version, data)
     is_plain = yield from table.read_plain()
     if not is_plain:
@@ -62,7 +62,7 @@ def decode(version: int, data: bytes) -> Steps[Decoded]:
 
 
 class _Table:
-    """Collects the values of all entries, one after the other, and the topics they belong to."""
+    """A parser that collects the values of all ListOffsets entries and the topics that they belong to."""
 
     def __init__(self, version: int, data: bytes) -> None:
         self._form = form_of(version)
@@ -74,7 +74,10 @@ class _Table:
         self._throttle_ms = 0
 
     def read_plain(self) -> Steps[bool]:
-        """Whether it could be read without looking for tagged fields, of which no known answer has any."""
+        """Try the fast path, which assumes no tagged fields, and return whether it succeeded.
+
+        No known response has tagged fields.
+        """
         try:
             at = yield from self._plain_topics()
         except (IndexError, ValueError, struct.error):
@@ -84,6 +87,7 @@ class _Table:
         return at == len(self._data)
 
     def _plain_topics(self) -> Steps[int]:
+        """Incrementally unpack all topics as fixed-width entries, and return the position after them."""
         data, form, pace = self._data, self._form, StepPace()
         wire = WireReader(data, is_flexible=form.is_flexible)
         self._throttle_ms = wire.int32() if form.has_throttle else 0
@@ -109,7 +113,7 @@ class _Table:
         return at
 
     def read_tagged(self) -> Steps[None]:
-        """Field by field."""
+        """Incrementally read the response entry by entry, skipping tagged fields."""
         wire = WireReader(self._data, is_flexible=self._form.is_flexible)
         pace, one, row = StepPace(), _rows_struct(self._form.version, 1), 0
         self._throttle_ms = wire.int32() if self._form.has_throttle else 0
@@ -132,9 +136,11 @@ class _Table:
         self._has_tags = True
 
     def _column(self, number: int) -> list[int]:
+        """Return the values of one field across all entries."""
         return self._values[number :: len(self._form.fields)]
 
     def result(self) -> Decoded:
+        """Return the collected values as a decoded response."""
         indexes, errors = array("i", self._column(0)), array("h", self._column(1))
         epochs = array("i", self._column(4) if self._form.has_epoch else [-1] * len(indexes))
         rows = Rows(tuple(self._topics), indexes, epochs, errors)
@@ -143,7 +149,7 @@ class _Table:
 
 
 def _flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
-    """A topic's name, how many entries it has, and where they begin."""
+    """Return a topic's name, entry count and first entry position, in a flexible version."""
     size, at = uvarint(data, at) if data[at] & 0x80 else (data[at], at + 1)
     end = at + size - 1
     if not size:
@@ -154,6 +160,7 @@ def _flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
 
 
 def _fixed_head(data: bytes, at: int) -> tuple[str, int, int]:
+    """Return a topic's name, entry count and first entry position, in a non-flexible version."""
     (size,) = _INT16.unpack_from(data, at)
     if size < 0:
         raise ValueError("a required string is null")
@@ -164,4 +171,5 @@ def _fixed_head(data: bytes, at: int) -> tuple[str, int, int]:
 
 @lru_cache(maxsize=256)
 def _rows_struct(version: int, count: int) -> struct.Struct:
+    """Return a struct that unpacks `count` consecutive partition entries."""
     return struct.Struct(">" + form_of(version).fields * count)

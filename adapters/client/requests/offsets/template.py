@@ -1,6 +1,7 @@
-"""Answers to a request that is asked again and again: all but the offsets is compared at once, then those are read.
+"""Fast decoding for repeated ListOffsets requests: compare everything but the offsets at once, then read those.
 
-The comparison is exact: an answer that differs in anything else is decoded from the start and may be the next template.
+The comparison is exact. A response that differs in anything else is decoded in full, and may become the next
+template.
 """
 
 from __future__ import annotations
@@ -15,11 +16,11 @@ from ktui.adapters.common.steps import StepPace, Steps
 _THROTTLE_BYTES = 4
 _OFFSET_BYTES = 8
 _BEFORE_OFFSET = 14
-"""Index, error and timestamp."""
+"""The size of the index, error code and timestamp that precede an entry's offset."""
 
 
 class Template:
-    """What a response must look like to be read by its columns."""
+    """The byte pattern of a ListOffsets response, used to extract only the offsets from responses that match it."""
 
     __slots__ = ("_expected", "_mask", "_offsets", "rows")
 
@@ -31,7 +32,7 @@ class Template:
 
     @staticmethod
     def learn(version: int, data: bytes, decoded: Decoded) -> Steps[Template]:
-        """Made of a response whose entries are all of one width, in steps."""
+        """Incrementally build a template from a response whose entries all have the same width."""
         form, pace = form_of(version), StepPace()
         after = form.width - _BEFORE_OFFSET - _OFFSET_BYTES
         one_kept = b"\xff" * _BEFORE_OFFSET + bytes(_OFFSET_BYTES) + b"\xff" * after
@@ -54,7 +55,7 @@ class Template:
         return Template(decoded.answer.rows, int.from_bytes(data, "little") & mask, mask, offsets)
 
     def offsets(self, data: bytes) -> Sequence[int] | None:
-        """By row; None when this response differs in more than its offsets."""
+        """Return the offset of each row, or None if the response differs from the template in more than its offsets."""
         if len(data) != self._offsets.size:
             return None
         if int.from_bytes(data, "little") & self._mask != self._expected:
@@ -63,7 +64,10 @@ class Template:
 
 
 class RepeatedResponses:
-    """Decodes the responses to one request. A template is made when a response looks like the one before."""
+    """A decoder for the responses to one repeated ListOffsets request.
+
+    It builds a template once two consecutive responses differ only in their offsets.
+    """
 
     __slots__ = ("_before", "_template", "_version")
 
@@ -73,7 +77,10 @@ class RepeatedResponses:
         self._before: Rows | None = None
 
     def decode(self, data: bytes) -> Steps[EndOffsets]:
-        """ProtocolError. `rows` is the same object for answers that differ in their offsets only."""
+        """Incrementally decode a response, using the template if it matches. Raises ProtocolError.
+
+        Responses that differ only in their offsets share the same `rows` object.
+        """
         if self._template is not None:
             offsets = self._template.offsets(data)
             if offsets is not None:
@@ -91,6 +98,7 @@ class RepeatedResponses:
 
 
 def _are_equal(one: Rows, other: Rows) -> bool:
+    """Return whether two responses have the same topics, partitions, errors and leader epochs."""
     return (
         one.topics == other.topics
         and one.indexes == other.indexes
@@ -100,5 +108,6 @@ def _are_equal(one: Rows, other: Rows) -> bool:
 
 
 def _throttle_ms(version: int, data: bytes) -> int:
+    """Return the response's throttle time, or 0 if the version has none."""
     value: int = struct.unpack_from(">i", data)[0] if form_of(version).has_throttle else 0
     return value

@@ -1,4 +1,5 @@
-"""ListOffsets (2) by hand, versions 1 to 11: the request for first or end offsets, and the response's form.
+"""A hand-written ListOffsets (2) encoder for earliest or latest offsets, and the response format, for versions
+1 to 11.
 
 Source: ListOffsetsRequest.json and ListOffsetsResponse.json of Kafka 4.4.
 """
@@ -19,28 +20,27 @@ API_KEY: Final = 2
 LOWEST: Final = 1
 HIGHEST: Final = 11
 MOST_PARTITIONS: Final = 5_000
-"""What one request should ask for at most."""
 _FIRST_WITH_THROTTLE: Final = 2
 _FIRST_WITH_EPOCH: Final = 4
 _FIRST_FLEXIBLE: Final = 6
 _FIRST_WITH_TIMEOUT: Final = 10
 _NO_REPLICA: Final = -1
-"""The replica id of consumers: the response is the high watermark."""
+"""The replica ID of consumers, for which the latest offset is the high watermark."""
 _READ_UNCOMMITTED: Final = 0
 _INDEX_BYTES: Final = 4
 _ANY_EPOCH: Final = -1
 LATEST: Final = -1
 EARLIEST: Final = -2
 _REMOTE_TIMEOUT_MS: Final = 1_000
-"""For offsets that have to be looked up in tiered storage, which first and end offsets never do."""
+"""The timeout for lookups in tiered storage, which the earliest and latest offsets never need."""
 
 OffsetsEntry = tuple[str, Sequence[int]]
-"""A topic and indexes of its partitions."""
+"""A topic name and some of its partition indexes."""
 
 
 @frozen
 class OffsetsFormat:
-    """How a response's entries are written in one version."""
+    """The binary format of the partition entries in one version of the ListOffsets response."""
 
     version: int
 
@@ -58,22 +58,23 @@ class OffsetsFormat:
 
     @property
     def fields(self) -> str:
-        """Index, error, timestamp, offset, and where there are such: leader epoch, number of tagged fields."""
+        """The `struct` format of an entry: index, error, timestamp, offset, and any leader epoch and tag count."""
         return "ihqq" + "i" * self.has_epoch + "B" * self.is_flexible
 
     @property
     def width(self) -> int:
-        """Bytes of an entry without tagged fields."""
+        """The size in bytes of an entry without tagged fields."""
         return 22 + 4 * self.has_epoch + self.is_flexible
 
 
 @lru_cache(maxsize=16)
 def form_of(version: int) -> OffsetsFormat:
+    """Return the cached response format for a ListOffsets version."""
     return OffsetsFormat(version)
 
 
 def version_for(offered: VersionRange | None) -> int:
-    """The highest version that the node takes and we know; NotSupported when there is none."""
+    """Return the highest ListOffsets version that the node and ktui support. Raises NotSupported if there is none."""
     if offered is None:
         raise NotSupported("the server does not support ListOffsets")
     version = min(offered.highest, HIGHEST)
@@ -86,7 +87,7 @@ def version_for(offered: VersionRange | None) -> int:
 
 
 def encode(version: int, entries: Iterable[OffsetsEntry], at: int = LATEST) -> bytes:
-    """The request for the end (or EARLIEST) offsets of these partitions (body after the request header)."""
+    """Encode the body of a ListOffsets request for the latest or earliest offsets of these partitions."""
     is_flexible = form_of(version).is_flexible
     parts = [
         _encoded_name(name, is_flexible=is_flexible) + _encoded_partitions(version, tuple(indexes), at)
@@ -108,7 +109,7 @@ def _encoded_name(name: str, *, is_flexible: bool) -> bytes:
 
 @lru_cache(maxsize=256)
 def _encoded_partitions(version: int, indexes: tuple[int, ...], at: int) -> bytes:
-    """The end of a topic's entry, which is the same for many topics. Only the indexes differ from row to row."""
+    """Encode the partitions of a topic entry. The result is cached, because many topics have the same indexes."""
     is_flexible, count = form_of(version).is_flexible, len(indexes)
     epoch = struct.pack(">i", _ANY_EPOCH) if version >= _FIRST_WITH_EPOCH else b""
     row = bytes(_INDEX_BYTES) + epoch + struct.pack(">q", at) + (b"\0" if is_flexible else b"")
