@@ -47,7 +47,7 @@ async def transactions_of(links: Iterable[Link], producers: Collection[int]) -> 
         return await describe_transactions(link, await transactional_ids(link, producers))
 
     responses = await asyncio.gather(*map(describe, links if producers else ()))
-    return {one.producer_id: one for response in responses for one in response}
+    return {transaction.producer_id: transaction for response in responses for transaction in response}
 
 
 async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str, ...]:
@@ -59,8 +59,8 @@ async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str
         "transactional_id_pattern": None,
     }
     response = await exchange(link, ApiKey.LIST_TRANSACTIONS, request)
-    _check(response.error_code)
-    return tuple(str(one.transactional_id) for one in response.transaction_states)
+    _raise_for_error(response.error_code)
+    return tuple(str(state.transactional_id) for state in response.transaction_states)
 
 
 async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transaction, ...]:
@@ -68,21 +68,21 @@ async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transac
     if not ids:
         return ()
     response = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
-    for one in response.transaction_states:
-        if one.error_code != ErrorCode.TRANSACTIONAL_ID_NOT_FOUND:
-            _check(one.error_code)
+    for state in response.transaction_states:
+        if state.error_code != ErrorCode.TRANSACTIONAL_ID_NOT_FOUND:
+            _raise_for_error(state.error_code)
     return tuple(
         Transaction(
-            str(one.transactional_id),
-            one.producer_id,
-            one.producer_epoch,
-            one.transaction_state,
-            one.transaction_timeout.total_seconds(),
-            None if (started := one.transaction_start_time) is None else started.timestamp() or None,
-            frozenset((str(topic.topic), index) for topic in one.topics for index in topic.partitions),
+            str(state.transactional_id),
+            state.producer_id,
+            state.producer_epoch,
+            state.transaction_state,
+            state.transaction_timeout.total_seconds(),
+            None if (started := state.transaction_start_time) is None else started.timestamp() or None,
+            frozenset((str(topic.topic), index) for topic in state.topics for index in topic.partitions),
         )
-        for one in response.transaction_states
-        if not one.error_code
+        for state in response.transaction_states
+        if not state.error_code
     )
 
 
@@ -94,14 +94,14 @@ async def may_describe(link: Link, ids: Sequence[str]) -> bool:
     if not ids:
         return True
     response = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
-    codes = {one.error_code for one in response.transaction_states}
+    codes = {state.error_code for state in response.transaction_states}
     if ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED in codes:
         return False
     for code in codes - _AFTER_AUTHORIZATION:
-        _check(code)
+        _raise_for_error(code)
     return len(response.transaction_states) == len(ids)
 
 
-def _check(code: int) -> None:
+def _raise_for_error(code: int) -> None:
     """Raise the exception for a transaction coordinator's error code, unless the code is 0."""
     check(code, _MESSAGES.get(code), needs=_NEEDS)

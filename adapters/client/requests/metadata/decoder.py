@@ -23,11 +23,11 @@ __all__ = ["MetadataDecoder", "NamedMetadata", "WholeMetadata", "in_steps", "top
 
 OnPart = Callable[[Sequence[TopicState]], None]
 
-_RUN: Final = 1024
+_UNCHANGED_PER_STEP: Final = 1024
 """The number of unchanged topics to process between checks of the time budget."""
-_CHANGED_AT_ONCE: Final = 64
+_CHANGED_PER_STEP: Final = 64
 """The number of changed topics to process between checks of the time budget."""
-_DOUBTED: Final = b"\x7f\xff"
+_INVALIDATED: Final = b"\x7f\xff"
 """An error code that no response has. It overwrites a cached topic's code, so that the topic counts as changed."""
 
 
@@ -60,7 +60,7 @@ class NamedMetadata:
 
 
 @dataclass(slots=True)
-class _Kept:
+class _TopicCache:
     """The raw topic entries and errors of the previous full Metadata response."""
 
     layout: Layout | None
@@ -76,17 +76,17 @@ class MetadataDecoder:
     """
 
     def __init__(self) -> None:
-        self._kept = _Kept(None, [], {})
+        self._cache = _TopicCache(None, [], {})
         self._regions: dict[Layout, Regions] = {}
-        self._doubted: set[bytes] = set()
+        self._invalidated: set[bytes] = set()
 
     def doubt(self, names: Iterable[str]) -> None:
         """Make the next full response report these topics as changed, because another source updated them meanwhile."""
-        self._doubted.update(name.encode() for name in names)
+        self._invalidated.update(name.encode() for name in names)
 
     def forget(self) -> None:
         """Make the next full response report every topic. Topics deleted by then are not reported as removed."""
-        self._kept = _Kept(None, [], {})
+        self._cache = _TopicCache(None, [], {})
 
     def whole(self, raw: RawMetadata, on_part: OnPart | None = None) -> Steps[WholeMetadata]:
         """Incrementally decode a response for all topics, and return the changes since the previous one.
@@ -95,30 +95,32 @@ class MetadataDecoder:
         RequestError for a top-level error.
         """
         with decoding("Metadata"):
-            if self._doubted:
-                doubted, self._doubted = self._doubted, set()
-                yield from _mark(self._kept, doubted)
-            walk = _Walk(raw, self._kept, self._regions_of(raw.version), on_part)
-            response = yield from walk.run()
-            _check_is_up(response.header, has_topics=response.topic_count > 0)
-            self._kept = walk.kept()
+            if self._invalidated:
+                invalidated, self._invalidated = self._invalidated, set()
+                yield from _invalidate_topics(self._cache, invalidated)
+            diff = _ResponseDiff(raw, self._cache, self._replica_cache(raw.version), on_part)
+            response = yield from diff.run()
+            _check_broker_started(response.header, has_topics=response.topic_count > 0)
+            self._cache = diff.kept()
         return response
 
     def named(self, raw: RawMetadata) -> Steps[NamedMetadata]:
         """Incrementally decode a response for specific topics, without affecting the cached full response."""
         with decoding("Metadata"):
-            return (yield from _named(raw, self._regions_of(raw.version)))
+            return (yield from _decode_named(raw, self._replica_cache(raw.version)))
 
-    def _regions_of(self, version: int) -> Regions:
+    def _replica_cache(self, version: int) -> Regions:
         """Return the cache of decoded replica arrays for this Metadata version."""
         layout = layout_of(version)
         return self._regions.setdefault(layout, Regions(layout))
 
 
-class _Walk:
+class _ResponseDiff:
     """One pass over a full Metadata response that compares each topic with the cache and decodes the changed ones."""
 
-    def __init__(self, raw: RawMetadata, kept: _Kept, regions: Regions, on_part: OnPart | None) -> None:
+    def __init__(
+        self, raw: RawMetadata, cache: _TopicCache, regions: Regions, on_part: OnPart | None
+    ) -> None:
         layout = layout_of(raw.version)
         self._on_part: Final = on_part
         self._published = 0
@@ -127,9 +129,9 @@ class _Walk:
         self._layout: Final = layout
         self._pace: Final = StepPace()
         self._reader: Final = TopicReader(raw.data, layout, regions, self._pace)
-        self._old: Final = kept
-        self._is_comparable: Final = kept.layout is layout
-        self._seen: Final = bytearray(len(kept.topics))
+        self._old: Final = cache
+        self._is_comparable: Final = cache.layout is layout
+        self._seen: Final = bytearray(len(cache.topics))
         self._needs_index = False
         self._index: dict[bytes, int] | None = None
         self._expected = 0
@@ -145,15 +147,15 @@ class _Walk:
         count = wire.array_length(item_bytes=7)
         position, left = wire.position, count
         while left:
-            position, same = self._pass_unchanged(position, min(left, _RUN))
+            position, same = self._skip_unchanged(position, min(left, _UNCHANGED_PER_STEP))
             left -= same
-            for _ in range(min(left, _CHANGED_AT_ONCE)):
-                end = self._read_quickly(position)
+            for _ in range(min(left, _CHANGED_PER_STEP)):
+                end = self._read_topic_fast(position)
                 if end is None:
-                    end = yield from self._read_slowly(position)
+                    end = yield from self._read_topic_slow(position)
                 position = end
                 left -= 1
-                if self._expects(position):
+                if self._is_next_unchanged(position):
                     break
             if self._reader.is_full:
                 yield from self._flush()
@@ -163,13 +165,13 @@ class _Walk:
         yield from self._flush()
         wire.position = position
         header = read_trailer(wire, self._layout, header)
-        removed = yield from self._removed()
-        self._troubles = self._standing_troubles(removed)
+        removed = yield from self._find_removed()
+        self._troubles = self._merge_topic_errors(removed)
         return WholeMetadata(
             header,
             self._reader.states,
             [name.decode() for name in removed],
-            *_errors(self._troubles),
+            *_summarize_errors(self._troubles),
             count,
         )
 
@@ -180,17 +182,17 @@ class _Walk:
             self._on_part(self._reader.states[self._published :])
             self._published = len(self._reader.states)
 
-    def kept(self) -> _Kept:
+    def kept(self) -> _TopicCache:
         """Return the cache for the next response. Call this after `run` has finished."""
-        return _Kept(self._layout, self._order, self._troubles)
+        return _TopicCache(self._layout, self._order, self._troubles)
 
-    def _pass_unchanged(self, position: int, most: int) -> tuple[int, int]:
+    def _skip_unchanged(self, position: int, limit: int) -> tuple[int, int]:
         """Skip up to `limit` topics that match the cache in order, and return the new position and their count."""
         if not self._is_comparable:
             return position, 0
         first, starts_with = self._expected, self._data.startswith
         same = 0
-        run = self._old.topics[first : first + most]
+        run = self._old.topics[first : first + limit]
         for topic in run:
             if not starts_with(topic, position):
                 break
@@ -201,80 +203,80 @@ class _Walk:
         self._expected += same
         return position, same
 
-    def _expects(self, position: int) -> bool:
+    def _is_next_unchanged(self, position: int) -> bool:
         """Return whether the next expected cached topic appears unchanged at this position."""
         if not self._is_comparable or self._expected >= len(self._old.topics):
             return False
         return self._data.startswith(self._old.topics[self._expected], position)
 
-    def _read_quickly(self, position: int) -> int | None:
+    def _read_topic_fast(self, position: int) -> int | None:
         """Read one topic without yielding, and return the position after it, or None if it needs the slow path."""
         head = topic_head(self._data, position, self._layout)
-        topics, place = self._old.topics, self._expected
-        if place >= len(topics) or self._name_of(topics[place]) != head.name:
+        topics, slot = self._old.topics, self._expected
+        if slot >= len(topics) or self._cached_topic_name(topics[slot]) != head.name:
             if topics and self._index is None:
                 self._needs_index = True
                 return None
-            place = -1 if self._index is None else self._index.get(head.name, -1)
-        if place >= 0:
-            self._seen[place] = 1
-            self._expected = place + 1
-            topic = topics[place]
+            slot = -1 if self._index is None else self._index.get(head.name, -1)
+        if slot >= 0:
+            self._seen[slot] = 1
+            self._expected = slot + 1
+            topic = topics[slot]
             if self._is_comparable and self._data.startswith(topic, position):
                 self._order.append(topic)
                 return position + len(topic)
         end = self._reader.read_uniform(head)
         if end is not None:
-            self._note(head.name, position, end)
+            self._record_changed(head.name, position, end)
         return end
 
-    def _read_slowly(self, position: int) -> Steps[int]:
+    def _read_topic_slow(self, position: int) -> Steps[int]:
         """Incrementally read a topic that needs the name index or per-partition decoding, and return its end."""
         if self._needs_index and self._index is None:
-            yield from self._make_index()
-            end = self._read_quickly(position)
+            yield from self._build_name_index()
+            end = self._read_topic_fast(position)
             if end is not None:
                 return end
         head = topic_head(self._data, position, self._layout)
         end = yield from self._reader.read_mixed(head)
-        self._note(head.name, position, end)
+        self._record_changed(head.name, position, end)
         return end
 
-    def _note(self, name: bytes, position: int, end: int) -> None:
+    def _record_changed(self, name: bytes, position: int, end: int) -> None:
         """Mark a topic as changed and cache its bytes. Raises ValueError if it appears twice."""
         if name in self._changed:
             raise ValueError("a topic appears twice")
         self._order.append(self._data[position:end])
         self._changed.add(name)
 
-    def _make_index(self) -> Steps[None]:
+    def _build_name_index(self) -> Steps[None]:
         """Incrementally index the cached topics by name, because this response lists them in a different order."""
         index: dict[bytes, int] = {}
-        for place, topic in enumerate(self._old.topics):
-            index[self._name_of(topic)] = place
-            if not place % _RUN and self._pace.is_over():
+        for slot, topic in enumerate(self._old.topics):
+            index[self._cached_topic_name(topic)] = slot
+            if not slot % _UNCHANGED_PER_STEP and self._pace.is_over():
                 yield
                 self._pace.restart()
         self._index = index
 
-    def _name_of(self, topic: bytes) -> bytes:
+    def _cached_topic_name(self, topic: bytes) -> bytes:
         """Return the name in a cached topic's wire bytes."""
         assert self._old.layout is not None
         return topic_head(topic, 0, self._old.layout).name
 
-    def _removed(self) -> Steps[list[bytes]]:
+    def _find_removed(self) -> Steps[list[bytes]]:
         """Incrementally collect the names of the cached topics that this response does not contain."""
         removed: list[bytes] = []
-        place = self._seen.find(0)
-        while place >= 0:
-            removed.append(self._name_of(self._old.topics[place]))
-            place = self._seen.find(0, place + 1)
-            if not len(removed) % _RUN and self._pace.is_over():
+        slot = self._seen.find(0)
+        while slot >= 0:
+            removed.append(self._cached_topic_name(self._old.topics[slot]))
+            slot = self._seen.find(0, slot + 1)
+            if not len(removed) % _UNCHANGED_PER_STEP and self._pace.is_over():
                 yield
                 self._pace.restart()
         return removed
 
-    def _standing_troubles(self, removed: list[bytes]) -> dict[bytes, TopicProblem]:
+    def _merge_topic_errors(self, removed: list[bytes]) -> dict[bytes, TopicProblem]:
         """Return this response's topic errors together with the cached errors of unchanged topics."""
         troubles = dict(self._old.troubles)
         for name in (*self._changed, *removed) if troubles else ():
@@ -282,18 +284,18 @@ class _Walk:
         return troubles | self._reader.troubles
 
 
-def _mark(kept: _Kept, doubted: set[bytes]) -> Steps[None]:
+def _invalidate_topics(cache: _TopicCache, invalidated: set[bytes]) -> Steps[None]:
     """Incrementally alter the cached bytes of these topics, so that they match no response."""
-    layout, pace = kept.layout, StepPace()
-    for place, topic in enumerate(kept.topics):
-        if layout is not None and topic_head(topic, 0, layout).name in doubted:
-            kept.topics[place] = _DOUBTED + topic[len(_DOUBTED) :]
-        if not place % _RUN and pace.is_over():
+    layout, pace = cache.layout, StepPace()
+    for slot, topic in enumerate(cache.topics):
+        if layout is not None and topic_head(topic, 0, layout).name in invalidated:
+            cache.topics[slot] = _INVALIDATED + topic[len(_INVALIDATED) :]
+        if not slot % _UNCHANGED_PER_STEP and pace.is_over():
             yield
             pace.restart()
 
 
-def _check_is_up(header: MetadataHeader, *, has_topics: bool) -> None:
+def _check_broker_started(header: MetadataHeader, *, has_topics: bool) -> None:
     """Raise NoResponseError if the response lists neither brokers nor topics.
 
     A broker that is still starting briefly knows nothing, not even itself (KAFKA-7924).
@@ -314,7 +316,7 @@ def topics_part(raw: RawMetadata) -> bytes:
         return raw.data[wire.position :]
 
 
-def _named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
+def _decode_named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
     """Incrementally decode a Metadata response for specific topics."""
     layout, pace = layout_of(raw.version), StepPace()
     wire = WireReader(raw.data, is_flexible=layout.is_flexible)
@@ -328,18 +330,18 @@ def _named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
             yield from reader.flush()
     yield from reader.flush()
     header = read_trailer(wire, layout, header)
-    _check_is_up(header, has_topics=bool(reader.states or not reader.troubles))
+    _check_broker_started(header, has_topics=bool(reader.states or not reader.troubles))
     decoded = {name: operations_of(bits) for name, bits in reader.operations.items()}
     operations = {name: allowed for name, allowed in decoded.items() if allowed is not None}
-    return NamedMetadata(header, reader.states, *_errors(reader.troubles), operations)
+    return NamedMetadata(header, reader.states, *_summarize_errors(reader.troubles), operations)
 
 
-def _errors(troubles: Mapping[bytes, TopicProblem]) -> tuple[dict[str, int], dict[int, int]]:
+def _summarize_errors(problems: Mapping[bytes, TopicProblem]) -> tuple[dict[str, int], dict[int, int]]:
     """Return the error code of each failed topic, and the number of partitions with each error code."""
     partition_errors: Counter[int] = Counter()
-    for trouble in troubles.values():
-        partition_errors.update(trouble.partition_errors)
-    of_topics = {
-        name.decode(): trouble.topic_error for name, trouble in troubles.items() if trouble.topic_error
+    for problem in problems.values():
+        partition_errors.update(problem.partition_errors)
+    topic_errors = {
+        name.decode(): problem.topic_error for name, problem in problems.items() if problem.topic_error
     }
-    return of_topics, dict(partition_errors)
+    return topic_errors, dict(partition_errors)

@@ -21,7 +21,7 @@ _LEGACY_HEAD: Final = struct.Struct(">hh")
 _INT16: Final = struct.Struct(">h")
 _INT32: Final = struct.Struct(">i")
 _NO_ID: Final = bytes(16)
-_REMEMBERED_PARTITIONS: Final = 256
+_MAX_CACHED_PARTITIONS: Final = 256
 """The largest partition count whose comparison pattern is cached. Most topics are smaller."""
 _UNPACKED_AT_ONCE: Final = 256
 
@@ -95,7 +95,7 @@ def topic_head(data: bytes, position: int, layout: Layout) -> TopicHead:
     Raises ValueError if the declared number of partitions cannot fit in the remaining data.
     """
     if not layout.is_flexible:
-        return _legacy_head(data, position, layout)
+        return _read_legacy_head(data, position, layout)
     error = 0
     if data[position] or data[position + 1]:
         (error,) = _INT16.unpack_from(data, position)
@@ -125,7 +125,7 @@ def topic_head(data: bytes, position: int, layout: Layout) -> TopicHead:
     return TopicHead(error, name, topic_id, is_internal != 0, count, first)
 
 
-def _legacy_head(data: bytes, position: int, layout: Layout) -> TopicHead:
+def _read_legacy_head(data: bytes, position: int, layout: Layout) -> TopicHead:
     """Read a topic's fields before its partitions, in a non-flexible version."""
     error, length = _LEGACY_HEAD.unpack_from(data, position)
     if length < 0:
@@ -163,7 +163,7 @@ class PartitionsShape:
     the caller must check that the arrays fill it.
     """
 
-    __slots__ = ("_expected", "_fixed", "_forms", "_places", "_region", "arrays", "is_loose", "stride")
+    __slots__ = ("_expected", "_fixed", "_fixed_offsets", "_forms", "_region", "arrays", "is_loose", "stride")
 
     def __init__(self, layout: Layout, sizes: tuple[int, ...], *, is_loose: bool = False) -> None:
         head = position = layout.partition_head
@@ -186,7 +186,7 @@ class PartitionsShape:
         self._region: Final = f"{head}x{end - head}s{position - end}x"
         self._forms: Final[dict[int, struct.Struct]] = {}
         self._fixed: Final = tuple(fixed)
-        self._places: Final = tuple(place for place, _ in fixed)
+        self._fixed_offsets: Final = tuple(offset for offset, _ in fixed)
         self._expected: Final[dict[int, bytes]] = {}
 
     def fits(self, block: bytes, partitions: int) -> bool:
@@ -201,9 +201,9 @@ class PartitionsShape:
         expected = self._expected.get(partitions)
         if expected is None:
             expected = b"".join([bytes([byte]) * partitions for _, byte in self._fixed])
-            if partitions <= _REMEMBERED_PARTITIONS:
+            if partitions <= _MAX_CACHED_PARTITIONS:
                 self._expected[partitions] = expected
-        return b"".join([block[place::stride] for place in self._places]) == expected
+        return b"".join([block[offset::stride] for offset in self._fixed_offsets]) == expected
 
     def regions(self, block: bytes, partitions: int) -> Sequence[bytes]:
         """Return the bytes of each partition's replica arrays, including their counts."""
@@ -218,7 +218,7 @@ class PartitionsShape:
 
 
 @lru_cache(maxsize=4096)
-def _shape(layout: Layout, sizes: tuple[int, ...], *, is_loose: bool) -> PartitionsShape:
+def _cached_shape(layout: Layout, sizes: tuple[int, ...], *, is_loose: bool) -> PartitionsShape:
     """Return the shared `PartitionsShape` for these array sizes."""
     return PartitionsShape(layout, sizes, is_loose=is_loose)
 
@@ -238,4 +238,4 @@ def shape_at(data: bytes, position: int, layout: Layout, *, is_loose: bool = Fal
             return None
         sizes.append(size)
         position += 4 * size
-    return _shape(layout, tuple(sizes), is_loose=is_loose)
+    return _cached_shape(layout, tuple(sizes), is_loose=is_loose)

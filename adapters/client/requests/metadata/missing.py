@@ -27,11 +27,11 @@ async def missing_names(link: Link, names: Sequence[str]) -> MissingNames:
 
     If the principal may describe no topic, deleted topics also appear as hidden.
     """
-    found = MissingNames()
+    missing = MissingNames()
     raw = await fetch_metadata(link, names)
     for name, code in (await in_steps(MetadataDecoder().named(raw))).topic_errors.items():
         if code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-            found.gone.append(name)
+            missing.gone.append(name)
         elif code == ErrorCode.TOPIC_AUTHORIZATION_FAILED:
-            found.hidden.append(name)
-    return found
+            missing.hidden.append(name)
+    return missing

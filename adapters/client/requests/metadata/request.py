@@ -15,7 +15,7 @@ from ktui.adapters.common.errors import NotSupported
 from ktui.frozen import frozen
 
 API_KEY: Final = 3
-_NAMES_FROM: Final = 4
+_FIRST_WITHOUT_AUTO_CREATE: Final = 4
 """The first version in which a request can forbid the auto-creation of the topics that it names."""
 _NO_ID: Final = bytes(16)
 _NO_TAGS: Final = b"\0"
@@ -52,13 +52,13 @@ def encode_metadata(version: int, topics: Sequence[str] | None, *, include_opera
 
     Raises NotSupported for named topics below version 4, where the broker might auto-create them.
     """
-    if topics and version < _NAMES_FROM:
+    if topics and version < _FIRST_WITHOUT_AUTO_CREATE:
         raise NotSupported(
-            f"requesting metadata by topic name requires Metadata version {_NAMES_FROM}, because older "
+            f"requesting metadata by topic name requires Metadata version {_FIRST_WITHOUT_AUTO_CREATE}, because older "
             "versions may create the topic"
         )
     layout = layout_of(version)
-    parts = [_array_length(None if topics is None else len(topics), is_flexible=layout.is_flexible)]
+    parts = [_encode_array_length(None if topics is None else len(topics), is_flexible=layout.is_flexible)]
     for name in topics or ():
         text = name.encode()
         if layout.has_topic_id:
@@ -67,7 +67,7 @@ def encode_metadata(version: int, topics: Sequence[str] | None, *, include_opera
             parts += (uvarint_bytes(len(text) + 1), text, _NO_TAGS)
         else:
             parts += (struct.pack(">h", len(text)), text)
-    if version >= _NAMES_FROM:
+    if version >= _FIRST_WITHOUT_AUTO_CREATE:
         parts.append(b"\0")
     if layout.has_cluster_operations:
         parts.append(bytes([include_operations]))
@@ -78,7 +78,7 @@ def encode_metadata(version: int, topics: Sequence[str] | None, *, include_opera
     return b"".join(parts)
 
 
-def _array_length(length: int | None, *, is_flexible: bool) -> bytes:
+def _encode_array_length(length: int | None, *, is_flexible: bool) -> bytes:
     """Encode an array's length, or null for None."""
     if is_flexible:
         return uvarint_bytes(0 if length is None else length + 1)

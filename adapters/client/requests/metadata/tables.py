@@ -28,13 +28,13 @@ WIDTH: Final = 4
 MAX_INDEX: Final = 1_000_000
 """The highest plausible partition index. A higher one means that the response is corrupt."""
 
-_REMEMBERED_REGIONS: Final = 100_000
-_REMEMBERED_PARTITIONS: Final = 256
+_MAX_CACHED_REGIONS: Final = 100_000
+_MAX_CACHED_PARTITIONS: Final = 256
 """The largest partition count whose sort order is cached."""
 _MINUS_ONE: Final = array("i", [-1]).tobytes()
-_SHORT: Final = -4
+_UNDER_REPLICATED: Final = -4
 """The marker that replaces the expected leader if the ISR is smaller than the replica set."""
-_SHORT_BYTES: Final = array("i", [_SHORT]).tobytes()
+_UNDER_REPLICATED_BYTES: Final = array("i", [_UNDER_REPLICATED]).tobytes()
 _NOBODY_BYTES: Final = array("i", [NOBODY]).tobytes()
 _SETS: Final = 3
 """The number of replica sets per partition: replicas, ISR and offline replicas."""
@@ -57,36 +57,36 @@ class Regions(dict[bytes, bytes]):
 
     def __missing__(self, region: bytes) -> bytes:
         """Decode and cache a region that is not cached yet."""
-        value, _ = self._read(region)
-        self._keep(region, value)
+        value, _ = self._decode(region)
+        self._store(region, value)
         return value
 
     def are_whole(self, regions: Sequence[bytes]) -> bool:
         """Return whether each region holds exactly the arrays of one partition. Only such regions are cached."""
-        return all(map(self.__contains__, regions)) or all(map(self._is_whole, regions))
+        return all(map(self.__contains__, regions)) or all(map(self._is_valid, regions))
 
-    def _is_whole(self, region: bytes) -> bool:
+    def _is_valid(self, region: bytes) -> bool:
         """Return whether the region holds exactly the arrays of one partition, and cache it if so."""
         if region in self:
             return True
         try:
-            value, end = self._read(region)
+            value, end = self._decode(region)
         except (IndexError, ValueError, struct.error):
             return False
         if end == len(region):
-            self._keep(region, value)
+            self._store(region, value)
         return end == len(region)
 
-    def _keep(self, region: bytes, value: bytes) -> None:
+    def _store(self, region: bytes, value: bytes) -> None:
         """Cache a decoded region, clearing the cache first if it is full."""
-        if len(self) >= _REMEMBERED_REGIONS:
+        if len(self) >= _MAX_CACHED_REGIONS:
             self.clear()
         self[region] = value
 
-    def _read(self, region: bytes) -> tuple[bytes, int]:
+    def _decode(self, region: bytes) -> tuple[bytes, int]:
         """Return a region's packed replica set numbers and expected leader, and the position where its arrays end."""
         position, numbers = 0, [EMPTY, EMPTY, EMPTY]
-        for which in range(self._layout.array_count):
+        for set_index in range(self._layout.array_count):
             if self._layout.is_flexible:
                 count, position = uvarint(region, position)
                 count -= 1
@@ -94,11 +94,11 @@ class Regions(dict[bytes, bytes]):
                 (count,) = _INT32.unpack_from(region, position)
                 position += WIDTH
             if count:
-                numbers[which] = number_of(struct.unpack_from(f">{count}i", region, position))
+                numbers[set_index] = number_of(struct.unpack_from(f">{count}i", region, position))
                 position += WIDTH * count
         replicas, isr, offline = numbers
         if len(replicas_of(isr)) < len(replicas_of(replicas)):
-            expected = _SHORT
+            expected = _UNDER_REPLICATED
         else:
             expected = preferred_of(replicas) if replicas == isr and offline == EMPTY else NOBODY
         return _NUMBERS.pack(*numbers, expected), position
@@ -106,7 +106,7 @@ class Regions(dict[bytes, bytes]):
     def columns(self, regions: Iterable[bytes]) -> list[bytes]:
         """Return four int32 columns for these partitions: replicas, ISR, offline replicas and expected leader."""
         numbers = memoryview(b"".join(map(self.__getitem__, regions))).cast("i")
-        return [numbers[which :: _SETS + 1].tobytes() for which in range(_SETS + 1)]
+        return [numbers[column :: _SETS + 1].tobytes() for column in range(_SETS + 1)]
 
 
 class Columns:
@@ -125,7 +125,9 @@ class Columns:
         stride = shape.stride
         partitions = len(block) // stride
         unknown = _MINUS_ONE * partitions
-        *sets, expected = _sets_in(block, shape) or self._regions.columns(shape.regions(block, partitions))
+        *sets, expected = _replica_set_columns(block, shape) or self._regions.columns(
+            shape.regions(block, partitions)
+        )
         added = [
             expected,
             big_endian_column(block, 2, stride),
@@ -146,25 +148,25 @@ class Columns:
         standing = None
         if expected == parts[0]:
             standing = Standing.WELL
-        elif _SHORT_BYTES in expected or _MINUS_ONE in parts[0]:
+        elif _UNDER_REPLICATED_BYTES in expected or _MINUS_ONE in parts[0]:
             standing = Standing.SHORT
         if indexes == ascending(partitions):
             return b"".join(parts), standing
         return in_order(indexes, [ints(part) for part in parts]), standing
 
 
-def _sets_in(block: bytes, shape: PartitionsShape) -> list[bytes] | None:
+def _replica_set_columns(block: bytes, shape: PartitionsShape) -> list[bytes] | None:
     """Compute the result of `Regions.columns` from whole columns, or return None if each row needs a lookup."""
     if shape.is_loose:
         return None
-    columns = [numbers_in(block, place, shape.stride, size) for place, size in shape.arrays]
+    columns = [numbers_in(block, offset, shape.stride, size) for offset, size in shape.arrays]
     sets = [column for column in columns if column is not None]
     if len(sets) < len(columns):
         return None
     (_, replicas), (_, in_sync), *offline = shape.arrays
     rows = len(block) // shape.stride
     if in_sync < replicas:
-        expected = _SHORT_BYTES * rows
+        expected = _UNDER_REPLICATED_BYTES * rows
     elif offline and offline[0][1]:
         expected = _NOBODY_BYTES * rows
     else:
@@ -175,9 +177,9 @@ def _sets_in(block: bytes, shape: PartitionsShape) -> list[bytes] | None:
 def big_endian_column(block: bytes, offset: int, stride: int) -> bytes:
     """Extract the big-endian int32 at this offset of each row, and return them as native int32."""
     native = bytearray(WIDTH * (len(block) // stride))
-    for place in range(WIDTH):
-        to = WIDTH - 1 - place if sys.byteorder == "little" else place
-        native[to::WIDTH] = block[offset + place :: stride]
+    for source in range(WIDTH):
+        target = WIDTH - 1 - source if sys.byteorder == "little" else source
+        native[target::WIDTH] = block[offset + source :: stride]
     return bytes(native)
 
 
@@ -185,15 +187,15 @@ def in_order(indexes: bytes, columns: Sequence[array[int]]) -> bytes:
     """Pack columns into a table ordered by partition index. Raises ValueError for a duplicate or invalid index."""
     if indexes == ascending(len(indexes) // WIDTH):
         return pack(columns)
-    is_small = len(indexes) <= WIDTH * _REMEMBERED_PARTITIONS
-    permutation = _known_permutation(indexes) if is_small else _permutation(indexes)
+    is_small = len(indexes) <= WIDTH * _MAX_CACHED_PARTITIONS
+    permutation = _cached_permutation(indexes) if is_small else _permutation(indexes)
     if permutation is not None:
         return pack([array("i", permutation(column)) for column in columns])
-    return _with_holes(ints(indexes).tolist(), columns)
+    return _table_with_gaps(ints(indexes).tolist(), columns)
 
 
 @lru_cache(maxsize=1024)
-def _known_permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
+def _cached_permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
     """Return the cached `_permutation` for these indexes.
 
     Brokers that send partitions unsorted use the same order for all topics of the same size.
@@ -204,20 +206,20 @@ def _known_permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
 def _permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
     """Return a getter that sorts a column by partition index, or None if an index is missing or duplicated."""
     order = ints(indexes).tolist()
-    places = {index: place for place, index in enumerate(order)}
-    if len(order) < 2 or len(places) != len(order) or min(places) or max(places) != len(order) - 1:
+    positions = {index: position for position, index in enumerate(order)}
+    if len(order) < 2 or len(positions) != len(order) or min(positions) or max(positions) != len(order) - 1:
         return None
-    return itemgetter(*(places[index] for index in range(len(order))))
+    return itemgetter(*(positions[index] for index in range(len(order))))
 
 
-def _with_holes(order: Sequence[int], columns: Sequence[array[int]]) -> bytes:
+def _table_with_gaps(order: Sequence[int], columns: Sequence[array[int]]) -> bytes:
     """Build a table in which missing partition indexes are unknown rows. Raises ValueError for invalid indexes."""
     if len(set(order)) != len(order) or min(order) < 0 or max(order) > MAX_INDEX:
         raise ValueError("invalid partition indexes")
     size = max(order) + 1
     filled = []
-    for which, column in zip(Column, columns, strict=True):
-        values = array("i", [_UNKNOWN.get(which, EMPTY)]) * size
+    for kind, column in zip(Column, columns, strict=True):
+        values = array("i", [_UNKNOWN.get(kind, EMPTY)]) * size
         for index, value in zip(order, column, strict=True):
             values[index] = value
         filled.append(values)

@@ -25,12 +25,12 @@ from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.common.steps import StepPace, Steps
 from ktui.frozen import frozen
 
-_BATCH: Final = 4096
+_PARTITIONS_PER_BATCH: Final = 4096
 """The number of partitions converted to columns at once: enough to be efficient, and few enough for one step."""
 
-_TOPICS_AT_ONCE: Final = 128
+_TOPICS_PER_STEP: Final = 128
 """The number of tables built between checks of the time budget."""
-_PIECE: Final = 512
+_PARTITIONS_PER_STEP: Final = 512
 """The number of partitions read between checks of the time budget."""
 
 _HEAD: Final = struct.Struct(">hiii")
@@ -81,7 +81,7 @@ class TopicReader:
     @property
     def is_full(self) -> bool:
         """Whether enough partitions are pending that `flush` should be called."""
-        return self._waiting >= _BATCH
+        return self._waiting >= _PARTITIONS_PER_BATCH
 
     def read_uniform(self, head: TopicHead) -> int | None:
         """Queue a topic whose partitions all have the same length for `flush`, and return its end position.
@@ -91,7 +91,7 @@ class TopicReader:
         partitions, data = head.partitions, self._data
         if head.error or not partitions:
             return None
-        shape = self._shape_of(head)
+        shape = self._common_shape(head)
         if shape is None:
             return None
         block = data[head.first : head.first + partitions * shape.stride]
@@ -105,9 +105,9 @@ class TopicReader:
         plain = self._plain_end
         if data[end : end + len(plain)] == plain:
             return end + len(plain)
-        return self._end(head, end)
+        return self._read_end(head, end)
 
-    def _shape_of(self, head: TopicHead) -> PartitionsShape | None:
+    def _common_shape(self, head: TopicHead) -> PartitionsShape | None:
         """Return the shape that all of the topic's partitions share, or None if they differ."""
         if self._shape is not None and self._has_shape(head, self._shape):
             return self._shape
@@ -133,14 +133,14 @@ class TopicReader:
         else:
             if mixed.errors:
                 self.troubles[head.name] = TopicProblem(0, mixed.errors)
-            self._add(head, mixed.table(self._regions))
-        return self._end(head, mixed.end)
+            self._add_state(head, mixed.table(self._regions))
+        return self._read_end(head, mixed.end)
 
     def flush(self) -> Steps[None]:
         """Incrementally convert the queued topics and append them to `states`."""
         for shape, batch in self._batches.items():
             columns = Columns(self._layout, self._regions)
-            block, piece = b"".join(batch.blocks), _BATCH * shape.stride
+            block, piece = b"".join(batch.blocks), _PARTITIONS_PER_BATCH * shape.stride
             for start in range(0, len(block), piece):
                 columns.add(block[start : start + piece], shape)
                 if self._pace.is_over():
@@ -148,20 +148,20 @@ class TopicReader:
                     self._pace.restart()
             first = 0
             for number, head in enumerate(batch.heads):
-                self._add(head, *columns.table(first, head.partitions))
+                self._add_state(head, *columns.table(first, head.partitions))
                 first += head.partitions
-                if not number % _TOPICS_AT_ONCE and self._pace.is_over():
+                if not number % _TOPICS_PER_STEP and self._pace.is_over():
                     yield
                     self._pace.restart()
         self._batches = {}
         self._waiting = 0
 
-    def _add(self, head: TopicHead, table: bytes, standing: Standing | None = None) -> None:
+    def _add_state(self, head: TopicHead, table: bytes, standing: Standing | None = None) -> None:
         """Append the state of a decoded topic to `states`."""
         state = TopicState(head.name.decode(), head.id, head.is_internal, table, standing=standing)
         self.states.append(state)
 
-    def _end(self, head: TopicHead, position: int) -> int:
+    def _read_end(self, head: TopicHead, position: int) -> int:
         """Read the fields after a topic's partitions, store its authorized operations, and return its end position."""
         operations, end = topic_end(self._data, position, self._layout)
         if operations is not None and operations != NOT_TOLD:
@@ -188,7 +188,7 @@ class Mixed:
             return b""
         codes, indexes, leaders, *epochs = zip(*self.heads, strict=True)
         if self.errors:
-            leaders = tuple(map(_leader, codes, leaders))
+            leaders = tuple(map(_leader_or_unknown, codes, leaders))
         unknown = array("i", [-1]) * len(self.heads)
         *sets, _ = numbers.columns(self.regions)
         columns = [
@@ -200,7 +200,7 @@ class Mixed:
         return in_order(array("i", indexes).tobytes(), columns)
 
 
-def _leader(code: int, leader: int) -> int:
+def _leader_or_unknown(code: int, leader: int) -> int:
     """Return the leader, or NOT_LOADED if it is missing because of an error other than LEADER_NOT_AVAILABLE."""
     is_reported = leader != NO_LEADER or code in (ErrorCode.NONE, ErrorCode.LEADER_NOT_AVAILABLE)
     return leader if is_reported else NOT_LOADED
@@ -212,7 +212,7 @@ def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPac
     regions: list[bytes] = []
     position, left = head.first, head.partitions
     while left:
-        piece = min(left, _PIECE)
+        piece = min(left, _PARTITIONS_PER_STEP)
         left -= piece
         if layout.is_flexible:
             position = _read_flexible(data, position, piece, heads, regions)
@@ -249,13 +249,13 @@ def _read_flexible(
         ):
             position = end + 1
         else:
-            end = _after_arrays(data, start)
+            end = _skip_replica_arrays(data, start)
             position = after_tags(data, end)
         regions.append(data[start:end])
     return position
 
 
-def _after_arrays(data: bytes, position: int) -> int:
+def _skip_replica_arrays(data: bytes, position: int) -> int:
     """Return the position after a partition's three compact replica arrays."""
     for _ in range(3):
         count, position = uvarint(data, position)

@@ -9,16 +9,16 @@ from ktui.adapters.client.requests.offsets.wire import OffsetsEntry
 
 def in_pieces(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[list[OffsetsEntry]]:
     """Yield the partitions in order, grouped by topic, in chunks of at most `most` partitions."""
-    piece: list[OffsetsEntry] = []
-    room = most
+    chunk: list[OffsetsEntry] = []
+    remaining = most
     for name, indexes in parts.items():
         start = 0
         while start < len(indexes):
-            some = indexes[start : start + room]
-            piece.append((name, some))
-            start, room = start + len(some), room - len(some)
-            if not room:
-                yield piece
-                piece, room = [], most
-    if piece:
-        yield piece
+            taken = indexes[start : start + remaining]
+            chunk.append((name, taken))
+            start, remaining = start + len(taken), remaining - len(taken)
+            if not remaining:
+                yield chunk
+                chunk, remaining = [], most
+    if chunk:
+        yield chunk

@@ -51,17 +51,17 @@ class Decoded(NamedTuple):
 
 def decode(version: int, data: bytes) -> Steps[Decoded]:
     """Incrementally decode any ListOffsets response. Raises ProtocolError."""
-    table = _Table(version, data)
+    table = _TableBuilder(version, data)
     is_plain = yield from table.read_plain()
     if not is_plain:
-        table = _Table(version, data)
+        table = _TableBuilder(version, data)
         with decoding("ListOffsets"):
             yield from table.read_tagged()
     yield
     return table.result()
 
 
-class _Table:
+class _TableBuilder:
     """A parser that collects the values of all ListOffsets entries and the topics that they belong to."""
 
     def __init__(self, version: int, data: bytes) -> None:
@@ -79,20 +79,20 @@ class _Table:
         No known response has tagged fields.
         """
         try:
-            at = yield from self._plain_topics()
+            at = yield from self._read_plain_topics()
         except (IndexError, ValueError, struct.error):
             return False
         if self._form.is_flexible:
             return self._data[at:] == b"\0" and not any(self._column(len(self._form.fields) - 1))
         return at == len(self._data)
 
-    def _plain_topics(self) -> Steps[int]:
+    def _read_plain_topics(self) -> Steps[int]:
         """Incrementally unpack all topics as fixed-width entries, and return the position after them."""
         data, form, pace = self._data, self._form, StepPace()
         wire = WireReader(data, is_flexible=form.is_flexible)
         self._throttle_ms = wire.int32() if form.has_throttle else 0
         topics, at, row = wire.array_length(item_bytes=3), wire.position, 0
-        head = _flexible_head if form.is_flexible else _fixed_head
+        head = _read_flexible_head if form.is_flexible else _read_legacy_head
         for _ in range(topics):
             name, count, at = head(data, at)
             self._starts.append(at)
@@ -115,7 +115,7 @@ class _Table:
     def read_tagged(self) -> Steps[None]:
         """Incrementally read the response entry by entry, skipping tagged fields."""
         wire = WireReader(self._data, is_flexible=self._form.is_flexible)
-        pace, one, row = StepPace(), _rows_struct(self._form.version, 1), 0
+        pace, entry_format, row = StepPace(), _rows_struct(self._form.version, 1), 0
         self._throttle_ms = wire.int32() if self._form.has_throttle else 0
         for _ in range(wire.array_length(item_bytes=3)):
             name = wire.string()
@@ -124,7 +124,7 @@ class _Table:
             self._topics.append((name, row, row + count))
             row += count
             for _ in range(count):
-                self._values += one.unpack(wire.take(one.size))
+                self._values += entry_format.unpack(wire.take(entry_format.size))
                 if self._form.is_flexible:
                     wire.position = after_tags(wire.data, wire.position - 1)
             wire.tags()
@@ -148,7 +148,7 @@ class _Table:
         return Decoded(response, self._starts, self._has_tags)
 
 
-def _flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
+def _read_flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
     """Return a topic's name, entry count and first entry position, in a flexible version."""
     size, at = uvarint(data, at) if data[at] & 0x80 else (data[at], at + 1)
     end = at + size - 1
@@ -159,7 +159,7 @@ def _flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
     return name, max(0, count - 1), at
 
 
-def _fixed_head(data: bytes, at: int) -> tuple[str, int, int]:
+def _read_legacy_head(data: bytes, at: int) -> tuple[str, int, int]:
     """Return a topic's name, entry count and first entry position, in a non-flexible version."""
     (size,) = _INT16.unpack_from(data, at)
     if size < 0:

@@ -35,23 +35,23 @@ class Template:
         """Incrementally build a template from a response whose entries all have the same width."""
         form, pace = form_of(version), StepPace()
         after = form.width - _BEFORE_OFFSET - _OFFSET_BYTES
-        one_kept = b"\xff" * _BEFORE_OFFSET + bytes(_OFFSET_BYTES) + b"\xff" * after
-        one_read = f"{_BEFORE_OFFSET}xq{after}x" if after else f"{_BEFORE_OFFSET}xq"
-        kept, fields, at = bytearray(b"\xff" * len(data)), [">"], 0
+        entry_mask = b"\xff" * _BEFORE_OFFSET + bytes(_OFFSET_BYTES) + b"\xff" * after
+        entry_format = f"{_BEFORE_OFFSET}xq{after}x" if after else f"{_BEFORE_OFFSET}xq"
+        mask_bytes, fields, at = bytearray(b"\xff" * len(data)), [">"], 0
         for (_, first, end), start in zip(decoded.answer.rows.topics, decoded.starts, strict=True):
             size = (end - first) * form.width
-            kept[start : start + size] = one_kept * (end - first)
-            fields += (f"{start - at}x", one_read * (end - first))
+            mask_bytes[start : start + size] = entry_mask * (end - first)
+            fields += (f"{start - at}x", entry_format * (end - first))
             at = start + size
             if pace.is_over():
                 yield
                 pace.restart()
         if form.has_throttle:
-            kept[:_THROTTLE_BYTES] = bytes(_THROTTLE_BYTES)
+            mask_bytes[:_THROTTLE_BYTES] = bytes(_THROTTLE_BYTES)
         yield
         offsets = struct.Struct("".join((*fields, f"{len(data) - at}x")))
         yield
-        mask = int.from_bytes(kept, "little")
+        mask = int.from_bytes(mask_bytes, "little")
         return Template(decoded.answer.rows, int.from_bytes(data, "little") & mask, mask, offsets)
 
     def offsets(self, data: bytes) -> Sequence[int] | None:
@@ -89,7 +89,7 @@ class RepeatedResponses:
         decoded = yield from decode(self._version, data)
         response = decoded.answer
         before, self._before = self._before, response.rows
-        if before is not None and _are_equal(before, response.rows):
+        if before is not None and _rows_equal(before, response.rows):
             yield
             if not decoded.has_tags:
                 self._template = yield from Template.learn(self._version, data, decoded)
@@ -97,13 +97,13 @@ class RepeatedResponses:
         return response
 
 
-def _are_equal(one: Rows, other: Rows) -> bool:
+def _rows_equal(first: Rows, second: Rows) -> bool:
     """Return whether two responses have the same topics, partitions, errors and leader epochs."""
     return (
-        one.topics == other.topics
-        and one.indexes == other.indexes
-        and one.errors == other.errors
-        and one.epochs == other.epochs
+        first.topics == second.topics
+        and first.indexes == second.indexes
+        and first.errors == second.errors
+        and first.epochs == second.epochs
     )
 
 

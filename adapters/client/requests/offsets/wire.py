@@ -90,7 +90,7 @@ def encode(version: int, entries: Iterable[OffsetsEntry], at: int = LATEST) -> b
     """Encode the body of a ListOffsets request for the latest or earliest offsets of these partitions."""
     is_flexible = form_of(version).is_flexible
     parts = [
-        _encoded_name(name, is_flexible=is_flexible) + _encoded_partitions(version, tuple(indexes), at)
+        _encode_topic_name(name, is_flexible=is_flexible) + _encode_partitions(version, tuple(indexes), at)
         for name, indexes in entries
     ]
     head = struct.pack(">i", _NO_REPLICA)
@@ -102,13 +102,13 @@ def encode(version: int, entries: Iterable[OffsetsEntry], at: int = LATEST) -> b
     return b"".join((head, uvarint_bytes(len(parts) + 1), *parts, tail, b"\0"))
 
 
-def _encoded_name(name: str, *, is_flexible: bool) -> bytes:
+def _encode_topic_name(name: str, *, is_flexible: bool) -> bytes:
     raw = name.encode()
     return (uvarint_bytes(len(raw) + 1) if is_flexible else struct.pack(">h", len(raw))) + raw
 
 
 @lru_cache(maxsize=256)
-def _encoded_partitions(version: int, indexes: tuple[int, ...], at: int) -> bytes:
+def _encode_partitions(version: int, indexes: tuple[int, ...], at: int) -> bytes:
     """Encode the partitions of a topic entry. The result is cached, because many topics have the same indexes."""
     is_flexible, count = form_of(version).is_flexible, len(indexes)
     epoch = struct.pack(">i", _ANY_EPOCH) if version >= _FIRST_WITH_EPOCH else b""
