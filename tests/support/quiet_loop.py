@@ -24,7 +24,7 @@ async def until_quiet(min_sleep: float = 0.0, max_sleep: float = 1.0) -> None:
     while passes < PASSES and loop.time() < ends_at:
         await asyncio.sleep(0)
         due_at = min((timer.when() for timer in loop._scheduled if not timer.cancelled()), default=ends_at)
-        if loop._ensure_connected:
+        if loop._ready:
             passes = 0
         elif due_at < loop.time() + SOON_S:
             passes = 0

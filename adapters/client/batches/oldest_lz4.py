@@ -33,7 +33,7 @@ def inflated(frame: memoryview) -> bytes:
 
 
 def xxh32(data: bytes | bytearray) -> int:
-    """Of less than 16 bytes, without a seed.
+    """Return the unseeded xxHash32 of fewer than 16 bytes.
 
     >>> hex(xxh32(b"")), hex(xxh32(b"a")), hex(xxh32(b"abcde"))
     ('0x2cc5d05', '0x550d7456', '0x9738f19b')

@@ -11,7 +11,7 @@ from ktui.adapters.common.errors import ConnectFailed
 FIRST_S: Final = 0.1
 LONGEST_S: Final = 5.0
 LONGEST_REFUSED_S: Final = 1.0
-"""The lower limit after a refused connection, which is cheap to retry, so a restarted broker is seen soon."""
+"""The maximum delay after a refused connection. Retrying is cheap, and a restarted broker should be seen soon."""
 _JITTER: Final = 0.2
 
 

@@ -5,7 +5,7 @@ with the same modules in it. Every other import of aiokafka must come after this
 the stub would get an incomplete module.
 """
 
-# ruff: noqa: E402 - the package that stands in has to be there before the modules
+# ruff: noqa: E402 - the stub package must be installed before the modules are imported
 
 from __future__ import annotations
 

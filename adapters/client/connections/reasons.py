@@ -148,7 +148,8 @@ def _describe_dns_error(error: BaseException) -> str:
 def _describe_tls_error(error: ssl.SSLError, security: Security) -> str:
     """Return the reason text for a TLS error, naming the likely misconfiguration."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        return f"the server's certificate was rejected: {_lowercase_first(error.verify_message or str(error)).rstrip('.')}"
+        detail = _lowercase_first(error.verify_message or str(error)).rstrip(".")
+        return f"the server's certificate was rejected: {detail}"
     reason = error.reason or ""
     if reason in _NOT_TLS:
         return f"the port does not use TLS, but security.protocol is {security.protocol}"

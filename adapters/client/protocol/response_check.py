@@ -40,7 +40,7 @@ _BYTES: Final = frozenset({"bytes", "records"})
 class _Field(NamedTuple):
     """The function that skips a field, and the field's size if that is fixed."""
 
-    pass_over: Pass
+    skip: Pass
     fixed: int | None
     """The size in bytes, or None if it varies."""
 
@@ -63,25 +63,25 @@ def _entity_skipper(cls: Any) -> Pass:
     for field in fields(cls):
         layout = _field_layout(cls, field)
         if "tag" in field.metadata:
-            tagged[field.metadata["tag"]] = layout.pass_over
+            tagged[field.metadata["tag"]] = layout.skip
         elif layout.fixed is not None:
             fixed += layout.fixed
         else:
-            steps += [_fixed_skipper(fixed), layout.pass_over] if fixed else [layout.pass_over]
+            steps += [_fixed_skipper(fixed), layout.skip] if fixed else [layout.skip]
             fixed = 0
     if fixed:
         steps.append(_fixed_skipper(fixed))
     if cls.__flexible__:
         steps.append(_tagged_fields_skipper(tagged))
 
-    def pass_over(data: bytes, position: int) -> int:
+    def skip(data: bytes, position: int) -> int:
         for step in steps:
             position = step(data, position)
         if position > len(data):
             raise ValueError("the response is truncated")
         return position
 
-    return pass_over
+    return skip
 
 
 def _field_layout(cls: Any, field: Any) -> _Field:
@@ -141,11 +141,11 @@ def _skip_compact_bytes(data: bytes, position: int) -> int:
 def _length_prefixed_skipper(width: int) -> Pass:
     """Return a function that skips a value whose length prefix is `width` bytes wide."""
 
-    def pass_over(data: bytes, position: int) -> int:
+    def skip(data: bytes, position: int) -> int:
         length = _read_signed(data, position, width)
         return position + width + max(0, length)
 
-    return pass_over
+    return skip
 
 
 def _read_signed(data: bytes, position: int, width: int) -> int:
@@ -158,7 +158,7 @@ def _read_signed(data: bytes, position: int, width: int) -> int:
 def _array_skipper(item: _Field, *, is_flexible: bool) -> Pass:
     """Return a function that skips an array of these items, and rejects an impossible count."""
 
-    def pass_over(data: bytes, position: int) -> int:
+    def skip(data: bytes, position: int) -> int:
         if is_flexible:
             count, position = uvarint(data, position)
             count -= 1
@@ -169,25 +169,25 @@ def _array_skipper(item: _Field, *, is_flexible: bool) -> Pass:
         if item.fixed is not None:
             return position + max(0, count) * item.fixed
         for _ in range(count):
-            position = item.pass_over(data, position)
+            position = item.skip(data, position)
         return position
 
-    return pass_over
+    return skip
 
 
 def _nullable_skipper(entity: Pass) -> Pass:
     """Return a function that skips a nullable struct, whose first byte says whether it is present."""
 
-    def pass_over(data: bytes, position: int) -> int:
+    def skip(data: bytes, position: int) -> int:
         return position + 1 if _read_signed(data, position, 1) < 0 else entity(data, position + 1)
 
-    return pass_over
+    return skip
 
 
 def _tagged_fields_skipper(known: dict[int, Pass]) -> Pass:
     """Return a function that skips tagged fields, and checks the lengths of the known ones."""
 
-    def pass_over(data: bytes, position: int) -> int:
+    def skip(data: bytes, position: int) -> int:
         count, position = uvarint(data, position)
         for _ in range(count):
             tag, position = uvarint(data, position)
@@ -198,4 +198,4 @@ def _tagged_fields_skipper(known: dict[int, Pass]) -> Pass:
             position = end
         return position
 
-    return pass_over
+    return skip

@@ -18,7 +18,7 @@ def test_a_record_has_the_size_of_the_batch_that_is_sent(length: int) -> None:
     ):
         batch = BatchBuilder(1 << 22, 0)
         batch.append(timestamp=1, key=record.key, value=record.value, headers=[*record.headers])
-        assert batch_size(record) == len(batch._encode_batch())
+        assert batch_size(record) == len(batch._build())
 
 
 def test_the_limit_is_the_last_size_that_is_taken() -> None:
