@@ -214,6 +214,7 @@ class KafkaClient:
         async def send_to(
             broker: int, led: Mapping[str, Sequence[int]]
         ) -> Mapping[TopicPartition, T | AdapterError]:
+            """Send the request to one broker for the partitions that it leads."""
             return await send(await self._resolved_link(broker, lane), led)
 
         wanted = list(dict.fromkeys(partitions))
@@ -247,6 +248,7 @@ class KafkaClient:
         """Send a request to the leader of one partition. `send` raises the partition's error, and so does this."""
 
         async def send_one(link: Link, _: object) -> dict[TopicPartition, T]:
+            """Send the request, and key its result by the partition."""
             return {partition: await send(link)}
 
         results = await self.on_leaders(api, [partition], send_one, leaders, retry=retry)
@@ -271,6 +273,7 @@ class KafkaClient:
         """
 
         async def attempt(number: int) -> T:
+            """Send the request once, looking up the coordinator if it is unknown or this is a retry."""
             broker = coordinator
             if broker is None or number:
                 broker = await before_change(find_coordinator(self._any_link(Lane.READ), key, key_type))
@@ -291,6 +294,7 @@ class KafkaClient:
         is_forwarded = mode_of(versions) in (Mode.KRAFT, Mode.MIGRATING)
 
         async def attempt(number: int) -> T:
+            """Send the request once: through any broker on the first KRaft attempt, and otherwise to the controller."""
             if is_forwarded and not number:
                 return await send(self._any_link(Lane.ADMIN, timeout_s))
             header = await before_change(self.metadata())

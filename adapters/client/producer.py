@@ -204,6 +204,7 @@ class Producer:
         async def send(
             link: Link, led: Mapping[str, Sequence[int]]
         ) -> dict[TopicPartition, AdapterError | None]:
+            """Send one leader's batches, and return each partition's error, or None on success."""
             share = [batches[topic, index] for topic, indexes in led.items() for index in indexes]
             results: dict[TopicPartition, AdapterError | None] = {}
             for group in _split_into_requests(share):

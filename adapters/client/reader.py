@@ -159,6 +159,7 @@ class PartitionReader:
         async def send(
             link: Link, led: Mapping[str, Sequence[int]]
         ) -> dict[TopicPartition, RecordSet | AdapterError]:
+            """Fetch one leader's partitions, and return a record set or an error for each."""
             wanted = [
                 PartitionFetch(index, offsets[index], partition_bytes) for index in led[self.topic.name]
             ]

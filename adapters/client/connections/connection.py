@@ -191,12 +191,14 @@ class ConnectionOpener:
         """Perform SASL authentication, and record the outcome in `logins`."""
 
         async def log_in() -> None:
+            """Authenticate the transport, converting low-level errors to ConnectFailed."""
             try:
                 await transport.log_in()
             except FOREIGN as error:
                 raise self._connect_error(address, error, ConnectStep.SASL, transport) from None
 
         def may_be_wrong() -> bool:
+            """Return whether a password was sent that no broker has accepted yet."""
             return transport.is_password_sent and not self.logins.is_proven
 
         await logins.tried(address, log_in, may_be_wrong=may_be_wrong)
@@ -211,6 +213,7 @@ class ConnectionOpener:
         """
 
         async def greet(opening: Opening) -> Transport:
+            """Open a socket, and return a transport that has completed its handshake."""
             try:
                 sock = await opening(progress)
             except OSError as error:  # every address failed, so no other attempt can get further

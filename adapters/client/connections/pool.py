@@ -115,6 +115,7 @@ class BrokerPool:
         """
 
         async def connect(address: Address) -> None:
+            """Open and close a connection to verify its cluster ID, ignoring failures."""
             with suppress(AdapterError):
                 (await self._open(address, timeout_s)).abort()
 

@@ -157,6 +157,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._versions = dict(self.ranges)
 
     def send(self, request: Any, expect_response: bool = True) -> Awaitable[Any]:
+        """Send a request, and return an awaitable for its response."""
         return self._track_response(super().send(request, expect_response))
 
     async def _track_response(self, pending: Awaitable[Any]) -> Any:

@@ -71,15 +71,19 @@ class WireReader:
         return value
 
     def int16(self) -> int:
+        """Read a signed 16-bit integer."""
         return self._read_int(_INT16)
 
     def int32(self) -> int:
+        """Read a signed 32-bit integer."""
         return self._read_int(_INT32)
 
     def int64(self) -> int:
+        """Read a signed 64-bit integer."""
         return self._read_int(_INT64)
 
     def boolean(self) -> bool:
+        """Read a one-byte boolean."""
         value = self.data[self.position]
         self.position += 1
         return value != 0

@@ -73,6 +73,7 @@ def _parse_quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, M
     leader = next((state for state in states if state.replica_id == partition.leader_id), None)
 
     def replica(state: Any) -> QuorumReplica:
+        """Convert a voter's or observer's response entry to a `QuorumReplica`."""
         address = next(iter(listeners.get(state.replica_id, {}).values()), None)
         return QuorumReplica(
             state.replica_id,

@@ -44,6 +44,7 @@ async def transactions_of(links: Iterable[Link], producers: Collection[int]) -> 
     """Return the transactions that these brokers coordinate, by producer ID. Raises AdapterError if any fails."""
 
     async def describe(link: Link) -> tuple[Transaction, ...]:
+        """Return the producers' transactions that one broker coordinates."""
         return await describe_transactions(link, await transactional_ids(link, producers))
 
     responses = await asyncio.gather(*map(describe, links if producers else ()))

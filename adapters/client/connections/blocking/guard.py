@@ -284,6 +284,7 @@ class _Admission:
             return
 
         def has_changed(slot: Slot, request: Unanswered) -> bool:
+            """Return whether this broker reports a different controller or live brokers than before the request."""
             if not request.brokers or slot.broker != view.broker:
                 return False
             return (request.controller, request.brokers) != (view.controller, view.brokers)
