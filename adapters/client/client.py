@@ -300,7 +300,7 @@ class KafkaClient:
             header = await before_change(self.metadata())
             controller = header.controller_id
             if controller is None or all(broker.id != controller for broker in header.brokers):
-                raise NoResponseError("No broker is the controller at the moment; nothing was sent.")
+                raise NoResponseError("The cluster has no active controller. Nothing was sent.")
             return await send(self._link(controller, Lane.ADMIN, timeout_s))
 
         return await _retry(attempt, CONTROLLER_MOVED, timeout_s)

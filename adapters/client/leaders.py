@@ -83,7 +83,7 @@ def leader_text(topic: str, leader: int) -> str:
 
 def unknown_topic(name: str) -> RequestError:
     """Return the error for a topic that Metadata does not list."""
-    return _permanent_topic_error(f"Topic {name} does not exist, or this principal may not describe it.")
+    return _permanent_topic_error(f"Topic {name} does not exist, or you are not authorized to describe it.")
 
 
 def _permanent_topic_error(message: str) -> RequestError:

@@ -95,4 +95,4 @@ def _read_varlong(data: bytes, position: int) -> tuple[int, int]:
         if byte < 0x80:
             return (value >> 1) ^ -(value & 1), position
         shift += 7
-    raise ValueError("a number is too long")
+    raise ValueError("a varint is too long")

@@ -56,7 +56,7 @@ class Openings:
         if self._via is None:
             return error
         explain = partial(self._via.explained, place_of(address, self._places), error)
-        return await daemon_thread.start(explain, f"ask why {address} ended")
+        return await daemon_thread.start(explain, f"diagnose disconnect from {address}")
 
 
 def place_of(address: Address, places: Mapping[str, tuple[str, int | None]]) -> Address:

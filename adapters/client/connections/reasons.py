@@ -27,8 +27,8 @@ _EXCERPT_BYTES = 24
 REFUSED_LOGIN = 58
 """Kafka's error code for rejected credentials."""
 _ENCODING_HINT = (
-    "; the username or password contains non-ASCII characters, which Java reads as ISO-8859-1, so escape "
-    "each one as \\uXXXX in the properties file"
+    "; the username or password contains non-ASCII characters, which Java reads as ISO-8859-1. In the "
+    r"properties file, escape each one as \uXXXX"
 )
 _PRINTABLE = frozenset(string.ascii_letters + string.digits + string.punctuation + " ")
 

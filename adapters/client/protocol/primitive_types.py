@@ -39,7 +39,7 @@ def uvarint(data: bytes, position: int) -> tuple[int, int]:
         if byte < 0x80:
             return value, position
         shift += 7
-    raise ValueError("a number is too long")
+    raise ValueError("a varint is too long")
 
 
 def after_tags(data: bytes, position: int) -> int:

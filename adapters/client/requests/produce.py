@@ -163,7 +163,7 @@ def producer_error(code: int, transactional_id: str | None, topic: str | None) -
             f"another producer took over transactional ID {transactional_id}, or the transaction timed out",
         )
     if code == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
-        return refusal(code, needs=f"Write on transactional id {transactional_id}")
+        return refusal(code, needs=f"Write on transactional ID {transactional_id}")
     needs = "Write on a topic" if topic is None else f"Write on topic {topic}"
     if code == ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
         needs += " (before Kafka 2.8, also IdempotentWrite on the cluster)"

@@ -143,7 +143,7 @@ async def test_partitions_that_cannot_be_routed_say_why(cluster: FakeCluster, cl
     assert [str(error) for error in found.values()] == [
         "orders-0 has no leader",
         "Topic orders has no partition 9.",
-        "Topic missing does not exist, or this principal may not describe it.",
+        "Topic missing does not exist, or you are not authorized to describe it.",
     ]
 
 

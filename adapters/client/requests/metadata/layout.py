@@ -55,7 +55,7 @@ class Layout:
 def layout_of(version: int) -> Layout:
     """Return the layout of a Metadata version. Raises ValueError if the version is unsupported."""
     if not LOWEST <= version <= HIGHEST:
-        raise ValueError(f"Metadata version {version}")
+        raise ValueError(f"unsupported Metadata version {version}")
     is_flexible = version >= 9
     partition_head = 14 if version >= 7 else 10
     array_count = 3 if version >= 5 else 2
