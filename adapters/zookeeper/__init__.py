@@ -1,8 +1,9 @@
-"""ZooKeeper as a source of events. It only reads.
+"""A read-only source of cluster events that follows ZooKeeper.
 
-`connection/` holds the session, `topics/` what is below `/brokers/topics`, the modules here the small
-branches: brokers, controller, configuration, access rules, features, migration.
+Start with `source.py`. `connection/` holds the session, and `topics/` follows everything below
+`/brokers/topics`. The other modules follow the small branches: brokers, controller, configuration, ACLs,
+features and migration.
 
-Events carry the transaction and time of the znode. Brokers are read before the partition states that their
-death caused.
+Events carry the transaction ID and time of their znode. Brokers are read first, so that a broker's death is
+reported before the partition changes that it caused.
 """

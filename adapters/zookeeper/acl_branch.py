@@ -1,6 +1,7 @@
-"""`/kafka-acl` and `/kafka-acl-extended`: the access rules, and which of them came and went. No I/O.
+"""Tracks the ACLs added and removed below `/kafka-acl` and `/kafka-acl-extended`. No I/O.
 
-Source: Kafka's `ZkAclStore` in `kafka/zk/ZkData.scala`: literal patterns, and from 2.0 the others.
+Source: Kafka's `ZkAclStore` in `kafka/zk/ZkData.scala`. The first path holds literal patterns. The second holds
+the other pattern types, from Kafka 2.0.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _HUMP: Final = re.compile(r"(?<=[a-z])(?=[A-Z])")
 
 
 class AclBranch(Branch):
-    """Rules as sentences, by the node that holds those of one resource."""
+    """The branch that holds ACLs. It keeps the ACLs of each resource as text, by znode path."""
 
     what: ClassVar[str] = "access rules"
     roots: ClassVar[tuple[str, ...]] = (ACL, EXTENDED_ACL)
@@ -65,7 +66,10 @@ class AclBranch(Branch):
 
 
 def _resource(path: str) -> str | None:
-    """ "TOPIC LITERAL orders" of `/kafka-acl/Topic/orders`."""
+    """Return the resource of an ACL znode, or None if the path is not an ACL znode.
+
+    For example, `/kafka-acl/Topic/orders` gives "TOPIC LITERAL orders".
+    """
     parts = path.split("/", 4)
     if path.startswith(f"{ACL}/") and len(parts) == 4:
         return f"{_word(parts[2])} LITERAL {parts[3]}"
@@ -75,6 +79,7 @@ def _resource(path: str) -> str | None:
 
 
 def _sentences(data: bytes, path: str, resource: str) -> Iterable[str]:
+    """Yield one line of text for each ACL in a znode's data. Raises UnreadableNode if the data is invalid."""
     rules = object_of(data, path).get("acls")
     if not isinstance(rules, list):
         raise UnreadableNode(f"{path} contains no ACLs")
@@ -88,9 +93,10 @@ def _sentences(data: bytes, path: str, resource: str) -> Iterable[str]:
 
 
 def _of(rule: dict[str, Any], key: str) -> str:
+    """Return a field of an ACL as text, or "?" if it is missing."""
     return str(rule.get(key, "?"))
 
 
 def _word(text: str) -> str:
-    """ "DESCRIBE_CONFIGS" of "DescribeConfigs"."""
+    """Convert a name such as "DescribeConfigs" to "DESCRIBE_CONFIGS"."""
     return _HUMP.sub("_", text).upper()

@@ -1,4 +1,4 @@
-"""A part of the tree whose nodes are few and small, and what their changes mean. No I/O."""
+"""The base class for parts of the ZooKeeper tree that have few, small znodes. No I/O."""
 
 from __future__ import annotations
 
@@ -10,31 +10,34 @@ from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.zookeeper.connection.wire import ZNode
 
 Names: TypeAlias = Callable[[str], Awaitable[Iterable[str]]]
-"""Lists the names below a node; none where there is no such node."""
+"""A function that lists the children of a znode, and returns nothing if the znode does not exist."""
 
 
 class Branch(ABC):
-    """Remembers every node of its part as it was told of last."""
+    """A part of the ZooKeeper tree that remembers its znodes and turns their changes into cluster events."""
 
     what: ClassVar[str]
-    """As a fault names it."""
+    """The name of this branch in faults."""
     roots: ClassVar[tuple[str, ...]]
-    """All that belongs to it is there or below."""
+    """The paths at or below which all znodes of this branch are stored."""
     announced_at: ClassVar[tuple[str, ...]] = ()
-    """Where brokers put a child for every change, and take it away a while later."""
+    """The paths under which brokers create a short-lived notification znode for every change."""
 
     @abstractmethod
     def covers(self, path: str) -> bool:
-        """Whether this node is one that is read."""
+        """Return whether this branch reads the znode at `path`."""
 
     @abstractmethod
     async def paths(self, names: Names) -> list[str]:
-        """All nodes that are to be read, as far as lists tell."""
+        """Return the paths of all znodes to read, found by listing children with `names`."""
 
     @abstractmethod
     def held(self) -> Iterable[str]:
-        """Paths of the nodes that are remembered."""
+        """Return the paths of the znodes that this branch remembers."""
 
     @abstractmethod
     def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
-        """What this answer says that was not so before. UnreadableNode."""
+        """Store a znode that was just read, and return events for its changes.
+
+        Raises UnreadableNode if its data is invalid.
+        """

@@ -1,4 +1,4 @@
-"""Follows a branch: by watches on its trees where the server has such watches, else by what brokers announce there."""
+"""Follows a branch with recursive watches, or through the brokers' change notifications on older servers."""
 
 from __future__ import annotations
 
@@ -15,18 +15,22 @@ from ktui.adapters.zookeeper.decode import UnreadableNode
 from ktui.adapters.zookeeper.fault_report import SourceReport, listed
 
 AT_ONCE: Final = 500
+"""The number of znodes per request during a full read."""
 REST: Final = 4.0
-"""Pause after a question while everything is read, in durations of that question."""
+"""The pause after each request of a full read, as a multiple of that request's duration."""
 GATHER_S: Final = 0.02
 FORGOTTEN_S: Final = 300.0
-"""Everything is read again this often where brokers announce nothing."""
+"""The interval between full reads on servers without recursive watches, if brokers announce no change."""
 
 
 class BranchFollower:
-    """Used by one task of the source. What is there at the first look is not a change and is not told."""
+    """A follower that reads one `Branch` and reports its changes. One task of the source runs it.
+
+    The znodes found by the first read are not reported as changes.
+    """
 
     def __init__(self, report: SourceReport, branch: Branch, after: asyncio.Event) -> None:
-        """`after`: there is something more urgent, which is read first."""
+        """Create a follower that starts reading once `after` is set, so that more urgent data is read first."""
         self._report = report
         self._branch = branch
         self._after = after
@@ -39,7 +43,7 @@ class BranchFollower:
         self._unreadable: dict[str, str] = {}
 
     def path_changed(self, path: str) -> None:
-        """A watch fired."""
+        """Schedule a read after a watch fired for `path`."""
         if self._is_told and self._branch.covers(path):
             self._changed[path] = None
             self._wake.set()
@@ -48,12 +52,12 @@ class BranchFollower:
             self._wake.set()
 
     def refresh(self) -> None:
-        """Read everything now."""
+        """Schedule an immediate read of the whole branch."""
         self._must_read_all = True
         self._wake.set()
 
     async def follow(self, session: ZkSession) -> None:
-        """Read everything, then what changes. Ends with NoResponseError when the connection breaks."""
+        """Read the whole branch, then follow its changes. Raises NoResponseError when the connection breaks."""
         self._is_told = all([await session.watch_tree(root) for root in self._branch.roots])
         self._must_read_all = True
         await self._after.wait()
@@ -75,6 +79,10 @@ class BranchFollower:
             await asyncio.sleep(GATHER_S)
 
     async def _read(self, session: ZkSession) -> None:
+        """Read the znodes that changed, after a full read if one is due.
+
+        Without recursive watches, first renew the watches on the change notifications.
+        """
         if not self._is_told:
             for path in self._branch.announced_at:
                 await session.children(path, watch=True)
@@ -85,9 +93,11 @@ class BranchFollower:
         await self._read_some(session, changed)
 
     async def _read_all(self, session: ZkSession) -> None:
+        """Read every znode of the branch in paced batches, including remembered ones that are no longer listed."""
         self._hidden.clear()
 
         async def names(path: str) -> Iterable[str]:
+            """Return the children of a znode, or nothing if it is missing or hidden by an ACL."""
             try:
                 return await session.children(path) or ()
             except AuthorizationError:
@@ -104,6 +114,7 @@ class BranchFollower:
         self._has_read = True
 
     async def _read_some(self, session: ZkSession, paths: list[str]) -> None:
+        """Read the given znodes and apply them in the order in which they were written."""
         if not paths:
             return
         answers = zip(paths, nodes_of(await session.read_many(paths)), strict=True)
@@ -111,6 +122,7 @@ class BranchFollower:
             self._take(path, node)
 
     def _take(self, path: str, node: ZNode) -> None:
+        """Update the branch with one znode and report the changes, or record why the znode is unreadable."""
         self._unreadable.pop(path, None)
         if node.error == NO_AUTH:
             self._hidden[path.rpartition("/")[0]] = None
@@ -124,6 +136,7 @@ class BranchFollower:
             self._report.tell(*events)
 
     def _reason(self) -> str | None:
+        """Return a message about hidden or unreadable znodes, or None if there are none."""
         if self._hidden:
             return f"changes cannot be tracked because a ZooKeeper ACL hides {', '.join(self._hidden)}"
         return listed(self._unreadable, "nodes")

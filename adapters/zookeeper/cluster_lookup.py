@@ -1,4 +1,4 @@
-"""One look at a ZooKeeper: which cluster it is, and where its brokers listen."""
+"""One-off reads of a cluster's ID and broker addresses from ZooKeeper."""
 
 from __future__ import annotations
 
@@ -27,16 +27,16 @@ from ktui.frozen import frozen
 
 LOOK_S: Final = 0.02
 ROUNDS: Final = 2
-"""A one-time look gives up early when all addresses have failed this many times."""
+"""The number of times that all addresses may fail before a lookup gives up."""
 
 
 @frozen
 class FoundCluster:
-    """A cluster as its ZooKeeper names it."""
+    """The ID, broker addresses and mode of a cluster, as registered in ZooKeeper."""
 
     cluster_id: str | None
     brokers: tuple[Address, ...]
-    """Listeners for the client's security protocol, by broker id; empty when no broker is registered."""
+    """The listeners for the client's security protocol, ordered by broker ID. Empty if no broker is registered."""
     mode: Mode
 
 
@@ -48,7 +48,10 @@ async def look_up(
     timeout_s: float = 10.0,
     open_session: OpenSession = KazooSession,
 ) -> FoundCluster:
-    """Look once, with a session of its own. ZooKeeperFailed says which address, which step and why."""
+    """Read the cluster's ID, broker addresses and mode, using a temporary session.
+
+    Raises ZooKeeperFailed with the address, the step that failed and the reason.
+    """
     session = open_session(ensemble, config, lambda state: None, lambda path: None)
     session.start()
     try:
@@ -74,6 +77,7 @@ async def read_registrations(session: ZkSession) -> Registrations:
 
 
 async def _found(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
+    """Read the cluster's description, and retry whenever the connection breaks."""
     while True:
         await _connected(session)
         try:
@@ -83,6 +87,7 @@ async def _found(session: ZkSession, ensemble: Ensemble, protocol: str) -> Found
 
 
 async def _connected(session: ZkSession) -> None:
+    """Wait for the session to connect. Raises its failure if it has ended or all addresses keep failing."""
     while session.state is not SessionState.CONNECTED:
         failure = session.failure
         if failure and (session.failed_rounds >= ROUNDS or session.state is SessionState.ENDED):
@@ -91,6 +96,7 @@ async def _connected(session: ZkSession) -> None:
 
 
 async def _read(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
+    """Read the cluster's ID, broker addresses and mode. Raises ZooKeeperFailed if no cluster is registered."""
     ids = await session.children(BROKER_IDS)
     if ids is None:
         reason = f"no Kafka cluster found ({BROKER_IDS} does not exist); check the chroot"
@@ -103,7 +109,7 @@ async def _read(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundC
         try:
             address = broker_of(broker, registration.data, registration.czxid).address(protocol)
         except UnreadableNode:
-            continue  # gone meanwhile, or broken: the others will do
+            continue  # The broker has left or its znode is corrupt. The other brokers are enough.
         addresses += [address] if address else []
     is_kraft = controller is not None and controller_of(controller.data).is_kraft
     return FoundCluster(

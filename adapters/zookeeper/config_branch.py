@@ -1,6 +1,6 @@
-"""`/config`: what is set on topics, brokers, users, clients and addresses, and what changed there. No I/O.
+"""Tracks config changes of topics, brokers, users, clients and IP addresses below `/config`. No I/O.
 
-Source: Kafka's `ConfigEntityZNode` and `DynamicConfigManager`: names of users and clients are written as in a URL.
+Source: Kafka's `ConfigEntityZNode` and `DynamicConfigManager`. User and client names are URL-encoded.
 """
 
 from __future__ import annotations
@@ -23,7 +23,10 @@ _NOTHING: Final[Mapping[str, str]] = {}
 
 
 class ConfigBranch(Branch):
-    """Overrides by node; of a secret only a mark is kept, by which a change of it is seen."""
+    """The branch that holds config overrides, by znode path.
+
+    Sensitive values are kept only as hashes, which is enough to detect a change.
+    """
 
     what: ClassVar[str] = "configuration"
     roots: ClassVar[tuple[str, ...]] = (CONFIG,)
@@ -36,7 +39,7 @@ class ConfigBranch(Branch):
         return _resource(path) is not None
 
     async def paths(self, names: Names) -> list[str]:
-        """A user's clients are not among them: they are learned of when they change."""
+        """Return the paths of all config znodes except those of a user's clients, which are found when they change."""
         found: list[str] = []
         for folder in _TYPES:
             found += [f"{CONFIG}/{folder}/{name}" for name in await names(f"{CONFIG}/{folder}")]
@@ -52,9 +55,9 @@ class ConfigBranch(Branch):
         before = self._held.get(path, _NOTHING)
         if node.error == NO_NODE:
             self._held.pop(path, None)
-            is_topics = resource[0] == "topic"  # its settings go with it
+            is_topics = resource[0] == "topic"  # A topic's configs are deleted with it.
             return [] if is_topics else _changed(resource, node, dict.fromkeys(before))
-        # A user's node that was made for the quotas of one of its clients has no data.
+        # A user znode that was created only for the quotas of one of its clients has no data.
         written = config_of(node.data, path) if node.data or node.error else {}
         after = {name: _kept(resource[0], name, value) for name, value in written.items()} or _NOTHING
         self._held[path] = after
@@ -68,6 +71,7 @@ class ConfigBranch(Branch):
 
 
 def _changed(resource: tuple[str, str], node: ZNode, changes: Mapping[str, str | None]) -> list[ClusterEvent]:
+    """Return a list with one `ConfigsChanged` event, or an empty list if there are no changes."""
     if not changes:
         return []
     position = node.mzxid if node.mzxid >= 0 else None
@@ -75,11 +79,16 @@ def _changed(resource: tuple[str, str], node: ZNode, changes: Mapping[str, str |
 
 
 def _kept(resource_type: str, name: str, value: str) -> str:
+    """Return a hash of a sensitive config value, and any other value unchanged."""
     return f"#{hash(value)}" if is_sensitive(resource_type, name) else value
 
 
 def _resource(path: str) -> tuple[str, str] | None:
-    """Type and name, as `ConfigsChanged` has them, of `/config/topics/T` or `/config/users/U/clients/C`."""
+    """Return the resource type and name of a config znode, or None for any other path.
+
+    Accepts paths such as `/config/topics/T` and `/config/users/U/clients/C`. The result has the form that
+    `ConfigsChanged` uses.
+    """
     parts = path.removeprefix(f"{CONFIG}/").split("/")
     if not path.startswith(f"{CONFIG}/") or parts[0] not in _TYPES:
         return None
@@ -91,4 +100,5 @@ def _resource(path: str) -> tuple[str, str] | None:
 
 
 def _name(written: str) -> str:
+    """URL-decode an entity name. The default entity becomes an empty string."""
     return "" if written == DEFAULT_ENTITY else unquote(written)

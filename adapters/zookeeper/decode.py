@@ -1,7 +1,7 @@
-"""Bytes of the small nodes to values. Pure; unknown keys are ignored, a missing version is accepted.
+"""Pure parsers for Kafka's small znodes. They ignore unknown keys and accept a missing version.
 
-Source: Kafka's `kafka/zk/ZkData.scala`, 0.10 to 3.9. Every function raises `UnreadableNode` for bytes that are not
-what the node should hold: that is a fault of the node, never its absence.
+Source: Kafka's `kafka/zk/ZkData.scala`, 0.10 to 3.9. The parsers raise `UnreadableNode` for invalid data, so
+that a corrupt znode is never mistaken for a missing one.
 """
 
 from __future__ import annotations
@@ -29,16 +29,16 @@ MIGRATION: Final = "/migration"
 
 TOPIC_ID_BYTES: Final = 16
 _read: Final = json.JSONDecoder().raw_decode
-"""What `json.loads` does once it has looked at what it was given: a third of its time for a topic."""
+"""The core of `json.loads` without its input checks, which take a third of its time for a topic."""
 
 
 class UnreadableNode(ProtocolError):
-    """A node whose bytes are not what Kafka writes there."""
+    """Raised when a znode does not contain the data that Kafka writes there."""
 
 
 @frozen
 class ControllerNode:
-    """Who holds `/controller`; a KRaft controller that took over has an epoch of its own there."""
+    """The contents of `/controller`: the controller's ID, and its KRaft epoch if a KRaft controller took over."""
 
     broker_id: int
     kraft_epoch: int = -1
@@ -50,7 +50,7 @@ class ControllerNode:
 
 @frozen
 class FeatureNode:
-    """`/feature`: the finalized levels by name."""
+    """The contents of `/feature`: the finalized feature levels by name."""
 
     is_enabled: bool
     levels: Mapping[str, int]
@@ -58,19 +58,19 @@ class FeatureNode:
 
 @frozen
 class MigrationNode:
-    """`/migration`: how far the KRaft controllers have copied; it advances while they do."""
+    """The contents of `/migration`: how far the KRaft controllers have copied their metadata log to ZooKeeper."""
 
     controller_id: int
     metadata_offset: int
-    """-1: nothing was copied yet."""
+    """The last offset that was copied, or -1 if nothing has been copied yet."""
 
 
 def object_of(data: bytes, path: str) -> dict[str, Any]:
-    """The JSON object in a node."""
+    """Parse a znode's data as a JSON object. Raises UnreadableNode if it is not one."""
     try:
         text = data.decode()
         value, end = _read(text) if text.startswith("{") else (None, -1)
-        if end != len(text):  # there is space around it, or something else
+        if end != len(text):  # There is surrounding whitespace or other text.
             value = json.loads(text)
     except (ValueError, RecursionError) as error:
         raise UnreadableNode(f"{path} does not contain valid JSON") from error
@@ -80,7 +80,10 @@ def object_of(data: bytes, path: str) -> dict[str, Any]:
 
 
 def integer(value: object, path: str, key: str) -> int:
-    """A number that may be written as text, as old versions do."""
+    """Return a JSON value as an integer. Old Kafka versions write numbers as strings.
+
+    Raises UnreadableNode, naming `path` and `key`, if the value is not a number.
+    """
     if isinstance(value, bool) or not isinstance(value, int | str):
         raise UnreadableNode(f"{path}: {key} is not a number")
     try:
@@ -90,7 +93,7 @@ def integer(value: object, path: str, key: str) -> int:
 
 
 def cluster_id_of(data: bytes) -> str:
-    """`/cluster/id`."""
+    """Return the cluster ID from the data of `/cluster/id`."""
     value = object_of(data, CLUSTER_ID).get("id")
     if not isinstance(value, str):
         raise UnreadableNode(f"{CLUSTER_ID} has no id")
@@ -98,7 +101,7 @@ def cluster_id_of(data: bytes) -> str:
 
 
 def controller_of(data: bytes) -> ControllerNode:
-    """`/controller`, version 1, or 2 with the epoch of a KRaft controller (3.4)."""
+    """Parse the data of `/controller`, in version 1 or in version 2 (Kafka 3.4), which adds the KRaft epoch."""
     held = object_of(data, CONTROLLER)
     kraft_epoch = held.get("kraftControllerEpoch")
     return ControllerNode(
@@ -108,12 +111,12 @@ def controller_of(data: bytes) -> ControllerNode:
 
 
 def controller_epoch_of(data: bytes) -> int:
-    """`/controller_epoch`: decimal text."""
+    """Parse the decimal number in `/controller_epoch`."""
     return integer(data.decode("ascii", "replace"), CONTROLLER_EPOCH, "epoch")
 
 
 def feature_of(data: bytes) -> FeatureNode:
-    """`/feature`, version 1 or 2."""
+    """Parse the data of `/feature`, in version 1 or 2."""
     held = object_of(data, FEATURE)
     features = held.get("features")
     levels = {
@@ -125,7 +128,7 @@ def feature_of(data: bytes) -> FeatureNode:
 
 
 def migration_of(data: bytes) -> MigrationNode:
-    """`/migration`."""
+    """Parse the data of `/migration`."""
     held = object_of(data, MIGRATION)
     return MigrationNode(
         integer(held.get("kraft_controller_id", -1), MIGRATION, "kraft_controller_id"),
@@ -134,7 +137,7 @@ def migration_of(data: bytes) -> MigrationNode:
 
 
 def topic_id_of(text: object) -> bytes | None:
-    """16 bytes from Kafka's 22 letters of base64url; None for anything else."""
+    """Decode a 22-character base64url topic ID to its 16 bytes, or return None if it is invalid."""
     if not isinstance(text, str):
         return None
     try:
@@ -145,7 +148,7 @@ def topic_id_of(text: object) -> bytes | None:
 
 
 def config_of(data: bytes, path: str) -> dict[str, str]:
-    """The overrides in a node below `/config`."""
+    """Return the config overrides in the data of a znode below `/config`."""
     held = object_of(data, path).get("config", {})
     if not isinstance(held, dict):
         raise UnreadableNode(f"{path} has no config")

@@ -1,4 +1,4 @@
-"""Where the parts of the source put what they learned and what they could not read."""
+"""Reports the events and faults of the ZooKeeper source to its sink."""
 
 from __future__ import annotations
 
@@ -11,22 +11,23 @@ WHERE = "zookeeper"
 
 
 def stamp(happened_at: float | None = None, position: int | None = None) -> Stamp:
-    """Learned from ZooKeeper now; when it was written there, and by which transaction, where a node tells."""
+    """Return a stamp for an event observed in ZooKeeper now, with the znode's write time and zxid if known."""
     return Stamp(SourceName.ZOOKEEPER, time.time(), happened_at, position)
 
 
 class SourceReport:
-    """The sink, and the faults that are open: only changes of a fault are told."""
+    """A wrapper around the event sink that tracks open faults and reports a fault only when it changes."""
 
     def __init__(self, sink: Sink) -> None:
         self._sink = sink
         self._reasons: dict[str, str] = {}
 
     def tell(self, *events: ClusterEvent) -> None:
+        """Send events to the sink."""
         self._sink(events)
 
     def fault(self, what: str, reason: str | None, *, blocks: bool = False) -> None:
-        """This part cannot be read for that reason; None: it can."""
+        """Set the reason why the part `what` cannot be read, or clear its fault if `reason` is None."""
         if self._reasons.get(what) == reason:
             return
         if reason is None:
@@ -36,11 +37,12 @@ class SourceReport:
         self._sink([SourceState(stamp(), what, WHERE, reason, blocks)])
 
     def reason(self, what: str) -> str | None:
+        """Return the reason for the open fault of the part `what`, or None if it has none."""
         return self._reasons.get(what)
 
 
 def listed(reasons: dict[str, str], what: str) -> str | None:
-    """One sentence for many unreadable things; None when there are none."""
+    """Return a message with the number of unreadable items and the first three reasons, or None if there are none."""
     if not reasons:
         return None
     first = "; ".join(list(reasons.values())[:3])

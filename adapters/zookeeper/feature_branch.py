@@ -1,4 +1,4 @@
-"""`/feature`: the finalized levels of features. No I/O."""
+"""Tracks the finalized feature levels in `/feature`. No I/O."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.adapters.zookeeper.fault_report import stamp
 
 
 class FeatureBranch(Branch):
-    """One node, which brokers from 2.7 on make."""
+    """The branch that holds feature levels. It is a single znode, which brokers create from Kafka 2.7."""
 
     what: ClassVar[str] = "features"
     roots: ClassVar[tuple[str, ...]] = (FEATURE,)

@@ -1,4 +1,4 @@
-"""Sorting of many names without holding other threads."""
+"""Sorts long lists of names without blocking other threads."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ NAMES_AT_ONCE: Final = 10_000
 
 
 async def in_order(names: list[str]) -> list[str]:
-    """Sorted in slices: one call over 100,000 names would hold every thread."""
+    """Return the names sorted, working in slices and yielding to the event loop between them.
+
+    A single sort of 100,000 names would block every thread.
+    """
     slices: list[list[str]] = []
     for first in range(0, len(names), NAMES_AT_ONCE):
         slices.append(sorted(names[first : first + NAMES_AT_ONCE]))

@@ -1,4 +1,4 @@
-"""Values by what they were made of, so that each distinct one is decoded and checked once."""
+"""A memoizing dictionary, so that each distinct value is decoded and validated only once."""
 
 from __future__ import annotations
 
@@ -12,13 +12,14 @@ MOST: Final = 50_000
 
 
 class Interned(dict[K, V]):
-    """Looked up with `[]`: what is not there is made. Begins anew when it is full."""
+    """A dictionary that computes and caches a missing value on lookup with `[]`. It is cleared when it is full."""
 
     def __init__(self, make: Callable[[K], V]) -> None:
         super().__init__()
         self._make = make
 
     def __missing__(self, key: K) -> V:
+        """Compute, cache and return the value for `key`."""
         value = self._make(key)
         if len(self) >= MOST:
             self.clear()

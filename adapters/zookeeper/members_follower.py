@@ -1,4 +1,4 @@
-"""Follows what is small: the brokers, the controller, the cluster's id, and whether it migrates to KRaft."""
+"""Follows the brokers, the controller, the cluster ID and the state of a migration to KRaft."""
 
 from __future__ import annotations
 
@@ -31,19 +31,23 @@ from ktui.adapters.zookeeper.fault_report import SourceReport, listed, stamp
 from ktui.adapters.zookeeper.registered_brokers import BrokerNode, broker_of
 
 SAFETY_S: Final = 5.0
-"""Everything small is read again this often: a broker that left and came back between two looks fires no new watch."""
+"""The interval between full reads. A broker that leaves and returns between two reads fires no new watch."""
 MIGRATION_S: Final = 60.0
 """The cluster counts as migrating for this long after `/migration` last advanced."""
 FIRST_S: Final = 0.5
-"""How long changes of partitions wait for earlier changes of brokers."""
+"""The longest time that partition changes wait for earlier broker changes to be reported."""
 READS: Final = 3
 MOST_FOLDERS: Final = 100
 Reader: TypeAlias = Callable[[ZkSession], Awaitable[str | None]]
-"""Reads one part and tells of it; gives the reason why it could not."""
+"""A function that reads and reports one part of the cluster. It returns a failure reason, or None on success."""
 
 
 class MembersFollower:
-    """Used by one task of the source."""
+    """A follower that reports changes to the brokers, the controller and the cluster's identity.
+
+    One task of the source runs it. It calls `on_moved` when the brokers or the controller change, and
+    `on_whole` after each full read.
+    """
 
     def __init__(
         self, report: SourceReport, protocol: str, on_moved: Callable[[], None], on_whole: Callable[[], None]
@@ -57,31 +61,34 @@ class MembersFollower:
         self._nodes: dict[int, BrokerNode] | None = None
         self._held: tuple[ControllerNode | None, int | None] | None = None
         self._controller_stamp: tuple[float | None, int | None] = (None, None)
-        """When `/controller` was written, and by which transaction."""
+        """The time and transaction ID of the last write to `/controller`."""
         self._told: ControllerChanged | None = None
         self._identity: tuple[str | None, Mode | None, Migration | None] | None = None
         self._copied: tuple[int, float | None] | None = None
-        """How far the metadata log is copied to ZooKeeper, and when that was written."""
+        """The offset up to which the metadata log has been copied to ZooKeeper, and the time of that write."""
         self._advanced_at: float | None = None
 
     def path_changed(self, path: str) -> None:
-        """A watch fired."""
+        """Schedule a read if the watch that fired is for the brokers or the controller."""
         if path in (BROKER_IDS, CONTROLLER, CONTROLLER_EPOCH):
             self._is_read.clear()
             self._wake.set()
 
     def refresh(self) -> None:
-        """Read everything now."""
+        """Schedule an immediate read of the brokers, the controller and the cluster ID."""
         self._wake.set()
 
     async def have_been_read(self) -> None:
-        """Wait until what the watches told of is told, but not long."""
+        """Wait briefly until all changes signalled by watches have been read and reported."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FIRST_S):
                 await self._is_read.wait()
 
     async def follow(self, session: ZkSession) -> None:
-        """Read everything, and again when a watch fires. Ends with NoResponseError when the connection breaks."""
+        """Read the members now, whenever a watch fires, and periodically.
+
+        Raises NoResponseError when the connection breaks.
+        """
         while True:
             self._wake.clear()
             await self._part("brokers", self._read_brokers, session)
@@ -98,6 +105,7 @@ class MembersFollower:
                 pass
 
     async def _part(self, what: str, read: Reader, session: ZkSession) -> None:
+        """Run one reader, and set or clear the fault named `what`. NoResponseError propagates."""
         reason: str | None
         try:
             reason = await read(session)
@@ -110,6 +118,7 @@ class MembersFollower:
     # -- brokers ----------------------------------------------------------------------------------------
 
     async def _read_brokers(self, session: ZkSession) -> str | None:
+        """Read the broker registrations and report changes. Return a failure reason, or None on success."""
         names = await session.children(BROKER_IDS, watch=True)
         if names is None:
             return (
@@ -133,6 +142,7 @@ class MembersFollower:
         return None
 
     def _take_brokers(self, fresh: dict[int, BrokerNode]) -> None:
+        """Store the broker registrations, and report them if they changed."""
         held, self._nodes = self._nodes, fresh
         if fresh == held:
             return
@@ -142,12 +152,16 @@ class MembersFollower:
             self._on_moved()
 
     def _as_brokers(self) -> list[Broker]:
+        """Return the registered brokers as `Broker` objects."""
         return [node.as_broker(self._protocol) for node in (self._nodes or {}).values()]
 
     # -- controller -------------------------------------------------------------------------------------
 
     async def _read_controller(self, session: ZkSession) -> str | None:
-        """Both nodes are written in one transaction; they are read until they are of one time."""
+        """Read the controller and its epoch, and report a change.
+
+        Both znodes are written in one transaction, so the read is repeated until they are consistent.
+        """
         for _ in range(READS):
             before = await session.get(CONTROLLER_EPOCH, watch=True)
             node = await session.get(CONTROLLER, watch=True)
@@ -168,6 +182,7 @@ class MembersFollower:
         return None
 
     def _tell_controller(self) -> None:
+        """Emit a `ControllerChanged` event if the controller differs from the last one reported."""
         if self._held is None or self._nodes is None:
             return
         node, epoch = self._held
@@ -187,6 +202,7 @@ class MembersFollower:
             self._report.tell(event)
 
     def _endpoint(self, node: ControllerNode) -> str | None:
+        """Return the controller's "host:port", or None if it is not a registered broker with a listener."""
         broker = (self._nodes or {}).get(node.broker_id)
         endpoint = broker.endpoint(self._protocol) if broker else None
         return str(Address(endpoint.host, endpoint.port)) if endpoint else None
@@ -194,6 +210,7 @@ class MembersFollower:
     # -- identity ---------------------------------------------------------------------------------------
 
     async def _read_identity(self, session: ZkSession) -> str | None:
+        """Read the cluster ID and the migration state, and report them if they changed."""
         node = await session.get(CLUSTER_ID)
         migration = await session.get(MIGRATION)
         if migration is not None:
@@ -207,11 +224,13 @@ class MembersFollower:
         return None
 
     def _note_copied(self, offset: int, at: float | None) -> None:
+        """Store the migration's metadata offset, and note the time if it has advanced."""
         if self._copied is not None and offset > self._copied[0]:
             self._advanced_at = time.monotonic()
         self._copied = (offset, at)
 
     def _migration(self, mode: Mode | None) -> Migration | None:
+        """Return the progress of the migration, or None unless a KRaft controller is migrating the cluster."""
         node = self._held[0] if self._held else None
         if mode is not Mode.MIGRATING or node is None or not node.is_kraft:
             return None
@@ -226,6 +245,7 @@ class MembersFollower:
         )
 
     def _mode(self) -> Mode | None:
+        """Return whether the cluster is in ZooKeeper mode or migrating, or None if it has left ZooKeeper."""
         if self._is_left_behind():
             return None
         node = self._held[0] if self._held else None
@@ -233,11 +253,15 @@ class MembersFollower:
         return Mode.MIGRATING if is_advancing or (node is not None and node.is_kraft) else Mode.ZOOKEEPER
 
     def _is_left_behind(self) -> bool:
-        """By a migration that is over: whoever asks the brokers knows what the cluster is now."""
+        """Return whether a KRaft controller has taken over and no broker is registered any more.
+
+        The migration is then over, and only the brokers know the cluster's current state.
+        """
         node = self._held[0] if self._held else None
         return node is not None and node.is_kraft and self._nodes == {}
 
     def _judge_authority(self) -> None:
+        """Set a blocking fault if the cluster has left ZooKeeper, and clear it otherwise."""
         reason = (
             "a KRaft controller has taken over and no broker is registered in ZooKeeper, so its data may be out "
             "of date"
@@ -246,13 +270,18 @@ class MembersFollower:
 
 
 def _registration(broker: int, node: ZNode) -> BrokerNode:
+    """Decode a broker's registration znode. Raises UnreadableNode if the read failed or the data is invalid."""
     if node.error:
         raise UnreadableNode(f"cannot read {BROKER_IDS}/{broker} (ZooKeeper error {node.error})")
     return broker_of(broker, node.data, node.czxid, node.written_at)
 
 
 def _joining(before: Mapping[int, BrokerNode], now: Mapping[int, BrokerNode]) -> Stamp:
-    """When brokers only came, the last one tells when; a node that is gone tells nothing."""
+    """Return the stamp for a change to the set of brokers.
+
+    If brokers only joined, it carries the time of the newest registration. A deleted znode leaves no time, so
+    the stamp has none if a broker left.
+    """
     fresh = [
         node for node in now.values() if (held := before.get(node.id)) is None or held.epoch != node.epoch
     ]
@@ -263,11 +292,15 @@ def _joining(before: Mapping[int, BrokerNode], now: Mapping[int, BrokerNode]) ->
 
 
 def _version(node: ZNode | None) -> tuple[int, int] | None:
+    """Return the czxid and data version of a znode, or None if there is no znode."""
     return (node.czxid, node.version) if node else None
 
 
 async def _where_one_is(session: ZkSession) -> str:
-    """A hint: folders beside that hold a cluster, in case the chroot was forgotten."""
+    """Return a hint that names the top-level znodes containing a cluster, or "" if there are none.
+
+    This helps a user who forgot the chroot.
+    """
     try:
         folders = (await session.children("/") or [])[:MOST_FOLDERS]
     except AuthorizationError:

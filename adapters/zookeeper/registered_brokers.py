@@ -1,6 +1,7 @@
-"""Bytes of `/brokers/ids/N` to brokers, and which of a broker's endpoints is meant for us. Pure.
+"""Parses the broker registrations in `/brokers/ids/N` and selects the listener for a client. No I/O.
 
-Source: Kafka's `BrokerIdZNode` in `kafka/zk/ZkData.scala`: version 1 (0.8) to 5 (features, from 2.7).
+Source: Kafka's `BrokerIdZNode` in `kafka/zk/ZkData.scala`, from version 1 (Kafka 0.8) to version 5 (Kafka 2.7,
+which adds features).
 """
 
 from __future__ import annotations
@@ -30,34 +31,35 @@ class AdvertisedEndpoint:
 
 @frozen
 class BrokerNode:
-    """A registration."""
+    """A broker's registration in ZooKeeper."""
 
     id: int
     endpoints: tuple[AdvertisedEndpoint, ...]
     rack: str | None
     registered_at: float | None
-    """Seconds since the epoch, by the broker's clock."""
+    """The registration time in seconds since the epoch, by the broker's clock."""
     epoch: int
-    """The transaction that made the node: a new one for every registration."""
+    """The ID of the transaction that created the znode, which is new for every registration."""
     written_at: float | None = None
-    """When the node was written, by ZooKeeper's clock."""
+    """The time when the znode was written, by ZooKeeper's clock."""
 
     def endpoint(self, protocol: str) -> AdvertisedEndpoint | None:
-        """The listener for a client's security protocol; with none of that protocol the first one.
+        """Return the listener for a security protocol, or the first listener if none uses that protocol.
 
-        Of several the one that has the protocol's own name, else the first: internal listeners are named apart.
+        If several match, prefer the one named after the protocol, because internal listeners have other names.
+        Return None if the broker has no listeners.
         """
         fitting = [endpoint for endpoint in self.endpoints if endpoint.protocol == protocol] or self.endpoints
         named = (endpoint for endpoint in fitting if endpoint.listener.upper() == protocol)
         return next(named, next(iter(fitting), None))
 
     def address(self, protocol: str) -> Address | None:
-        """Where a client of that protocol connects; None when no listener of it is registered."""
+        """Return the address of the listener for a security protocol, or None if no listener uses it."""
         endpoint = self.endpoint(protocol)
         return Address(endpoint.host, endpoint.port) if endpoint and endpoint.protocol == protocol else None
 
     def as_broker(self, protocol: str) -> Broker:
-        """The model's broker: registered means up."""
+        """Convert the registration to a `Broker`. A registered broker counts as up."""
         endpoint = self.endpoint(protocol)
         return Broker(
             self.id,
@@ -71,7 +73,7 @@ class BrokerNode:
 
 
 def broker_of(broker_id: int, data: bytes, czxid: int, written_at: float | None = None) -> BrokerNode:
-    """One registration; UnreadableNode names it."""
+    """Parse the data of a broker's znode. Raises UnreadableNode, naming the path, if it is invalid."""
     path = f"{BROKER_IDS}/{broker_id}"
     held = object_of(data, path)
     rack = held.get("rack")
@@ -87,6 +89,7 @@ def broker_of(broker_id: int, data: bytes, czxid: int, written_at: float | None 
 
 
 def _endpoints(held: Mapping[str, object], path: str) -> tuple[AdvertisedEndpoint, ...]:
+    """Return the endpoints in a registration, falling back to the legacy `host` and `port` fields."""
     written = held.get("endpoints")
     if isinstance(written, list):
         by_listener = held.get("listener_security_protocol_map")
@@ -98,6 +101,7 @@ def _endpoints(held: Mapping[str, object], path: str) -> tuple[AdvertisedEndpoin
 
 
 def _parsed(written: Sequence[object], by_listener: Mapping[str, object]) -> list[AdvertisedEndpoint]:
+    """Parse `NAME://host:port` strings into endpoints, skipping invalid ones."""
     endpoints: list[AdvertisedEndpoint] = []
     for text in written:
         match = _ENDPOINT.fullmatch(text) if isinstance(text, str) else None

@@ -1,6 +1,6 @@
-"""The source that learns of a ZooKeeper-mode cluster from its ZooKeeper. It only reads.
+"""The read-only source that follows a ZooKeeper-mode cluster through its ZooKeeper ensemble.
 
-Watches stand on the few fixed nodes and on whole trees; what they tell of is read in bulk.
+It sets watches on a few fixed znodes and on whole trees, and reads the changed znodes in bulk.
 """
 
 from __future__ import annotations
@@ -31,32 +31,36 @@ from ktui.adapters.zookeeper.topics.topics_follower import TopicsFollower
 
 CONNECTION: Final = NO_ZOOKEEPER[0]
 VALUES: Final = "values"
-"""What a fault is about while ZooKeeper answers, and what it told is not to be believed."""
+"""The name of the fault that is open while ZooKeeper responds but its data cannot be trusted."""
 SILENT_S: Final = 3.0
-"""A request that has no answer after this time is a fault."""
+"""The time after which an unanswered request is reported as a fault."""
 LOOK_S: Final = 0.25
 AGAIN_S: Final = 1.0
 PERIOD_S: Final = 1.0
 
 
 class Follower(Protocol):
-    """One part of the cluster."""
+    """The interface of an object that follows one part of the cluster in ZooKeeper."""
 
-    async def follow(self, session: ZkSession) -> None: ...
+    async def follow(self, session: ZkSession) -> None:
+        """Read this part, then follow its changes until the connection breaks."""
 
-    def path_changed(self, path: str) -> None: ...
+    def path_changed(self, path: str) -> None:
+        """Handle a watch that fired for `path`."""
 
-    def refresh(self) -> None: ...
+    def refresh(self) -> None:
+        """Schedule an immediate full read of this part."""
 
 
 class _Link:
-    """Whether there is a connection, and the work that ends with it."""
+    """A session's connection status, with the follower tasks to cancel when it disconnects."""
 
     def __init__(self) -> None:
         self.connected = asyncio.Event()
         self.following: set[asyncio.Task[None]] = set()
 
     def set(self, is_connected: bool) -> None:
+        """Record whether the session is connected, and cancel the follower tasks if it is not."""
         if is_connected:
             self.connected.set()
             return
@@ -66,7 +70,7 @@ class _Link:
 
 
 class ZooKeeperSource:
-    """A `Source`; `run` goes on through dead servers, lost sessions and refusals."""
+    """A `Source` that reads cluster state from ZooKeeper. It survives dead servers, lost sessions and denied reads."""
 
     name = SourceName.ZOOKEEPER
 
@@ -79,7 +83,7 @@ class ZooKeeperSource:
         open_session: OpenSession = KazooSession,
         expected_cluster_id: Callable[[], str | None] = lambda: None,
     ) -> None:
-        """No I/O. `security_protocol` is the one for brokers: it chooses which of their listeners is shown."""
+        """Create the source without any I/O. `security_protocol` selects which broker listeners are shown."""
         self._ensemble = ensemble
         self._config = config
         self._protocol = security_protocol
@@ -95,16 +99,16 @@ class ZooKeeperSource:
         self._must_reread: set[str] = set()
         self._was_lost = False
         self._is_doubted = asyncio.Event()
-        """Set when everything is to be told once more."""
+        """Set when the whole cluster state must be reported again."""
         self._has_read = False
-        """Whether anything was told that can be stale."""
+        """Whether any data has been reported that could become stale."""
         self.has_read_members = False
-        """Whether brokers, controller and kind of cluster were read once, or refused."""
+        """Whether the brokers, the controller and the cluster mode have been read once, or access was denied."""
 
     # -- ports.Source -----------------------------------------------------------------------------------
 
     async def run(self, sink: Sink) -> None:
-        """Tell of the cluster until cancelled."""
+        """Send cluster events to `sink` until cancelled. Raises NoResponseError when a full reload is requested."""
         self._report = SourceReport(sink)
         members = MembersFollower(
             self._report, self._protocol, self._hurry, lambda: self._is_whole("members")
@@ -123,40 +127,43 @@ class ZooKeeperSource:
         raise NoResponseError("some ZooKeeper updates were lost, so all metadata is being reloaded")
 
     def look_at(self, topics: Collection[str]) -> None:
-        """These are read every period, however long a round of all topics takes."""
+        """Set the topics that are read every period, however long a read of all topics takes."""
         self._looked = tuple(topics)
         if self._topics is not None:
             self._topics.looked = self._looked
 
     def refresh(self) -> None:
-        """Read everything now."""
+        """Make every follower read its part again now."""
         for follower in self._followers:
             follower.refresh()
 
     def tell_all(self) -> None:
-        """Those who follow remember what they told: others take their place."""
+        """Report the whole cluster state again by ending `run`.
+
+        Followers remember what they have reported, so they must be replaced.
+        """
         self._is_doubted.set()
 
     def pace(self, factor: float) -> None:
-        """Stretch (above 1) or shorten (below 1) the period of reading."""
+        """Multiply the default read interval by `factor`."""
         self._period_s = PERIOD_S * factor
         if self._topics is not None:
             self._topics.period_s = self._period_s
 
     def heard_at(self) -> float | None:
-        """`time.monotonic()` of the last answer."""
+        """Return the `time.monotonic()` of the last response, or None if there has been none."""
         if self._session is not None and self._session.heard_at is not None:
             self._heard_at = self._session.heard_at
         return self._heard_at
 
     def last_error(self) -> str | None:
-        """One sentence while ZooKeeper does not answer, or its answers are not to be believed."""
+        """Return a message while ZooKeeper is not responding or its data cannot be trusted, otherwise None."""
         if self._report is None:
             return None
         return self._report.reason(CONNECTION) or self._report.reason(VALUES)
 
     def wrong_cluster(self) -> str | None:
-        """One sentence while this ZooKeeper is known to be of another cluster than the expected one."""
+        """Return a message if this ZooKeeper is known to belong to an unexpected cluster, otherwise None."""
         expected, found = self._expected_cluster_id(), self._topics and self._topics.cluster_id
         if None in (expected, found) or found == expected:
             return None
@@ -166,16 +173,18 @@ class ZooKeeperSource:
         )
 
     async def registrations(self) -> Registrations:
-        """Read from ZooKeeper now, to prove that it responds. Raises AdapterError if it does not."""
+        """Read the cluster ID and broker IDs now, to prove that ZooKeeper responds. Raises AdapterError if it
+        does not.
+        """
         if self._session is None:
             raise NoResponseError("no ZooKeeper session")
-        # The first connection may still be on its way past a dead server of the ensemble.
+        # The first connection attempt may still be skipping a dead server of the ensemble.
         if self._has_read and (reason := self._connection_reason(self._session)) is not None:
             raise NoResponseError(reason)
         return await read_registrations(self._session)
 
     async def pending_deletions(self) -> Collection[str] | None:
-        """Topics that are marked for deletion now; None while that cannot be read."""
+        """Return the topics that are marked for deletion, or None if they cannot be read."""
         if self._session is None or self.wrong_cluster() is not None:
             return None
         try:
@@ -186,11 +195,15 @@ class ZooKeeperSource:
     # -- one session ------------------------------------------------------------------------------------
 
     async def _one_session(self) -> None:
-        """Until a session ends for good: kazoo makes new ones itself, except after a refused login."""
+        """Open a session and run the followers until it ends permanently or a full reload is requested.
+
+        kazoo replaces an expired session itself, except after an authentication failure.
+        """
         link = _Link()
         ended = asyncio.Event()
 
         def on_state(state: SessionState) -> None:
+            """Apply a change of the session's state to the gate and the faults."""
             link.set(state is SessionState.CONNECTED)
             if state is SessionState.ENDED:
                 ended.set()
@@ -217,7 +230,7 @@ class ZooKeeperSource:
         self._judge(session)
 
     async def _keep(self, follower: Follower, session: ZkSession, link: _Link) -> NoReturn:
-        """Follow as long as there is a connection, and begin again with the next: its watches are gone."""
+        """Run a follower while connected, and restart it on each new connection, because its watches are lost."""
         while True:
             await link.connected.wait()
             task = asyncio.create_task(self._follow(follower, session))
@@ -238,7 +251,7 @@ class ZooKeeperSource:
                 raise error
 
     async def _follow(self, follower: Follower, session: ZkSession) -> None:
-        """Read nothing but the cluster id for as long as it is not the expected one."""
+        """Run a follower once the cluster ID is the expected one. Until then, read nothing but the cluster ID."""
         if self._topics is not None and self._expected_cluster_id() is not None:
             await self._topics.read_cluster_id(session)
         while self.wrong_cluster() is not None:  # noqa: ASYNC110 - the expected id changes without an event
@@ -246,6 +259,7 @@ class ZooKeeperSource:
         await follower.follow(session)
 
     async def _watch_over(self, session: ZkSession, link: _Link) -> NoReturn:
+        """Update the faults periodically, and cancel the followers if the cluster ID turns out to be wrong."""
         was_wrong = False
         while True:
             is_wrong = self.wrong_cluster() is not None
@@ -258,14 +272,17 @@ class ZooKeeperSource:
             await asyncio.sleep(LOOK_S)
 
     def _hurry(self) -> None:
+        """Speed up the topics follower after the brokers or the controller changed."""
         if self._topics is not None:
             self._topics.hurry()
 
     def _path_changed(self, path: str) -> None:
+        """Pass the path of a fired watch to every follower."""
         for follower in self._followers:
             follower.path_changed(path)
 
     def _note_state(self, state: SessionState) -> None:
+        """Mark the data as stale if the connection or session was lost, and update the faults."""
         if state in (SessionState.SUSPENDED, SessionState.LOST, SessionState.ENDED):
             self._must_reread |= {"members", "topics"} if self._has_read else set()
         if state is SessionState.LOST:
@@ -274,7 +291,10 @@ class ZooKeeperSource:
             self._judge(self._session)
 
     def _is_whole(self, part: str) -> None:
-        """A follower has read all of its part since the connection is there."""
+        """Record that a follower has read its whole part since connecting.
+
+        Once no part is stale, clear the faults, and report a gap if the session had expired.
+        """
         self._has_read = True
         self.has_read_members = self.has_read_members or part == "members"
         self._must_reread.discard(part)
@@ -288,13 +308,16 @@ class ZooKeeperSource:
             self._report.tell(Gap(stamp(), "the ZooKeeper session expired, and all metadata was reloaded"))
 
     def _judge(self, session: ZkSession) -> None:
-        """The faults as they are now; each blocks: whatever this source told is stale meanwhile."""
+        """Update the connection and stale-data faults. Both are blocking: they mark all data from this source
+        as stale.
+        """
         if self._report is not None:
             silence = self._connection_reason(session)
             self._report.fault(VALUES, None if silence else self._why_not_believed(), blocks=True)
             self._report.fault(CONNECTION, silence, blocks=True)
 
     def _connection_reason(self, session: ZkSession) -> str | None:
+        """Return why the session is disconnected or unresponsive, or None if no failure is known."""
         since = session.waiting_since()
         is_silent = since is not None and time.monotonic() - since > SILENT_S
         if session.state is SessionState.CONNECTED and not is_silent:
@@ -307,6 +330,7 @@ class ZooKeeperSource:
         return failure
 
     def _why_not_believed(self) -> str | None:
+        """Return why the data cannot be trusted (wrong cluster, or not reloaded yet), or None if it can."""
         wrong = self.wrong_cluster()
         if wrong is not None or not self._must_reread:
             return wrong

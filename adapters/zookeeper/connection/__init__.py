@@ -1,1 +1,5 @@
-"""The session with ZooKeeper and its wire format. Only `session.py` imports kazoo, which runs on threads of its own."""
+"""The ZooKeeper session, its configuration and its wire format.
+
+Start with `protocol.py`, which declares the session interface. Only `session.py` imports kazoo, which runs on
+its own threads.
+"""

@@ -1,4 +1,7 @@
-"""What is known of attempts to connect: written by a session's own thread, read by the event loop's."""
+"""Opens sockets to ZooKeeper servers and tracks the progress and failures of connection attempts.
+
+The session's thread writes this state, and the event loop's thread reads it.
+"""
 
 from __future__ import annotations
 
@@ -23,22 +26,25 @@ _VERSION: Final = re.compile(rb"Zookeeper version: (\d+)\.(\d+)")
 
 
 class Attempts:
-    """Of one session; each attribute is replaced as a whole, so no lock is needed."""
+    """The progress and failures of one session's connection attempts.
+
+    Each attribute is replaced as a whole, so no lock is needed.
+    """
 
     def __init__(self, tls: ssl.SSLContext | None, via: Route | None = None) -> None:
         self.tls = tls
         self.via = via
         self.rounds = 0
-        """How often all addresses were tried, the present round included; 0 again once connected."""
+        """The number of passes over all addresses, including the current one. It is reset to 0 on connecting."""
         self.progress: DialStep | None = None
         self.peer: tuple[tuple[str, int], str] | None = None
-        """Socket address and name of the server that was reached last."""
+        """The socket address and host name of the last server that was reached."""
         self._failures: dict[Address, ConnectFailed] = {}
         self._trying_since: float | None = None
 
     @property
     def failure(self) -> ConnectFailed | None:
-        """The one that came farthest, with the number of the others."""
+        """Return the failure that got furthest, with a count of the other failed addresses, or None if none failed."""
         failures = list(self._failures.values())
         if not failures:
             return None
@@ -48,22 +54,25 @@ class Attempts:
         return ZooKeeperFailed(far.address, far.step, far.reason + more)
 
     def under_way(self) -> ConnectFailed | None:
-        """What a stuck attempt waits for, as the failure it would be now."""
+        """Return the error to report if the current attempt timed out now, or None if no attempt is in progress."""
         progress = self.progress
         if progress is None:
             return None
         return ZooKeeperFailed(str(progress.address), progress.step, silence_at(progress.step))
 
     def begin(self, address: Address, step: ConnectStep) -> None:
+        """Record that a connection step has started for an address."""
         self.progress = DialStep(address, step, time.monotonic())
         if self._trying_since is None:
             self._trying_since = self.progress.since
 
     def at_step(self, step: ConnectStep) -> None:
+        """Advance the current attempt to `step`."""
         if self.progress is not None:
             self.begin(self.progress.address, step)
 
     def failed(self, error: Exception) -> None:
+        """Record that the current attempt failed with `error`."""
         progress = self.progress
         if progress is not None:
             if self.via is not None:
@@ -74,33 +83,36 @@ class Attempts:
             self._failures = {**self._failures, progress.address: failure}
 
     def succeeded(self, sockaddr: tuple[str, int], name: str) -> None:
+        """Record the server that was reached, and clear the progress and failures."""
         self.peer, self.progress, self.rounds, self._failures = (sockaddr, name), None, 0, {}
         self._trying_since = None
 
     def are_refused(self, most_s: float) -> bool:
-        """Whether a server closes without a word, and there was no connection for longer than that.
+        """Return whether a server is closing connections without a response after more than `most_s` seconds of
+        attempts.
 
-        Those whose data were made anew do it for ever to a session that has seen a later transaction than they have.
+        A server whose data was recreated does this forever to a session that has seen a later transaction than
+        the server has.
         """
         progress, since = self.progress, self._trying_since
         is_refusal = progress is not None and progress.step is ConnectStep.PROTOCOL
         return is_refusal and since is not None and time.monotonic() > since + most_s
 
     def version_of_peer(self) -> tuple[int, int] | None:
-        """Of the server that was reached last, as far as it tells; waits."""
+        """Query the last server reached for its major and minor version, or return None if unknown. This call blocks."""
         return None if self.peer is None else server_version(*self.peer, self.tls, self.via)
 
     def connect(self, sockaddr: tuple[str, int], name: str) -> ReadAhead:
-        """A connected socket, for the session's thread. Raises OSError."""
+        """Open and return a buffered socket, on the session's thread. Raises OSError."""
         sock = dial(sockaddr, name, self.tls, self.via, at_step=self.at_step)
         self.at_step(ConnectStep.PROTOCOL)
         return ReadAhead(sock)
 
 
-# From a socket address of a ZooKeeper server to a connected socket, blocking: for threads of a session's own.
+# Blocking helpers that connect to a ZooKeeper server, for use on a session's own threads.
 @dataclass(slots=True)
 class DialStep:
-    """How far an attempt came, and since when this step lasts (`time.monotonic()`)."""
+    """The current step of a connection attempt, and the `time.monotonic()` at which it began."""
 
     address: Address
     step: ConnectStep
@@ -115,7 +127,7 @@ def dial(
     *,
     at_step: Callable[[ConnectStep], None] = lambda step: None,
 ) -> socket.socket:
-    """Connect, and shake hands when there is a context. Raises OSError (ssl.SSLError among them)."""
+    """Open a socket to a server, with a TLS handshake if `tls` is given. Raises OSError, including ssl.SSLError."""
     at_step(ConnectStep.CONNECT)
     if via is None:
         sock = socket.create_connection(sockaddr, CONNECT_S)
@@ -136,7 +148,7 @@ def dial(
 def server_version(
     sockaddr: tuple[str, int], name: str, tls: ssl.SSLContext | None, via: Route | None
 ) -> tuple[int, int] | None:
-    """Major and minor version by the four-letter word `srvr`; None where it is not allowed."""
+    """Return a server's major and minor version from the `srvr` command, or None if the command is unavailable."""
     answer, deadline = b"", time.monotonic() + CONNECT_S
     with contextlib.suppress(OSError), dial(sockaddr, name, tls, via) as sock:
         sock.sendall(b"srvr")
@@ -150,7 +162,7 @@ def server_version(
 
 
 def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
-    """Why an attempt failed at this step, in one phrase."""
+    """Return a short explanation of why a connection attempt failed at `step`."""
     if isinstance(error, ssl.SSLCertVerificationError):
         return f"the server's certificate was rejected: {error.verify_message or error}"
     if step is ConnectStep.NAME:
@@ -174,7 +186,7 @@ def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
 
 
 def silence_at(step: ConnectStep) -> str:
-    """What it means that nothing comes at this step."""
+    """Return a short explanation of a timeout at the given connection step."""
     if step is ConnectStep.NAME:
         return "the DNS server is not responding"
     if step is ConnectStep.TLS:

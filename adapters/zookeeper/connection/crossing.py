@@ -1,4 +1,4 @@
-"""From a session's threads to the event loop: answers one by one, the paths of changes in bulk."""
+"""Passes responses and watch events from a session's threads to the event loop."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from collections.abc import Callable
 from typing import Any, Final
 
 AT_ONCE: Final = 2_000
-"""Changes that are told without letting others run: a storm brings tens of thousands."""
+"""The number of changed paths delivered before yielding to the event loop. A burst can have tens of thousands."""
 
 
 class AnswerToLoop:
-    """What kazoo takes for an AsyncResult: brings an answer to the loop."""
+    """A stand-in for kazoo's AsyncResult that delivers the response on the event loop."""
 
     __slots__ = ("_deliver", "_loop")
 
@@ -24,18 +24,21 @@ class AnswerToLoop:
         self._deliver = deliver
 
     def set(self, value: Any = None) -> None:
+        """Deliver a successful result on the event loop."""
         self._hand_over(value, None)
 
     def set_exception(self, error: Exception) -> None:
+        """Deliver an error on the event loop."""
         self._hand_over(None, error)
 
     def _hand_over(self, value: Any, error: Exception | None) -> None:
-        with contextlib.suppress(RuntimeError):  # the loop is closed: nobody waits any more
+        """Schedule the delivery callback on the event loop, from any thread."""
+        with contextlib.suppress(RuntimeError):  # The loop is closed, so there is no waiter.
             self._loop.call_soon_threadsafe(self._deliver, value, error)
 
 
 class ChangedPaths:
-    """Paths in the order in which they changed; the loop is woken once for all that came meanwhile."""
+    """A queue that passes changed paths to the event loop in order, waking the loop once per batch."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, tell: Callable[[str], None]) -> None:
         self._loop = loop
@@ -44,7 +47,7 @@ class ChangedPaths:
         self._is_due = False
 
     def put(self, path: str) -> None:
-        """Called by a session's thread."""
+        """Queue a path and wake the event loop. The session's thread calls this."""
         self._paths.append(path)
         if not self._is_due:
             self._is_due = True
@@ -52,7 +55,9 @@ class ChangedPaths:
                 self._loop.call_soon_threadsafe(self._deliver)
 
     def _deliver(self) -> None:
-        self._is_due = False  # before the look: what is put after it wakes the loop again
+        """Pass one batch of queued paths to the callback, and schedule another call if more remain."""
+        # Clear the flag before draining, so that a path added afterwards wakes the loop again.
+        self._is_due = False
         for _ in range(AT_ONCE):
             if not self._paths:
                 return
@@ -62,7 +67,7 @@ class ChangedPaths:
 
 
 def settle(question: asyncio.Future[Any], answer: Any, error: Exception | None) -> None:
-    """On the loop: end the wait for an answer, unless nobody waits any more."""
+    """Set a future's result or exception, unless it is already done. Call this on the event loop."""
     if question.done():
         return
     if error is None:

@@ -1,4 +1,4 @@
-"""Where a ZooKeeper ensemble listens, as `zookeeper.connect` writes it."""
+"""The addresses and chroot of a ZooKeeper ensemble, in the format of `zookeeper.connect`."""
 
 from __future__ import annotations
 
@@ -13,22 +13,25 @@ DEFAULT_PORT: Final = 2181
 
 @frozen
 class Ensemble:
-    """The servers of one ensemble and the folder in which the cluster keeps its nodes."""
+    """The servers of a ZooKeeper ensemble, and the chroot under which the cluster stores its znodes."""
 
     addresses: tuple[Address, ...]
     chroot: str = ""
-    """"" or "/a/b": put before every path."""
+    """The prefix of every path, either empty or of the form "/a/b"."""
 
     def __str__(self) -> str:
         return ",".join(map(str, self.addresses)) + self.chroot
 
     def path(self, inside: str) -> str:
-        """The full path of a node of the cluster; "/" is the chroot itself."""
+        """Return the path `inside` with the chroot prepended. "/" is the chroot itself."""
         return (self.chroot + inside).rstrip("/") or "/"
 
 
 def parse_ensemble(text: str, what: str) -> Ensemble:
-    """`h:p,h:p/chroot` to an ensemble; the port may be left out. ConfigError names what is wrong."""
+    """Parse a `host:port,host:port/chroot` string. Ports are optional.
+
+    Raises ConfigError, prefixed with `what`, if the string is invalid.
+    """
     servers, slash, folder = text.strip().partition("/")
     if slash and "," in folder:
         raise ConfigError(
@@ -39,11 +42,13 @@ def parse_ensemble(text: str, what: str) -> Ensemble:
 
 
 def _with_port(part: str) -> str:
+    """Return the address with ZooKeeper's default port appended if it has no port."""
     after_brackets = part.rpartition("]")[2]
     return part if ":" in after_brackets else f"{part}:{DEFAULT_PORT}"
 
 
 def _chroot(folder: str, what: str) -> str:
+    """Return the chroot as "/a/b", or "" if there is none. Raises ConfigError if it is not a valid path."""
     names = folder.rstrip("/").split("/") if folder.strip("/") else []
     if any(name in ("", ".", "..") or not name.isprintable() for name in names):
         raise ConfigError(f"{what}: '/{folder}' is not a valid ZooKeeper path")
