@@ -18,7 +18,7 @@ from ktui.adapters.zookeeper.fault_report import stamp
 
 ACL: Final = "/kafka-acl"
 EXTENDED_ACL: Final = "/kafka-acl-extended"
-_HUMP: Final = re.compile(r"(?<=[a-z])(?=[A-Z])")
+_CAMEL_CASE_BOUNDARY: Final = re.compile(r"(?<=[a-z])(?=[A-Z])")
 
 
 class AclBranch(Branch):
@@ -29,74 +29,75 @@ class AclBranch(Branch):
     announced_at: ClassVar[tuple[str, ...]] = ("/kafka-acl-changes", "/kafka-acl-extended-changes")
 
     def __init__(self) -> None:
-        self._held: dict[str, frozenset[str]] = {}
+        self._acls_by_path: dict[str, frozenset[str]] = {}
 
     def covers(self, path: str) -> bool:
-        return _resource(path) is not None
+        return _parse_resource(path) is not None
 
     async def paths(self, names: Names) -> list[str]:
-        folders = [f"{ACL}/{kind}" for kind in await names(ACL)]
+        directories = [f"{ACL}/{resource_type}" for resource_type in await names(ACL)]
         for pattern in await names(EXTENDED_ACL):
-            folders += [
-                f"{EXTENDED_ACL}/{pattern}/{kind}" for kind in await names(f"{EXTENDED_ACL}/{pattern}")
+            directories += [
+                f"{EXTENDED_ACL}/{pattern}/{resource_type}"
+                for resource_type in await names(f"{EXTENDED_ACL}/{pattern}")
             ]
-        return [f"{folder}/{name}" for folder in folders for name in await names(folder)]
+        return [f"{directory}/{name}" for directory in directories for name in await names(directory)]
 
     def held(self) -> Iterable[str]:
-        return self._held
+        return self._acls_by_path
 
     def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
-        resource = _resource(path)
+        resource = _parse_resource(path)
         if resource is None:
             return []
-        before = self._held.pop(path, frozenset())
+        before = self._acls_by_path.pop(path, frozenset())
         after: frozenset[str] = frozenset()
         if node.error != NO_NODE:
             try:
-                after = frozenset(_sentences(node.data, path, resource))
+                after = frozenset(_format_acls(node.data, path, resource))
             except UnreadableNode:
-                self._held[path] = before
+                self._acls_by_path[path] = before
                 raise
-            self._held[path] = after
+            self._acls_by_path[path] = after
         if before == after:
             return []
-        position = node.mzxid if node.mzxid >= 0 else None
+        zxid = node.mzxid if node.mzxid >= 0 else None
         added, removed = sorted(after - before), sorted(before - after)
-        return [AclsChanged(stamp(node.written_at, position), added, removed)]
+        return [AclsChanged(stamp(node.written_at, zxid), added, removed)]
 
 
-def _resource(path: str) -> str | None:
+def _parse_resource(path: str) -> str | None:
     """Return the resource of an ACL znode, or None if the path is not an ACL znode.
 
     For example, `/kafka-acl/Topic/orders` gives "TOPIC LITERAL orders".
     """
     parts = path.split("/", 4)
     if path.startswith(f"{ACL}/") and len(parts) == 4:
-        return f"{_word(parts[2])} LITERAL {parts[3]}"
+        return f"{_to_upper_snake_case(parts[2])} LITERAL {parts[3]}"
     if path.startswith(f"{EXTENDED_ACL}/") and len(parts) == 5 and "/" not in parts[4]:
-        return f"{_word(parts[3])} {parts[2].upper()} {parts[4]}"
+        return f"{_to_upper_snake_case(parts[3])} {parts[2].upper()} {parts[4]}"
     return None
 
 
-def _sentences(data: bytes, path: str, resource: str) -> Iterable[str]:
+def _format_acls(data: bytes, path: str, resource: str) -> Iterable[str]:
     """Yield one line of text for each ACL in a znode's data. Raises UnreadableNode if the data is invalid."""
-    rules = object_of(data, path).get("acls")
-    if not isinstance(rules, list):
+    acls = object_of(data, path).get("acls")
+    if not isinstance(acls, list):
         raise UnreadableNode(f"{path} contains no ACLs")
-    for rule in rules:
-        if not isinstance(rule, dict):
+    for acl in acls:
+        if not isinstance(acl, dict):
             raise UnreadableNode(f"{path} contains an invalid ACL")
         yield (
-            f"{_of(rule, 'principal')} {_word(_of(rule, 'permissionType'))} {_word(_of(rule, 'operation'))}"
-            f" on {resource} from {_of(rule, 'host')}"
+            f"{_acl_field(acl, 'principal')} {_to_upper_snake_case(_acl_field(acl, 'permissionType'))} {_to_upper_snake_case(_acl_field(acl, 'operation'))}"
+            f" on {resource} from {_acl_field(acl, 'host')}"
         )
 
 
-def _of(rule: dict[str, Any], key: str) -> str:
+def _acl_field(acl: dict[str, Any], key: str) -> str:
     """Return a field of an ACL as text, or "?" if it is missing."""
-    return str(rule.get(key, "?"))
+    return str(acl.get(key, "?"))
 
 
-def _word(text: str) -> str:
+def _to_upper_snake_case(text: str) -> str:
     """Convert a name such as "DescribeConfigs" to "DESCRIBE_CONFIGS"."""
-    return _HUMP.sub("_", text).upper()
+    return _CAMEL_CASE_BOUNDARY.sub("_", text).upper()

@@ -33,9 +33,9 @@ class BranchFollower:
         """Create a follower that starts reading once `after` is set, so that more urgent data is read first."""
         self._report = report
         self._branch = branch
-        self._after = after
+        self._start_after = after
         self._wake = asyncio.Event()
-        self._is_told = False
+        self._has_tree_watch = False
         self._must_read_all = True
         self._has_read = False
         self._changed: dict[str, None] = {}
@@ -44,7 +44,7 @@ class BranchFollower:
 
     def path_changed(self, path: str) -> None:
         """Schedule a read after a watch fired for `path`."""
-        if self._is_told and self._branch.covers(path):
+        if self._has_tree_watch and self._branch.covers(path):
             self._changed[path] = None
             self._wake.set()
         elif path in self._branch.announced_at:
@@ -58,45 +58,45 @@ class BranchFollower:
 
     async def follow(self, session: ZkSession) -> None:
         """Read the whole branch, then follow its changes. Raises NoResponseError when the connection breaks."""
-        self._is_told = all([await session.watch_tree(root) for root in self._branch.roots])
+        self._has_tree_watch = all([await session.watch_tree(root) for root in self._branch.roots])
         self._must_read_all = True
-        await self._after.wait()
+        await self._start_after.wait()
         while True:
             self._wake.clear()
             try:
-                await self._read(session)
-                reason = self._reason()
+                await self._read_pending(session)
+                reason = self._failure_reason()
             except NoResponseError:
                 raise
             except AdapterError as error:
                 reason = str(error)
             self._report.fault(self._branch.what, reason)
             try:
-                async with asyncio.timeout(None if self._is_told else FORGOTTEN_S):
+                async with asyncio.timeout(None if self._has_tree_watch else FORGOTTEN_S):
                     await self._wake.wait()
             except TimeoutError:
                 self._must_read_all = True
             await asyncio.sleep(GATHER_S)
 
-    async def _read(self, session: ZkSession) -> None:
+    async def _read_pending(self, session: ZkSession) -> None:
         """Read the znodes that changed, after a full read if one is due.
 
         Without recursive watches, first renew the watches on the change notifications.
         """
-        if not self._is_told:
+        if not self._has_tree_watch:
             for path in self._branch.announced_at:
                 await session.children(path, watch=True)
         if self._must_read_all:
             self._must_read_all = False
             await self._read_all(session)
         changed, self._changed = list(self._changed), {}
-        await self._read_some(session, changed)
+        await self._read_paths(session, changed)
 
     async def _read_all(self, session: ZkSession) -> None:
         """Read every znode of the branch in paced batches, including remembered ones that are no longer listed."""
         self._hidden.clear()
 
-        async def names(path: str) -> Iterable[str]:
+        async def list_children(path: str) -> Iterable[str]:
             """Return the children of a znode, or nothing if it is missing or hidden by an ACL."""
             try:
                 return await session.children(path) or ()
@@ -104,24 +104,24 @@ class BranchFollower:
                 self._hidden[path] = None
                 return ()
 
-        paths = dict.fromkeys(await self._branch.paths(names))
+        paths = dict.fromkeys(await self._branch.paths(list_children))
         gone = [path for path in self._branch.held() if path not in paths]
-        every = [*paths, *gone]
-        for first in range(0, len(every), AT_ONCE):
-            began = time.monotonic()
-            await self._read_some(session, every[first : first + AT_ONCE])
-            await asyncio.sleep((time.monotonic() - began) * REST)
+        all_paths = [*paths, *gone]
+        for start in range(0, len(all_paths), AT_ONCE):
+            started_at = time.monotonic()
+            await self._read_paths(session, all_paths[start : start + AT_ONCE])
+            await asyncio.sleep((time.monotonic() - started_at) * REST)
         self._has_read = True
 
-    async def _read_some(self, session: ZkSession, paths: list[str]) -> None:
+    async def _read_paths(self, session: ZkSession, paths: list[str]) -> None:
         """Read the given znodes and apply them in the order in which they were written."""
         if not paths:
             return
-        answers = zip(paths, nodes_of(await session.read_many(paths)), strict=True)
-        for path, node in sorted(answers, key=lambda answer: answer[1].mzxid):
-            self._take(path, node)
+        nodes = zip(paths, nodes_of(await session.read_many(paths)), strict=True)
+        for path, node in sorted(nodes, key=lambda item: item[1].mzxid):
+            self._apply_node(path, node)
 
-    def _take(self, path: str, node: ZNode) -> None:
+    def _apply_node(self, path: str, node: ZNode) -> None:
         """Update the branch with one znode and report the changes, or record why the znode is unreadable."""
         self._unreadable.pop(path, None)
         if node.error == NO_AUTH:
@@ -135,7 +135,7 @@ class BranchFollower:
         if events and self._has_read:
             self._report.tell(*events)
 
-    def _reason(self) -> str | None:
+    def _failure_reason(self) -> str | None:
         """Return a message about hidden or unreadable znodes, or None if there are none."""
         if self._hidden:
             return f"changes cannot be tracked because a ZooKeeper ACL hides {', '.join(self._hidden)}"

@@ -56,7 +56,7 @@ async def look_up(
     session.start()
     try:
         async with asyncio.timeout(timeout_s):
-            return await _found(session, ensemble, security_protocol)
+            return await _read_cluster_with_retry(session, ensemble, security_protocol)
     except TimeoutError:
         raise session.failure or session.under_way() from None
     except AuthorizationError as error:
@@ -67,7 +67,7 @@ async def look_up(
 
 async def read_registrations(session: ZkSession) -> Registrations:
     """Read the cluster id and the ids of the registered brokers. Raises AdapterError if ZooKeeper is not responding."""
-    await _connected(session)
+    await _wait_until_connected(session)
     try:
         node, ids = await session.get(CLUSTER_ID), await session.children(BROKER_IDS)
         cluster_id = cluster_id_of(node.data) if node else None
@@ -76,17 +76,17 @@ async def read_registrations(session: ZkSession) -> Registrations:
     return Registrations(cluster_id, frozenset(int(broker) for broker in ids or () if broker.isdecimal()))
 
 
-async def _found(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
+async def _read_cluster_with_retry(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
     """Read the cluster's description, and retry whenever the connection breaks."""
     while True:
-        await _connected(session)
+        await _wait_until_connected(session)
         try:
-            return await _read(session, ensemble, protocol)
+            return await _read_cluster(session, ensemble, protocol)
         except NoResponseError:
             await asyncio.sleep(LOOK_S)
 
 
-async def _connected(session: ZkSession) -> None:
+async def _wait_until_connected(session: ZkSession) -> None:
     """Wait for the session to connect. Raises its failure if it has ended or all addresses keep failing."""
     while session.state is not SessionState.CONNECTED:
         failure = session.failure
@@ -95,17 +95,17 @@ async def _connected(session: ZkSession) -> None:
         await asyncio.sleep(LOOK_S)
 
 
-async def _read(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
+async def _read_cluster(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
     """Read the cluster's ID, broker addresses and mode. Raises ZooKeeperFailed if no cluster is registered."""
     ids = await session.children(BROKER_IDS)
     if ids is None:
         reason = f"no Kafka cluster found ({BROKER_IDS} does not exist); check the chroot"
         raise ZooKeeperFailed(str(ensemble), ConnectStep.PROTOCOL, reason)
     node, controller = await session.get(CLUSTER_ID), await session.get(CONTROLLER)
-    wanted = sorted(int(broker) for broker in ids if broker.isdecimal())
-    nodes = nodes_of(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in wanted]))
+    broker_ids = sorted(int(broker) for broker in ids if broker.isdecimal())
+    nodes = nodes_of(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in broker_ids]))
     addresses: list[Address] = []
-    for broker, registration in zip(wanted, nodes, strict=True):
+    for broker, registration in zip(broker_ids, nodes, strict=True):
         try:
             address = broker_of(broker, registration.data, registration.czxid).address(protocol)
         except UnreadableNode:

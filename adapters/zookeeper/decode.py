@@ -28,7 +28,7 @@ FEATURE: Final = "/feature"
 MIGRATION: Final = "/migration"
 
 TOPIC_ID_BYTES: Final = 16
-_read: Final = json.JSONDecoder().raw_decode
+_raw_decode: Final = json.JSONDecoder().raw_decode
 """The core of `json.loads` without its input checks, which take a third of its time for a topic."""
 
 
@@ -69,7 +69,7 @@ def object_of(data: bytes, path: str) -> dict[str, Any]:
     """Parse a znode's data as a JSON object. Raises UnreadableNode if it is not one."""
     try:
         text = data.decode()
-        value, end = _read(text) if text.startswith("{") else (None, -1)
+        value, end = _raw_decode(text) if text.startswith("{") else (None, -1)
         if end != len(text):  # There is surrounding whitespace or other text.
             value = json.loads(text)
     except (ValueError, RecursionError) as error:
@@ -102,10 +102,10 @@ def cluster_id_of(data: bytes) -> str:
 
 def controller_of(data: bytes) -> ControllerNode:
     """Parse the data of `/controller`, in version 1 or in version 2 (Kafka 3.4), which adds the KRaft epoch."""
-    held = object_of(data, CONTROLLER)
-    kraft_epoch = held.get("kraftControllerEpoch")
+    document = object_of(data, CONTROLLER)
+    kraft_epoch = document.get("kraftControllerEpoch")
     return ControllerNode(
-        integer(held.get("brokerid"), CONTROLLER, "brokerid"),
+        integer(document.get("brokerid"), CONTROLLER, "brokerid"),
         -1 if kraft_epoch is None else integer(kraft_epoch, CONTROLLER, "kraftControllerEpoch"),
     )
 
@@ -117,22 +117,22 @@ def controller_epoch_of(data: bytes) -> int:
 
 def feature_of(data: bytes) -> FeatureNode:
     """Parse the data of `/feature`, in version 1 or 2."""
-    held = object_of(data, FEATURE)
-    features = held.get("features")
+    document = object_of(data, FEATURE)
+    features = document.get("features")
     levels = {
         name: integer(level.get("max_version_level"), FEATURE, name)
         for name, level in (features.items() if isinstance(features, dict) else ())
         if isinstance(level, dict)
     }
-    return FeatureNode(held.get("status") == 1, levels)
+    return FeatureNode(document.get("status") == 1, levels)
 
 
 def migration_of(data: bytes) -> MigrationNode:
     """Parse the data of `/migration`."""
-    held = object_of(data, MIGRATION)
+    document = object_of(data, MIGRATION)
     return MigrationNode(
-        integer(held.get("kraft_controller_id", -1), MIGRATION, "kraft_controller_id"),
-        integer(held.get("kraft_metadata_offset", -1), MIGRATION, "kraft_metadata_offset"),
+        integer(document.get("kraft_controller_id", -1), MIGRATION, "kraft_controller_id"),
+        integer(document.get("kraft_metadata_offset", -1), MIGRATION, "kraft_metadata_offset"),
     )
 
 
@@ -141,15 +141,15 @@ def topic_id_of(text: object) -> bytes | None:
     if not isinstance(text, str):
         return None
     try:
-        found = urlsafe_b64decode(text + "=" * (-len(text) % 4))
+        decoded = urlsafe_b64decode(text + "=" * (-len(text) % 4))
     except (Base64Error, ValueError):
         return None
-    return found if len(found) == TOPIC_ID_BYTES else None
+    return decoded if len(decoded) == TOPIC_ID_BYTES else None
 
 
 def config_of(data: bytes, path: str) -> dict[str, str]:
     """Return the config overrides in the data of a znode below `/config`."""
-    held = object_of(data, path).get("config", {})
-    if not isinstance(held, dict):
+    document = object_of(data, path).get("config", {})
+    if not isinstance(document, dict):
         raise UnreadableNode(f"{path} has no config")
-    return {str(key): str(value) for key, value in held.items()}
+    return {str(key): str(value) for key, value in document.items()}

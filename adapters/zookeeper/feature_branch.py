@@ -20,7 +20,7 @@ class FeatureBranch(Branch):
     announced_at: ClassVar[tuple[str, ...]] = ()
 
     def __init__(self) -> None:
-        self._held: Mapping[str, int] = {}
+        self._levels: Mapping[str, int] = {}
 
     def covers(self, path: str) -> bool:
         return path == FEATURE
@@ -32,12 +32,12 @@ class FeatureBranch(Branch):
         return (FEATURE,)
 
     def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
-        before, after = self._held, dict[str, int]()
+        before, after = self._levels, dict[str, int]()
         if node.error != NO_NODE:
             feature = feature_of(node.data)
             after = dict(feature.levels) if feature.is_enabled else {}
-        self._held = after
+        self._levels = after
         levels = {name: level for name, level in after.items() if before.get(name) != level}
         levels |= dict.fromkeys(before.keys() - after.keys(), 0)
-        position = node.mzxid if node.mzxid >= 0 else None
-        return [FeaturesChanged(stamp(node.written_at, position), levels)] if levels else []
+        zxid = node.mzxid if node.mzxid >= 0 else None
+        return [FeaturesChanged(stamp(node.written_at, zxid), levels)] if levels else []

@@ -16,13 +16,13 @@ async def in_order(names: list[str]) -> list[str]:
     A single sort of 100,000 names would block every thread.
     """
     slices: list[list[str]] = []
-    for first in range(0, len(names), NAMES_AT_ONCE):
-        slices.append(sorted(names[first : first + NAMES_AT_ONCE]))
+    for start in range(0, len(names), NAMES_AT_ONCE):
+        slices.append(sorted(names[start : start + NAMES_AT_ONCE]))
         await asyncio.sleep(0)
     if len(slices) < 2:
         return slices[0] if slices else []
     merged, ordered = merge(*slices), list[str]()
-    while more := list(islice(merged, NAMES_AT_ONCE)):
-        ordered += more
+    while batch := list(islice(merged, NAMES_AT_ONCE)):
+        ordered += batch
         await asyncio.sleep(0)
     return ordered

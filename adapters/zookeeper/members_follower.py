@@ -54,15 +54,15 @@ class MembersFollower:
     ) -> None:
         self._report = report
         self._protocol = protocol
-        self._on_moved = on_moved
-        self._on_whole = on_whole
+        self._on_membership_change = on_moved
+        self._on_read_complete = on_whole
         self._wake = asyncio.Event()
-        self._is_read = asyncio.Event()
+        self._is_current = asyncio.Event()
         self._nodes: dict[int, BrokerNode] | None = None
-        self._held: tuple[ControllerNode | None, int | None] | None = None
+        self._controller: tuple[ControllerNode | None, int | None] | None = None
         self._controller_stamp: tuple[float | None, int | None] = (None, None)
         """The time and transaction ID of the last write to `/controller`."""
-        self._told: ControllerChanged | None = None
+        self._last_controller_event: ControllerChanged | None = None
         self._identity: tuple[str | None, Mode | None, Migration | None] | None = None
         self._copied: tuple[int, float | None] | None = None
         """The offset up to which the metadata log has been copied to ZooKeeper, and the time of that write."""
@@ -71,7 +71,7 @@ class MembersFollower:
     def path_changed(self, path: str) -> None:
         """Schedule a read if the watch that fired is for the brokers or the controller."""
         if path in (BROKER_IDS, CONTROLLER, CONTROLLER_EPOCH):
-            self._is_read.clear()
+            self._is_current.clear()
             self._wake.set()
 
     def refresh(self) -> None:
@@ -82,7 +82,7 @@ class MembersFollower:
         """Wait briefly until all changes signalled by watches have been read and reported."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FIRST_S):
-                await self._is_read.wait()
+                await self._is_current.wait()
 
     async def follow(self, session: ZkSession) -> None:
         """Read the members now, whenever a watch fires, and periodically.
@@ -91,20 +91,20 @@ class MembersFollower:
         """
         while True:
             self._wake.clear()
-            await self._part("brokers", self._read_brokers, session)
-            await self._part("controller", self._read_controller, session)
-            await self._part("cluster id", self._read_identity, session)
-            self._judge_authority()
-            self._on_whole()
+            await self._read_part("brokers", self._read_brokers, session)
+            await self._read_part("controller", self._read_controller, session)
+            await self._read_part("cluster id", self._read_identity, session)
+            self._update_authority_fault()
+            self._on_read_complete()
             if not self._wake.is_set():
-                self._is_read.set()
+                self._is_current.set()
             try:
                 async with asyncio.timeout(SAFETY_S):
                     await self._wake.wait()
             except TimeoutError:
                 pass
 
-    async def _part(self, what: str, read: Reader, session: ZkSession) -> None:
+    async def _read_part(self, what: str, read: Reader, session: ZkSession) -> None:
         """Run one reader, and set or clear the fault named `what`. NoResponseError propagates."""
         reason: str | None
         try:
@@ -123,35 +123,37 @@ class MembersFollower:
         if names is None:
             return (
                 f"{BROKER_IDS} does not exist, so no Kafka cluster is registered "
-                f"here{await _where_one_is(session)}"
+                f"here{await _chroot_hint(session)}"
             )
         ids = sorted(int(name) for name in names if name.isdecimal())
         nodes = nodes_of(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in ids]))
-        held, unreadable = self._nodes or {}, dict[str, str]()
-        fresh: dict[int, BrokerNode] = {}
+        previous, unreadable = self._nodes or {}, dict[str, str]()
+        current: dict[int, BrokerNode] = {}
         for broker, node in zip(ids, nodes, strict=True):
             if node.error == NO_NODE:
                 continue
             try:
-                fresh[broker] = _registration(broker, node)
+                current[broker] = _decode_registration(broker, node)
             except UnreadableNode as error:
                 unreadable[str(broker)] = str(error)
-                fresh[broker] = held.get(broker) or BrokerNode(broker, (), None, None, node.czxid)
+                current[broker] = previous.get(broker) or BrokerNode(broker, (), None, None, node.czxid)
         self._report.fault("broker nodes", listed(unreadable, "broker nodes"))
-        self._take_brokers(fresh)
+        self._update_brokers(current)
         return None
 
-    def _take_brokers(self, fresh: dict[int, BrokerNode]) -> None:
+    def _update_brokers(self, current: dict[int, BrokerNode]) -> None:
         """Store the broker registrations, and report them if they changed."""
-        held, self._nodes = self._nodes, fresh
-        if fresh == held:
+        previous, self._nodes = self._nodes, current
+        if current == previous:
             return
-        self._report.tell(BrokersChanged(_joining(held or {}, fresh), self._as_brokers()))
-        self._tell_controller()
-        if held is not None:
-            self._on_moved()
+        self._report.tell(
+            BrokersChanged(_broker_change_stamp(previous or {}, current), self._registered_brokers())
+        )
+        self._report_controller()
+        if previous is not None:
+            self._on_membership_change()
 
-    def _as_brokers(self) -> list[Broker]:
+    def _registered_brokers(self) -> list[Broker]:
         """Return the registered brokers as `Broker` objects."""
         return [node.as_broker(self._protocol) for node in (self._nodes or {}).values()]
 
@@ -166,26 +168,26 @@ class MembersFollower:
             before = await session.get(CONTROLLER_EPOCH, watch=True)
             node = await session.get(CONTROLLER, watch=True)
             epoch = await session.get(CONTROLLER_EPOCH)
-            if _version(before) == _version(epoch):
+            if _node_version(before) == _node_version(epoch):
                 break
-        held, self._held = (
-            self._held,
+        previous, self._controller = (
+            self._controller,
             (
                 controller_of(node.data) if node else None,
                 controller_epoch_of(epoch.data) if epoch else None,
             ),
         )
         self._controller_stamp = (node.written_at, node.mzxid) if node else (None, None)
-        self._tell_controller()
-        if held is not None and held != self._held:
-            self._on_moved()
+        self._report_controller()
+        if previous is not None and previous != self._controller:
+            self._on_membership_change()
         return None
 
-    def _tell_controller(self) -> None:
+    def _report_controller(self) -> None:
         """Emit a `ControllerChanged` event if the controller differs from the last one reported."""
-        if self._held is None or self._nodes is None:
+        if self._controller is None or self._nodes is None:
             return
-        node, epoch = self._held
+        node, epoch = self._controller
         if node is None:
             event = ControllerChanged(
                 stamp(), None, f"no broker holds the {CONTROLLER} znode in ZooKeeper", is_absent=True
@@ -194,14 +196,17 @@ class MembersFollower:
             since, _ = self._controller_stamp
             event = ControllerChanged(
                 stamp(*self._controller_stamp),
-                Controller(node.broker_id, epoch, "zookeeper", self._endpoint(node), since),
+                Controller(node.broker_id, epoch, "zookeeper", self._controller_endpoint(node), since),
             )
-        told = self._told
-        if told is None or (told.controller, told.reason) != (event.controller, event.reason):
-            self._told = event
+        last_event = self._last_controller_event
+        if last_event is None or (last_event.controller, last_event.reason) != (
+            event.controller,
+            event.reason,
+        ):
+            self._last_controller_event = event
             self._report.tell(event)
 
-    def _endpoint(self, node: ControllerNode) -> str | None:
+    def _controller_endpoint(self, node: ControllerNode) -> str | None:
         """Return the controller's "host:port", or None if it is not a registered broker with a listener."""
         broker = (self._nodes or {}).get(node.broker_id)
         endpoint = broker.endpoint(self._protocol) if broker else None
@@ -214,97 +219,99 @@ class MembersFollower:
         node = await session.get(CLUSTER_ID)
         migration = await session.get(MIGRATION)
         if migration is not None:
-            self._note_copied(migration_of(migration.data).metadata_offset, migration.written_at)
-        mode = self._mode()
-        identity = (cluster_id_of(node.data) if node else None, mode, self._migration(mode))
+            self._record_migration_offset(migration_of(migration.data).metadata_offset, migration.written_at)
+        mode = self._cluster_mode()
+        identity = (cluster_id_of(node.data) if node else None, mode, self._migration_progress(mode))
         if identity != self._identity and (node is not None or self._nodes):
             self._identity = identity
             cluster_id, _, progress = identity
             self._report.tell(ClusterIdentified(stamp(), cluster_id, mode, migration=progress))
         return None
 
-    def _note_copied(self, offset: int, at: float | None) -> None:
+    def _record_migration_offset(self, offset: int, written_at: float | None) -> None:
         """Store the migration's metadata offset, and note the time if it has advanced."""
         if self._copied is not None and offset > self._copied[0]:
             self._advanced_at = time.monotonic()
-        self._copied = (offset, at)
+        self._copied = (offset, written_at)
 
-    def _migration(self, mode: Mode | None) -> Migration | None:
+    def _migration_progress(self, mode: Mode | None) -> Migration | None:
         """Return the progress of the migration, or None unless a KRaft controller is migrating the cluster."""
-        node = self._held[0] if self._held else None
+        node = self._controller[0] if self._controller else None
         if mode is not Mode.MIGRATING or node is None or not node.is_kraft:
             return None
-        offset, at = self._copied or (-1, None)
+        offset, written_at = self._copied or (-1, None)
         has_copied = offset >= 0
         return Migration(
             node.broker_id,
             node.kraft_epoch,
             offset if has_copied else None,
-            at if has_copied else None,
+            written_at if has_copied else None,
             tuple(sorted(self._nodes or ())),
         )
 
-    def _mode(self) -> Mode | None:
+    def _cluster_mode(self) -> Mode | None:
         """Return whether the cluster is in ZooKeeper mode or migrating, or None if it has left ZooKeeper."""
-        if self._is_left_behind():
+        if self._has_left_zookeeper():
             return None
-        node = self._held[0] if self._held else None
+        node = self._controller[0] if self._controller else None
         is_advancing = self._advanced_at is not None and time.monotonic() < self._advanced_at + MIGRATION_S
         return Mode.MIGRATING if is_advancing or (node is not None and node.is_kraft) else Mode.ZOOKEEPER
 
-    def _is_left_behind(self) -> bool:
+    def _has_left_zookeeper(self) -> bool:
         """Return whether a KRaft controller has taken over and no broker is registered any more.
 
         The migration is then over, and only the brokers know the cluster's current state.
         """
-        node = self._held[0] if self._held else None
+        node = self._controller[0] if self._controller else None
         return node is not None and node.is_kraft and self._nodes == {}
 
-    def _judge_authority(self) -> None:
+    def _update_authority_fault(self) -> None:
         """Set a blocking fault if the cluster has left ZooKeeper, and clear it otherwise."""
         reason = (
             "a KRaft controller has taken over and no broker is registered in ZooKeeper, so its data may be out "
             "of date"
         )
-        self._report.fault("authority", reason if self._is_left_behind() else None, blocks=True)
+        self._report.fault("authority", reason if self._has_left_zookeeper() else None, blocks=True)
 
 
-def _registration(broker: int, node: ZNode) -> BrokerNode:
+def _decode_registration(broker: int, node: ZNode) -> BrokerNode:
     """Decode a broker's registration znode. Raises UnreadableNode if the read failed or the data is invalid."""
     if node.error:
         raise UnreadableNode(f"cannot read {BROKER_IDS}/{broker} (ZooKeeper error {node.error})")
     return broker_of(broker, node.data, node.czxid, node.written_at)
 
 
-def _joining(before: Mapping[int, BrokerNode], now: Mapping[int, BrokerNode]) -> Stamp:
+def _broker_change_stamp(before: Mapping[int, BrokerNode], after: Mapping[int, BrokerNode]) -> Stamp:
     """Return the stamp for a change to the set of brokers.
 
     If brokers only joined, it carries the time of the newest registration. A deleted znode leaves no time, so
     the stamp has none if a broker left.
     """
-    fresh = [
-        node for node in now.values() if (held := before.get(node.id)) is None or held.epoch != node.epoch
+    joined = [
+        node
+        for node in after.values()
+        if (previous := before.get(node.id)) is None or previous.epoch != node.epoch
     ]
-    newest = max(fresh, key=lambda node: node.epoch, default=None)
-    if newest is None or not before.keys() <= now.keys():
+    newest = max(joined, key=lambda node: node.epoch, default=None)
+    if newest is None or not before.keys() <= after.keys():
         return stamp()
     return stamp(newest.written_at, newest.epoch)
 
 
-def _version(node: ZNode | None) -> tuple[int, int] | None:
+def _node_version(node: ZNode | None) -> tuple[int, int] | None:
     """Return the czxid and data version of a znode, or None if there is no znode."""
     return (node.czxid, node.version) if node else None
 
 
-async def _where_one_is(session: ZkSession) -> str:
+async def _chroot_hint(session: ZkSession) -> str:
     """Return a hint that names the top-level znodes containing a cluster, or "" if there are none.
 
     This helps a user who forgot the chroot.
     """
     try:
-        folders = (await session.children("/") or [])[:MOST_FOLDERS]
+        directories = (await session.children("/") or [])[:MOST_FOLDERS]
     except AuthorizationError:
         return ""
-    nodes = nodes_of(await session.read_many([f"/{folder}{BROKER_IDS}" for folder in folders]))
-    found = [f"/{folder}" for folder, node in zip(folders, nodes, strict=True) if not node.error]
-    return f"; found one under the chroot {' or '.join(found[:3])}" if found else ""
+    nodes = nodes_of(await session.read_many([f"/{directory}{BROKER_IDS}" for directory in directories]))
+    chroots = [f"/{directory}" for directory, node in zip(directories, nodes, strict=True) if not node.error]
+    return f"; found one under the chroot {' or '.join(chroots[:3])}" if chroots else ""

@@ -49,9 +49,11 @@ class BrokerNode:
         If several match, prefer the one named after the protocol, because internal listeners have other names.
         Return None if the broker has no listeners.
         """
-        fitting = [endpoint for endpoint in self.endpoints if endpoint.protocol == protocol] or self.endpoints
-        named = (endpoint for endpoint in fitting if endpoint.listener.upper() == protocol)
-        return next(named, next(iter(fitting), None))
+        matching = [
+            endpoint for endpoint in self.endpoints if endpoint.protocol == protocol
+        ] or self.endpoints
+        named = (endpoint for endpoint in matching if endpoint.listener.upper() == protocol)
+        return next(named, next(iter(matching), None))
 
     def address(self, protocol: str) -> Address | None:
         """Return the address of the listener for a security protocol, or None if no listener uses it."""
@@ -75,38 +77,40 @@ class BrokerNode:
 def broker_of(broker_id: int, data: bytes, czxid: int, written_at: float | None = None) -> BrokerNode:
     """Parse the data of a broker's znode. Raises UnreadableNode, naming the path, if it is invalid."""
     path = f"{BROKER_IDS}/{broker_id}"
-    held = object_of(data, path)
-    rack = held.get("rack")
-    stamp = held.get("timestamp")
+    document = object_of(data, path)
+    rack = document.get("rack")
+    timestamp = document.get("timestamp")
     return BrokerNode(
         broker_id,
-        _endpoints(held, path),
+        _advertised_endpoints(document, path),
         rack if isinstance(rack, str) else None,
-        integer(stamp, path, "timestamp") / 1000 if stamp is not None else None,
+        integer(timestamp, path, "timestamp") / 1000 if timestamp is not None else None,
         czxid,
         written_at,
     )
 
 
-def _endpoints(held: Mapping[str, object], path: str) -> tuple[AdvertisedEndpoint, ...]:
+def _advertised_endpoints(document: Mapping[str, object], path: str) -> tuple[AdvertisedEndpoint, ...]:
     """Return the endpoints in a registration, falling back to the legacy `host` and `port` fields."""
-    written = held.get("endpoints")
-    if isinstance(written, list):
-        by_listener = held.get("listener_security_protocol_map")
-        return tuple(_parsed(written, by_listener if isinstance(by_listener, dict) else {}))
-    host, port = held.get("host"), held.get("port")
+    listeners = document.get("endpoints")
+    if isinstance(listeners, list):
+        protocol_map = document.get("listener_security_protocol_map")
+        return tuple(_parse_listeners(listeners, protocol_map if isinstance(protocol_map, dict) else {}))
+    host, port = document.get("host"), document.get("port")
     if not isinstance(host, str) or port is None:
         return ()
     return (AdvertisedEndpoint("PLAINTEXT", "PLAINTEXT", host, integer(port, path, "port")),)
 
 
-def _parsed(written: Sequence[object], by_listener: Mapping[str, object]) -> list[AdvertisedEndpoint]:
+def _parse_listeners(
+    listeners: Sequence[object], protocol_map: Mapping[str, object]
+) -> list[AdvertisedEndpoint]:
     """Parse `NAME://host:port` strings into endpoints, skipping invalid ones."""
     endpoints: list[AdvertisedEndpoint] = []
-    for text in written:
+    for text in listeners:
         match = _ENDPOINT.fullmatch(text) if isinstance(text, str) else None
         if match is None or not 0 < int(match[3]) < 65536 or not match[2]:
             continue
-        protocol = by_listener.get(match[1], match[1] if match[1] in PROTOCOLS else "PLAINTEXT")
+        protocol = protocol_map.get(match[1], match[1] if match[1] in PROTOCOLS else "PLAINTEXT")
         endpoints.append(AdvertisedEndpoint(match[1], str(protocol), match[2], int(match[3])))
     return endpoints

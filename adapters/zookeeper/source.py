@@ -52,7 +52,7 @@ class Follower(Protocol):
         """Schedule an immediate full read of this part."""
 
 
-class _Link:
+class _ConnectionGate:
     """A session's connection status, with the follower tasks to cancel when it disconnects."""
 
     def __init__(self) -> None:
@@ -93,12 +93,12 @@ class ZooKeeperSource:
         self._report: SourceReport | None = None
         self._followers: tuple[Follower, ...] = ()
         self._topics: TopicsFollower | None = None
-        self._looked: Collection[str] = ()
+        self._visible_topics: Collection[str] = ()
         self._period_s = PERIOD_S
         self._heard_at: float | None = None
         self._must_reread: set[str] = set()
         self._was_lost = False
-        self._is_doubted = asyncio.Event()
+        self._restart_requested = asyncio.Event()
         """Set when the whole cluster state must be reported again."""
         self._has_read = False
         """Whether any data has been reported that could become stale."""
@@ -111,26 +111,26 @@ class ZooKeeperSource:
         """Send cluster events to `sink` until cancelled. Raises NoResponseError when a full reload is requested."""
         self._report = SourceReport(sink)
         members = MembersFollower(
-            self._report, self._protocol, self._hurry, lambda: self._is_whole("members")
+            self._report, self._protocol, self._hurry_topics, lambda: self._mark_part_loaded("members")
         )
         topics = TopicsFollower(
-            self._report, self._period_s, lambda: self._is_whole("topics"), members.have_been_read
+            self._report, self._period_s, lambda: self._mark_part_loaded("topics"), members.have_been_read
         )
-        topics.looked, self._topics = self._looked, topics
+        topics.looked, self._topics = self._visible_topics, topics
         branches = (ConfigBranch(), AclBranch(), FeatureBranch())
-        others = (BranchFollower(self._report, branch, topics.whole) for branch in branches)
-        self._followers = (members, topics, *others)
-        self._is_doubted.clear()
-        while not self._is_doubted.is_set():
-            await self._one_session()
+        branch_followers = (BranchFollower(self._report, branch, topics.whole) for branch in branches)
+        self._followers = (members, topics, *branch_followers)
+        self._restart_requested.clear()
+        while not self._restart_requested.is_set():
+            await self._run_session()
             await asyncio.sleep(AGAIN_S)
         raise NoResponseError("some ZooKeeper updates were lost, so all metadata is being reloaded")
 
     def look_at(self, topics: Collection[str]) -> None:
         """Set the topics that are read every period, however long a read of all topics takes."""
-        self._looked = tuple(topics)
+        self._visible_topics = tuple(topics)
         if self._topics is not None:
-            self._topics.looked = self._looked
+            self._topics.looked = self._visible_topics
 
     def refresh(self) -> None:
         """Make every follower read its part again now."""
@@ -142,7 +142,7 @@ class ZooKeeperSource:
 
         Followers remember what they have reported, so they must be replaced.
         """
-        self._is_doubted.set()
+        self._restart_requested.set()
 
     def pace(self, factor: float) -> None:
         """Multiply the default read interval by `factor`."""
@@ -179,7 +179,7 @@ class ZooKeeperSource:
         if self._session is None:
             raise NoResponseError("no ZooKeeper session")
         # The first connection attempt may still be skipping a dead server of the ensemble.
-        if self._has_read and (reason := self._connection_reason(self._session)) is not None:
+        if self._has_read and (reason := self._connection_failure_reason(self._session)) is not None:
             raise NoResponseError(reason)
         return await read_registrations(self._session)
 
@@ -194,28 +194,35 @@ class ZooKeeperSource:
 
     # -- one session ------------------------------------------------------------------------------------
 
-    async def _one_session(self) -> None:
+    async def _run_session(self) -> None:
         """Open a session and run the followers until it ends permanently or a full reload is requested.
 
         kazoo replaces an expired session itself, except after an authentication failure.
         """
-        link = _Link()
+        gate = _ConnectionGate()
         ended = asyncio.Event()
 
         def on_state(state: SessionState) -> None:
             """Apply a change of the session's state to the gate and the faults."""
-            link.set(state is SessionState.CONNECTED)
+            gate.set(state is SessionState.CONNECTED)
             if state is SessionState.ENDED:
                 ended.set()
-            self._note_state(state)
+            self._handle_session_state(state)
 
-        session = self._open_session(self._ensemble, self._config, on_state, self._path_changed)
+        session = self._open_session(self._ensemble, self._config, on_state, self._dispatch_watch_event)
         self._session = session
         session.start()
-        parts: list[Coroutine[Any, Any, object]] = [self._keep(f, session, link) for f in self._followers]
+        coroutines: list[Coroutine[Any, Any, object]] = [
+            self._supervise_follower(follower, session, gate) for follower in self._followers
+        ]
         tasks = [
-            asyncio.create_task(part)
-            for part in (*parts, self._watch_over(session, link), ended.wait(), self._is_doubted.wait())
+            asyncio.create_task(coroutine)
+            for coroutine in (
+                *coroutines,
+                self._monitor_session(session, gate),
+                ended.wait(),
+                self._restart_requested.wait(),
+            )
         ]
         try:
             done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
@@ -227,18 +234,20 @@ class ZooKeeperSource:
             self.heard_at()
             await session.close()
             await asyncio.gather(*tasks, return_exceptions=True)
-        self._judge(session)
+        self._update_faults(session)
 
-    async def _keep(self, follower: Follower, session: ZkSession, link: _Link) -> NoReturn:
+    async def _supervise_follower(
+        self, follower: Follower, session: ZkSession, gate: _ConnectionGate
+    ) -> NoReturn:
         """Run a follower while connected, and restart it on each new connection, because its watches are lost."""
         while True:
-            await link.connected.wait()
+            await gate.connected.wait()
             task = asyncio.create_task(self._follow(follower, session))
-            link.following.add(task)
+            gate.following.add(task)
             try:
                 await asyncio.wait([task])
             finally:
-                link.following.discard(task)
+                gate.following.discard(task)
                 task.cancel()
                 await asyncio.gather(task, return_exceptions=True)
             error = None if task.cancelled() else task.exception()
@@ -258,39 +267,39 @@ class ZooKeeperSource:
             await asyncio.sleep(LOOK_S)
         await follower.follow(session)
 
-    async def _watch_over(self, session: ZkSession, link: _Link) -> NoReturn:
+    async def _monitor_session(self, session: ZkSession, gate: _ConnectionGate) -> NoReturn:
         """Update the faults periodically, and cancel the followers if the cluster ID turns out to be wrong."""
-        was_wrong = False
+        was_mismatched = False
         while True:
-            is_wrong = self.wrong_cluster() is not None
+            is_mismatched = self.wrong_cluster() is not None
             # The brokers may report their id after the followers have started.
-            if is_wrong and not was_wrong:
-                for task in link.following:
+            if is_mismatched and not was_mismatched:
+                for task in gate.following:
                     task.cancel()
-            was_wrong = is_wrong
-            self._judge(session)
+            was_mismatched = is_mismatched
+            self._update_faults(session)
             await asyncio.sleep(LOOK_S)
 
-    def _hurry(self) -> None:
+    def _hurry_topics(self) -> None:
         """Speed up the topics follower after the brokers or the controller changed."""
         if self._topics is not None:
             self._topics.hurry()
 
-    def _path_changed(self, path: str) -> None:
+    def _dispatch_watch_event(self, path: str) -> None:
         """Pass the path of a fired watch to every follower."""
         for follower in self._followers:
             follower.path_changed(path)
 
-    def _note_state(self, state: SessionState) -> None:
+    def _handle_session_state(self, state: SessionState) -> None:
         """Mark the data as stale if the connection or session was lost, and update the faults."""
         if state in (SessionState.SUSPENDED, SessionState.LOST, SessionState.ENDED):
             self._must_reread |= {"members", "topics"} if self._has_read else set()
         if state is SessionState.LOST:
             self._was_lost = True
         if self._session is not None:
-            self._judge(self._session)
+            self._update_faults(self._session)
 
-    def _is_whole(self, part: str) -> None:
+    def _mark_part_loaded(self, part: str) -> None:
         """Record that a follower has read its whole part since connecting.
 
         Once no part is stale, clear the faults, and report a gap if the session had expired.
@@ -301,22 +310,24 @@ class ZooKeeperSource:
         if self._report is None or self._must_reread:
             return
         if self._session is not None:
-            self._judge(self._session)
+            self._update_faults(self._session)
         self._report.fault("answers", None)
         if self._was_lost:
             self._was_lost = False
             self._report.tell(Gap(stamp(), "the ZooKeeper session expired, and all metadata was reloaded"))
 
-    def _judge(self, session: ZkSession) -> None:
+    def _update_faults(self, session: ZkSession) -> None:
         """Update the connection and stale-data faults. Both are blocking: they mark all data from this source
         as stale.
         """
         if self._report is not None:
-            silence = self._connection_reason(session)
-            self._report.fault(VALUES, None if silence else self._why_not_believed(), blocks=True)
-            self._report.fault(CONNECTION, silence, blocks=True)
+            connection_reason = self._connection_failure_reason(session)
+            self._report.fault(
+                VALUES, None if connection_reason else self._untrusted_data_reason(), blocks=True
+            )
+            self._report.fault(CONNECTION, connection_reason, blocks=True)
 
-    def _connection_reason(self, session: ZkSession) -> str | None:
+    def _connection_failure_reason(self, session: ZkSession) -> str | None:
         """Return why the session is disconnected or unresponsive, or None if no failure is known."""
         since = session.waiting_since()
         is_silent = since is not None and time.monotonic() - since > SILENT_S
@@ -329,10 +340,10 @@ class ZooKeeperSource:
             return str(session.under_way())
         return failure
 
-    def _why_not_believed(self) -> str | None:
+    def _untrusted_data_reason(self) -> str | None:
         """Return why the data cannot be trusted (wrong cluster, or not reloaded yet), or None if it can."""
-        wrong = self.wrong_cluster()
-        if wrong is not None or not self._must_reread:
-            return wrong
-        what = "the ZooKeeper session expired" if self._was_lost else "ZooKeeper is responding again"
-        return f"{what}; its data is stale until it has been reloaded"
+        mismatch = self.wrong_cluster()
+        if mismatch is not None or not self._must_reread:
+            return mismatch
+        cause = "the ZooKeeper session expired" if self._was_lost else "ZooKeeper is responding again"
+        return f"{cause}; its data is stale until it has been reloaded"

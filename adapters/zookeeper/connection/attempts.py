@@ -20,7 +20,7 @@ from ktui.adapters.routes.route import HopFailed, Route
 from ktui.adapters.routes.sockets import without_delay
 from ktui.adapters.zookeeper.connection.read_ahead import ReadAhead
 
-_ORDER: Final = list(ConnectStep)
+_STEP_ORDER: Final = list(ConnectStep)
 CONNECT_S: Final = 3.0
 _VERSION: Final = re.compile(rb"Zookeeper version: (\d+)\.(\d+)")
 
@@ -48,10 +48,14 @@ class Attempts:
         failures = list(self._failures.values())
         if not failures:
             return None
-        far = max(failures, key=lambda failure: _ORDER.index(failure.step))
-        others = len(failures) - 1
-        more = f" (and {others} more address{'es' if others > 1 else ''} failed)" if others else ""
-        return ZooKeeperFailed(far.address, far.step, far.reason + more)
+        furthest = max(failures, key=lambda failure: _STEP_ORDER.index(failure.step))
+        other_count = len(failures) - 1
+        suffix = (
+            f" (and {other_count} more address{'es' if other_count > 1 else ''} failed)"
+            if other_count
+            else ""
+        )
+        return ZooKeeperFailed(furthest.address, furthest.step, furthest.reason + suffix)
 
     def under_way(self) -> ConnectFailed | None:
         """Return the error to report if the current attempt timed out now, or None if no attempt is in progress."""
@@ -149,15 +153,15 @@ def server_version(
     sockaddr: tuple[str, int], name: str, tls: ssl.SSLContext | None, via: Route | None
 ) -> tuple[int, int] | None:
     """Return a server's major and minor version from the `srvr` command, or None if the command is unavailable."""
-    answer, deadline = b"", time.monotonic() + CONNECT_S
+    response, deadline = b"", time.monotonic() + CONNECT_S
     with contextlib.suppress(OSError), dial(sockaddr, name, tls, via) as sock:
         sock.sendall(b"srvr")
-        while (found := _VERSION.search(answer)) is None and time.monotonic() < deadline:
+        while (match := _VERSION.search(response)) is None and time.monotonic() < deadline:
             chunk = sock.recv(4096)
             if not chunk:
                 return None
-            answer += chunk
-        return (int(found[1]), int(found[2])) if found else None
+            response += chunk
+        return (int(match[1]), int(match[2])) if match else None
     return None
 
 

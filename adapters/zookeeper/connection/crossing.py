@@ -25,13 +25,13 @@ class AnswerToLoop:
 
     def set(self, value: Any = None) -> None:
         """Deliver a successful result on the event loop."""
-        self._hand_over(value, None)
+        self._schedule_delivery(value, None)
 
     def set_exception(self, error: Exception) -> None:
         """Deliver an error on the event loop."""
-        self._hand_over(None, error)
+        self._schedule_delivery(None, error)
 
-    def _hand_over(self, value: Any, error: Exception | None) -> None:
+    def _schedule_delivery(self, value: Any, error: Exception | None) -> None:
         """Schedule the delivery callback on the event loop, from any thread."""
         with contextlib.suppress(RuntimeError):  # The loop is closed, so there is no waiter.
             self._loop.call_soon_threadsafe(self._deliver, value, error)
@@ -42,27 +42,27 @@ class ChangedPaths:
 
     def __init__(self, loop: asyncio.AbstractEventLoop, tell: Callable[[str], None]) -> None:
         self._loop = loop
-        self._tell = tell
+        self._on_path = tell
         self._paths: deque[str] = deque()
-        self._is_due = False
+        self._is_scheduled = False
 
     def put(self, path: str) -> None:
         """Queue a path and wake the event loop. The session's thread calls this."""
         self._paths.append(path)
-        if not self._is_due:
-            self._is_due = True
+        if not self._is_scheduled:
+            self._is_scheduled = True
             with contextlib.suppress(RuntimeError):
                 self._loop.call_soon_threadsafe(self._deliver)
 
     def _deliver(self) -> None:
         """Pass one batch of queued paths to the callback, and schedule another call if more remain."""
         # Clear the flag before draining, so that a path added afterwards wakes the loop again.
-        self._is_due = False
+        self._is_scheduled = False
         for _ in range(AT_ONCE):
             if not self._paths:
                 return
-            self._tell(self._paths.popleft())
-        self._is_due = True
+            self._on_path(self._paths.popleft())
+        self._is_scheduled = True
         self._loop.call_soon(self._deliver)
 
 

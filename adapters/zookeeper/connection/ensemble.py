@@ -32,24 +32,24 @@ def parse_ensemble(text: str, what: str) -> Ensemble:
 
     Raises ConfigError, prefixed with `what`, if the string is invalid.
     """
-    servers, slash, folder = text.strip().partition("/")
-    if slash and "," in folder:
+    servers, slash, chroot = text.strip().partition("/")
+    if slash and "," in chroot:
         raise ConfigError(
             f"{what}: the chroot must appear once, after the last address: HOST:PORT,HOST:PORT/CHROOT"
         )
-    addresses = parse_addresses(",".join(map(_with_port, separate(servers))), what)
-    return Ensemble(addresses, _chroot(folder, what))
+    addresses = parse_addresses(",".join(map(_with_default_port, separate(servers))), what)
+    return Ensemble(addresses, _parse_chroot(chroot, what))
 
 
-def _with_port(part: str) -> str:
+def _with_default_port(address: str) -> str:
     """Return the address with ZooKeeper's default port appended if it has no port."""
-    after_brackets = part.rpartition("]")[2]
-    return part if ":" in after_brackets else f"{part}:{DEFAULT_PORT}"
+    after_brackets = address.rpartition("]")[2]
+    return address if ":" in after_brackets else f"{address}:{DEFAULT_PORT}"
 
 
-def _chroot(folder: str, what: str) -> str:
+def _parse_chroot(chroot: str, label: str) -> str:
     """Return the chroot as "/a/b", or "" if there is none. Raises ConfigError if it is not a valid path."""
-    names = folder.rstrip("/").split("/") if folder.strip("/") else []
+    names = chroot.rstrip("/").split("/") if chroot.strip("/") else []
     if any(name in ("", ".", "..") or not name.isprintable() for name in names):
-        raise ConfigError(f"{what}: '/{folder}' is not a valid ZooKeeper path")
+        raise ConfigError(f"{label}: '/{chroot}' is not a valid ZooKeeper path")
     return "".join(f"/{name}" for name in names)
