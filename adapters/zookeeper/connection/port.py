@@ -1,4 +1,4 @@
-"""What the source asks of a session with ZooKeeper: reading only."""
+"""The interface of a read-only ZooKeeper session."""
 
 from __future__ import annotations
 
@@ -13,24 +13,24 @@ from ktui.adapters.zookeeper.connection.zk_config import ZkConfig
 
 
 class SessionState(StrEnum):
-    """From a session's birth to its end."""
+    """The lifecycle state of a ZooKeeper session."""
 
     CONNECTING = "connecting"
-    """Not connected yet; `failure` says what went wrong so far."""
+    """The session has not connected yet. Its `failure` holds the error so far, if any."""
     CONNECTED = "connected"
     SUSPENDED = "suspended"
-    """The connection broke; the same session may come back. Watches are gone."""
+    """The connection broke, and all watches are lost. The same session may resume."""
     LOST = "lost"
-    """The session expired; a new one is being made by itself."""
+    """The session expired, and a new one is being created automatically."""
     ENDED = "ended"
-    """Nothing comes any more: closed, or the login was refused."""
+    """The session has ended permanently: it was closed, or authentication failed."""
 
 
 class ZkSession(Protocol):
-    """One session. Every method that reads raises `NoResponseError` when the connection breaks or is not there.
+    """A read-only ZooKeeper session. Every read raises `NoResponseError` if there is no connection or it breaks.
 
-    Watches fire once; `get` and `children` set them again. A `watch_tree` stays, and tells of every change.
-    After SUSPENDED and LOST all are gone.
+    Watches set by `get` and `children` fire once. A watch set by `watch_tree` is persistent and reports every
+    change. All watches are lost after SUSPENDED and LOST.
     """
 
     @property
@@ -38,43 +38,46 @@ class ZkSession(Protocol):
 
     @property
     def failure(self) -> ConnectFailed | None:
-        """Why the last attempt to connect failed; None while connected."""
+        """Return the error of the last connection attempt, or None while connected."""
 
     @property
     def failed_rounds(self) -> int:
-        """How often all addresses have failed since there was a connection."""
+        """Return how many times all addresses have failed since the last connection."""
 
     def under_way(self) -> ConnectFailed:
-        """What a stuck attempt to connect waits for, as the failure it would be now."""
+        """Return the error to report if the current connection attempt timed out now."""
 
     @property
     def heard_at(self) -> float | None:
-        """`time.monotonic()` of the last answer."""
+        """Return the `time.monotonic()` of the last response, or None if there has been none."""
 
     def start(self) -> None:
-        """Begin to connect, and go on for ever. No I/O on the caller's thread."""
+        """Start connecting in the background, retrying indefinitely. This does no I/O on the caller's thread."""
 
     async def close(self) -> None:
-        """End the session; returns in less than 0.5 s whatever the server does."""
+        """Close the session. This returns within 0.5 s even if the server does not respond."""
 
     def waiting_since(self) -> float | None:
-        """`time.monotonic()` of the oldest question, or of the attempt to connect, that has no answer yet."""
+        """Return the `time.monotonic()` at which the oldest pending request or connection attempt began, or None."""
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
-        """A node, None when there is none. AuthorizationError when an ACL hides it."""
+        """Return a znode, or None if it does not exist. Raises AuthorizationError if an ACL hides it."""
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
-        """The names below a node, None when there is no such node. AuthorizationError when an ACL hides it."""
+        """Return the names of a znode's children, or None if it does not exist.
+
+        Raises AuthorizationError if an ACL hides it.
+        """
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
-        """Data of at most some thousand nodes in the form that `wire.nodes_of` decodes."""
+        """Read up to a few thousand znodes, and return the raw response for `nodes_of` to decode."""
 
     async def watch_tree(self, path: str) -> bool:
-        """Be told of every change at a path and below; False: this server is older than 3.6 and cannot.
+        """Set a persistent recursive watch on `path`. Return False if the server is older than 3.6 and cannot.
 
-        On this very path no other watch may be set: servers before 3.9 forget the first one then.
+        Do not set another watch on the same path: servers before 3.9 then drop the first one.
         """
 
 
 OpenSession = Callable[[Ensemble, ZkConfig, Callable[[SessionState], None], Callable[[str], None]], ZkSession]
-"""Makes a session that is not started yet; the callbacks tell of states and of the paths of watches that fired."""
+"""A factory for unstarted sessions. Its callbacks receive state changes and the paths of fired watches."""

@@ -1,4 +1,4 @@
-"""A connected socket that is read in large pieces: answers come in small frames, and each would cost system calls."""
+"""Buffered socket reads, so that ZooKeeper's many small frames do not each cost system calls."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from typing import Any, Final
 
 PIECE: Final = 1 << 18
 LENGTH: Final = 4
-"""Bytes before each frame that say how many follow."""
+"""The size of the length prefix before each frame."""
 FRAMES_AT_ONCE: Final = 50
-"""Taken from one piece before questions that wait are sent."""
+"""The number of buffered frames that are consumed before queued requests are sent."""
 
 
 class ReadAhead:
-    """As much of a socket as a session's thread uses. `pending` tells what can be had without waiting, as TLS does."""
+    """A socket wrapper that reads ahead in large chunks. It has only the methods that a session's thread uses."""
 
     def __init__(self, sock: socket.socket) -> None:
         self._sock = sock
@@ -25,7 +25,7 @@ class ReadAhead:
         self._at = 0
 
     def recv(self, most: int) -> bytes:
-        """Up to this many bytes; b"" at the end. Raises what the socket raises when nothing is there."""
+        """Return up to `most` bytes, or b"" at the end of the stream. Socket errors propagate if the buffer is empty."""
         if self._at == len(self._piece):
             self._piece, self._at = b"", 0
             self._piece = self._sock.recv(max(most, PIECE))
@@ -34,11 +34,11 @@ class ReadAhead:
         return taken
 
     def pending(self) -> int:
-        """Bytes that were read already."""
+        """Return the number of buffered bytes that can be read without blocking, like `SSLSocket.pending`."""
         return len(self._piece) - self._at + (self._tls.pending() if self._tls else 0)
 
     def has_frame(self) -> bool:
-        """Whether the next frame was read whole; to be asked between two frames."""
+        """Return whether the next frame is fully buffered. Call this only between frames."""
         start = self._at + LENGTH
         length = int.from_bytes(self._piece[self._at : start], "big")
         return start + length <= len(self._piece)
@@ -57,10 +57,10 @@ class ReadAhead:
 
 
 class Readiness:
-    """Which sockets can be used now, for one thread that reads frames.
+    """A replacement for `select` that accounts for buffered data, for the one thread that reads frames.
 
-    Watches bring thousands of small frames at once: most are taken without a system call, since each of those gives
-    other threads the turn and waits to get it back.
+    Watches deliver thousands of small frames at once. Most are consumed without a system call, because each
+    call releases the GIL and has to wait to get it back.
     """
 
     def __init__(self) -> None:
@@ -69,7 +69,7 @@ class Readiness:
     def of(
         self, readers: Sequence[Any], writers: Sequence[Any], timeout_s: float | None
     ) -> tuple[list[Any], list[Any]]:
-        """Those that can be read, and those that can be written; bytes that were read ahead count."""
+        """Return the sockets that are ready to read and those ready to write. Buffered bytes count as readable."""
         ahead = [reader for reader in readers if isinstance(reader, ReadAhead) and reader.pending()]
         if self._unasked < FRAMES_AT_ONCE and any(reader.has_frame() for reader in ahead):
             self._unasked += 1

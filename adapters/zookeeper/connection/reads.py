@@ -1,4 +1,4 @@
-"""The ways of reading nodes, on top of single questions and raw answers."""
+"""The read operations of a session, built on single requests and raw responses."""
 
 from __future__ import annotations
 
@@ -22,35 +22,45 @@ from ktui.adapters.zookeeper.connection.wire import (
 )
 
 SINGLE_WINDOW: Final = 100
-"""Single reads under way at once where the server has no multiRead; its limit for all clients is 1,000."""
+"""The limit of concurrent reads on servers without multiRead. A server allows 1,000 across all clients."""
 NAMES_AT_ONCE: Final = 10_000
 
 
 class Reads(ABC):
-    """Questions are futures of raw bytes, or of None where there is no such node; their paths are full paths."""
+    """A base class that implements a session's read operations on top of abstract request methods.
+
+    The request methods take full paths and return futures of raw bytes, or of None if the znode does not exist.
+    """
 
     def __init__(self, ensemble: Ensemble) -> None:
         self._ensemble = ensemble
         self._has_multi_read = False
-        """Whether the server is of 3.6 or later, which has both requests that are not kazoo's."""
+        """Whether the server is version 3.6 or later, and so supports multiRead and addWatch, which kazoo lacks."""
         self._was_refused = False
-        """Whether a server has ended the session because of one of them."""
+        """Whether a server has ended the session because it does not support multiRead or addWatch."""
         self.state = SessionState.CONNECTING
 
     @abstractmethod
-    def _ask_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]: ...
+    def _ask_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+        """Send a getData request and return a future of the raw response."""
 
     @abstractmethod
-    def _ask_names(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]: ...
+    def _ask_names(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+        """Send a getChildren request and return a future of the raw response."""
 
     @abstractmethod
-    def _ask_whether(self, path: str, *, watch: bool) -> asyncio.Future[object | None]: ...
+    def _ask_whether(self, path: str, *, watch: bool) -> asyncio.Future[object | None]:
+        """Send an exists request and return a future that gives None if the znode does not exist."""
 
     @abstractmethod
-    def _ask_many(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]: ...
+    def _ask_many(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]:
+        """Send a multiRead or addWatch request and return a future of the raw response."""
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
-        """A node, None when there is none (a watch then tells of its birth). AuthorizationError, NoResponseError."""
+        """Return a znode, or None if it does not exist (a watch then fires on its creation).
+
+        Raises AuthorizationError or NoResponseError.
+        """
         self._need_connection()
         full = self._ensemble.path(path)
         while True:
@@ -61,7 +71,10 @@ class Reads(ABC):
                 return None
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
-        """The names below a node, None when there is no such node. AuthorizationError, NoResponseError."""
+        """Return the names of a znode's children, or None if it does not exist.
+
+        Raises AuthorizationError or NoResponseError.
+        """
         self._need_connection()
         full = self._ensemble.path(path)
         while True:
@@ -72,7 +85,10 @@ class Reads(ABC):
                 return None
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
-        """Data of many nodes in the form of a MultiRead's answer, also from servers that have none. NoResponseError."""
+        """Read many znodes and return them as a raw multiRead response, even if the server lacks multiRead.
+
+        Raises NoResponseError.
+        """
         self._need_connection()
         if not paths:
             return joined(())
@@ -81,7 +97,7 @@ class Reads(ABC):
         return await self._ask_newer(MultiRead(paths, self._ensemble.chroot))
 
     async def watch_tree(self, path: str) -> bool:
-        """Be told of every change at a path and below; False: this server cannot. NoResponseError."""
+        """Set a persistent recursive watch on `path`. Return False if the server cannot. Raises NoResponseError."""
         self._need_connection()
         if not self._has_multi_read:
             return False
@@ -89,6 +105,10 @@ class Reads(ABC):
         return True
 
     async def _ask_newer(self, request: MultiRead | AddWatch) -> bytes:
+        """Send a request that needs ZooKeeper 3.6, and return the raw response.
+
+        If the server rejects it as unsupported, switch to single reads and raise NoResponseError.
+        """
         try:
             return await self._ask_many(request) or b""
         except NotSupported:
@@ -98,6 +118,7 @@ class Reads(ABC):
             ) from None
 
     async def _read_one_by_one(self, paths: Sequence[str]) -> bytes:
+        """Read znodes with one getData request each, and combine the results into a multiRead response."""
         answers: list[bytes | int] = []
         for first in range(0, len(paths), SINGLE_WINDOW):
             window = paths[first : first + SINGLE_WINDOW]
@@ -105,6 +126,7 @@ class Reads(ABC):
         return joined(answers)
 
     async def _read_one(self, path: str) -> bytes | int:
+        """Return the raw getData response for a znode, or the error code NO_NODE or NO_AUTH."""
         try:
             answer = await self._ask_data(self._ensemble.path(path), watch=False)
         except AuthorizationError:
@@ -112,11 +134,13 @@ class Reads(ABC):
         return NO_NODE if answer is None else answer
 
     def _need_connection(self) -> None:
+        """Raise NoResponseError unless the session is connected."""
         if self.state is not SessionState.CONNECTED:
             raise NoResponseError("not connected to ZooKeeper")
 
 
 async def _names(answer: bytes) -> list[str]:
+    """Decode the names in a getChildren response, yielding to the event loop between batches."""
     names, offset = children_of(answer, most=NAMES_AT_ONCE)
     more = names
     while len(more) == NAMES_AT_ONCE:

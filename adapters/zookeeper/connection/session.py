@@ -1,8 +1,8 @@
-"""A session with ZooKeeper: the one import of kazoo, which runs on threads of its own.
+"""A read-only ZooKeeper session. This is the only module that imports kazoo, which runs on its own threads.
 
-kazoo's threads do one thing for us: hand raw bytes to the event loop. Private names of kazoo are used (its minor
-version is pinned) to see how far an attempt to connect comes and to send what it has no call for.
-Nothing here can write: see `KazooSession._ask`.
+kazoo's threads only hand raw bytes to the event loop. Private parts of kazoo are used to track connection
+attempts and to send requests that it has no API for, so its minor version is pinned. `KazooSession._ask`
+ensures that nothing is ever written.
 """
 
 from __future__ import annotations
@@ -60,11 +60,11 @@ from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.adapters.zookeeper.connection.zk_sasl import ZkSasl
 
 logging.getLogger("kazoo").addHandler(logging.NullHandler())
-logging.getLogger("kazoo").setLevel(logging.ERROR)  # each failed attempt is a fault on the screen
+logging.getLogger("kazoo").setLevel(logging.ERROR)  # Each failed attempt is already shown as a fault.
 log = logging.getLogger(__name__)
 
 CLOSE_S: Final = 0.3
-"""How long the end of a session waits for the server to hear of it."""
+"""The longest time that closing a session waits for the server."""
 CHROOT_AGAIN_S: Final = 1.0
 PROBE_S: Final = 3.0
 MULTI_READ_SINCE: Final = (3, 6)
@@ -72,9 +72,11 @@ Sockets = Sequence[Any]
 
 
 class _Raw:
+    """A mixin for kazoo requests that leaves the response undecoded."""
+
     @classmethod
     def deserialize(cls, answer: bytes, offset: int) -> bytes:
-        """The answer as it came; it is decoded on the loop."""
+        """Return the raw response body, which is decoded later on the event loop."""
         return answer[offset:]
 
 
@@ -85,7 +87,7 @@ class _GetChildren(_Raw, GetChildren2): ...  # type: ignore[misc]
 
 
 class _Threads(SequentialThreadingHandler):  # type: ignore[misc]
-    """kazoo's threads, with sockets of our own and without tracebacks on the terminal."""
+    """A kazoo threading handler that uses buffered sockets and logs thread errors instead of printing them."""
 
     def __init__(self, connect: Callable[[tuple[str, int], str], ReadAhead]) -> None:
         super().__init__()
@@ -93,15 +95,17 @@ class _Threads(SequentialThreadingHandler):  # type: ignore[misc]
         self._readiness = Readiness()
 
     def create_connection(self, address: tuple[str, int], hostname: str, **_: object) -> ReadAhead:
+        """Open a buffered socket to a server for kazoo."""
         return self._connect(address, hostname)
 
     def select(
         self, readers: Sockets, writers: Sockets, _: Sockets, timeout: float | None = None
     ) -> tuple[list[Any], list[Any], list[Any]]:
-        """As kazoo's, in one system call at most."""
+        """Return the ready sockets as kazoo's `select` does, with at most one system call."""
         return (*self._readiness.of(readers, writers, timeout), [])
 
     def spawn(self, work: Callable[..., object], *args: object, **kwargs: object) -> threading.Thread:
+        """Start and return a daemon thread that runs `work` and logs any exception."""
         thread = threading.Thread(target=_logged, args=(partial(work, *args, **kwargs),), daemon=True)
         thread.name = f"zookeeper {getattr(work, '__name__', '')}"
         thread.start()
@@ -109,6 +113,7 @@ class _Threads(SequentialThreadingHandler):  # type: ignore[misc]
 
 
 def _logged(work: Callable[[], object]) -> None:
+    """Call `work`, and log an exception instead of raising it."""
     try:
         work()
     except Exception:
@@ -116,7 +121,7 @@ def _logged(work: Callable[[], object]) -> None:
 
 
 class _Connection(ConnectionHandler):  # type: ignore[misc]
-    """Tells how far each attempt to connect comes, what server it ended at, and which watches fired."""
+    """A kazoo connection handler that records the progress of connection attempts and forwards watch events."""
 
     def __init__(
         self, client: KazooClient, attempts: Attempts, on_change: Callable[[str], None], sasl: ZkSasl | None
@@ -128,13 +133,14 @@ class _Connection(ConnectionHandler):  # type: ignore[misc]
         self._on_change = on_change
 
     def _read_watch_event(self, buffer: bytes, offset: int) -> None:
-        """Instead of kazoo's, which hands only what its own table of watches knows to a thread of callbacks."""
+        """Forward the path of every watch event. kazoo's own method forwards only the watches that it set itself."""
         self._on_change(changed_path(buffer, offset))
 
     def _expand_client_hosts(self) -> list[tuple[str, Any, int]]:
+        """Resolve the servers to (host, IP address, port) tuples, and record DNS failures."""
         found: list[tuple[str, Any, int]] = []
         self._attempts.rounds += 1
-        if self._attempts.via is not None:  # names are resolved at its far end
+        if self._attempts.via is not None:  # The far end of the tunnel resolves the names.
             return [(host, host, port) for host, port in self.client.hosts]
         for host, port in self.client.hosts:
             self._attempts.begin(Address(host, port), ConnectStep.NAME)
@@ -147,6 +153,10 @@ class _Connection(ConnectionHandler):  # type: ignore[misc]
         return found
 
     def _connect(self, host: str, hostip: str, port: int) -> Any:
+        """Connect to one server and record the outcome.
+
+        Raises SessionExpiredError if servers have rejected the session for longer than its timeout.
+        """
         self._attempts.begin(Address(host, port), ConnectStep.CONNECT)
         try:
             limits = super()._connect(host, hostip, port)
@@ -167,20 +177,21 @@ class _Connection(ConnectionHandler):  # type: ignore[misc]
 
 
 def _ended_by(error: Exception) -> Exception:
-    """What the socket said; kazoo wraps it, and has an exception of its own for a server that closes."""
+    """Return the socket error that kazoo wrapped, or EOFError if the server closed the connection."""
     if isinstance(error.__context__, Exception):
         return error.__context__
     return EOFError() if isinstance(error, ConnectionDropped) else error
 
 
 def _options_of(sasl: ZkSasl) -> dict[str, str]:
-    """What kazoo hands to the package that knows the mechanism."""
+    """Return the options that kazoo passes to its SASL library."""
     return {"mechanism": "DIGEST-MD5", "username": sasl.username, "password": sasl.password.reveal()}
 
 
 def _new_client(
     ensemble: Ensemble, config: ZkConfig, attempts: Attempts, on_change: Callable[[str], None]
 ) -> KazooClient:
+    """Create an unstarted kazoo client that retries forever and uses this module's handlers."""
     threads = _Threads(attempts.connect)
     retry = KazooRetry(max_tries=-1, delay=0.1, backoff=2, max_delay=1.0, sleep_func=threads.sleep_func)
     client = KazooClient(
@@ -196,7 +207,7 @@ def _new_client(
 
 
 class KazooSession(Reads):
-    """A `ZkSession` over kazoo. Made and used on one event loop."""
+    """A `ZkSession` implemented with kazoo. Create and use it on a single event loop."""
 
     def __init__(
         self,
@@ -205,7 +216,7 @@ class KazooSession(Reads):
         on_state: Callable[[SessionState], None] = lambda state: None,
         on_change: Callable[[str], None] = lambda path: None,
     ) -> None:
-        """No I/O but reading the TLS files: ConfigError."""
+        """Create the session without connecting. Raises ConfigError if the TLS files cannot be used."""
         super().__init__(ensemble)
         self._config = config
         self._on_state = on_state
@@ -223,18 +234,18 @@ class KazooSession(Reads):
         self._is_closed = False
         self.heard_at: float | None = None
 
-    # -- the life of the session ------------------------------------------------------------------------
+    # -- lifecycle --------------------------------------------------------------------------------------
 
     def start(self) -> None:
-        """Begin to connect; goes on for ever."""
+        """Start connecting in the background, retrying indefinitely."""
         self._started_at = time.monotonic()
         self._client.start_async()
 
     async def close(self) -> None:
-        """Say good-bye to the server, but do not wait for one that does not hear."""
+        """Close the session and fail its pending requests, waiting only briefly for the server."""
         if self._is_closed:
             return
-        # One that ended by itself, with its login refused, still has sockets.
+        # A session that ended because authentication failed still has open sockets.
         self._is_closed = True
         self.state = SessionState.ENDED
         if self._greeting is not None:
@@ -246,39 +257,41 @@ class KazooSession(Reads):
             await asyncio.wait([gone], timeout=CLOSE_S)
 
     def _end(self) -> None:
+        """Stop and close the kazoo client, ignoring errors. This call blocks."""
         with contextlib.suppress(KazooException, OSError, AttributeError):
             self._client.stop()
             self._client.close()
 
     @property
     def failure(self) -> ConnectFailed | None:
-        """Why the last attempt to connect failed; None while connected."""
+        """Return the error of the last connection attempt, or None while connected."""
         return self._no_chroot or self._attempts.failure
 
     @property
     def failed_rounds(self) -> int:
-        """How often all addresses have failed since there was a connection, or had no chroot."""
+        """Return how many times all addresses have failed, or the chroot was missing, since the last connection."""
         return max(0, self._attempts.rounds - 1, self._missed_chroot)
 
     def waiting_since(self) -> float | None:
-        """The oldest question that has no answer, or the attempt to connect that lasts."""
+        """Return the `time.monotonic()` at which the oldest pending request or connection attempt began, or None."""
         if self.state is SessionState.CONNECTED:
             return next(iter(self._questions.values()), None)
         progress = self._attempts.progress
         return progress.since if progress else self._started_at
 
     def under_way(self) -> ConnectFailed:
-        """What a stuck attempt to connect waits for, as the failure it would be now."""
+        """Return the error to report if the current connection attempt timed out now."""
         silence = ZooKeeperFailed(str(self._ensemble), ConnectStep.CONNECT, "no response")
         return self._attempts.under_way() or silence
 
     def _heard_of_state(self, state: str) -> None:
-        """Called by kazoo's threads."""
+        """Pass a state change from kazoo's threads to the event loop."""
         keeper = self._client.client_state
         with contextlib.suppress(RuntimeError):
             self._loop.call_soon_threadsafe(self._kazoo_is, state, keeper)
 
     def _kazoo_is(self, state: str, keeper: str) -> None:
+        """Translate a kazoo state change into a session state, or start the setup of a new connection."""
         if self.state is SessionState.ENDED:
             return
         if self._greeting is not None:
@@ -293,21 +306,26 @@ class KazooSession(Reads):
             self._set_state(SessionState.LOST if is_expired else SessionState.ENDED)
 
     def _set_state(self, state: SessionState) -> None:
+        """Set the session state, and notify the listener if it changed."""
         if self.state is not state:
             self.state = state
             self._on_state(state)
 
     async def _greet(self) -> None:
-        """What has to be known of a server before it is used."""
+        """Wait for the chroot and detect multiRead support, then mark the session as connected."""
         try:
             await self._wait_for_chroot()
             self._has_multi_read = await self._probe_multi_read()
         except AdapterError:
-            return  # the connection is gone again; kazoo tells of the next one
+            return  # The connection broke again. kazoo will report the next one.
         self._set_state(SessionState.CONNECTED)
 
     async def _wait_for_chroot(self) -> None:
-        """One that may not be read is there: of others servers say so before they look at rights (since 3.8.4)."""
+        """Wait until the chroot exists, and record a failure while it does not.
+
+        An authorization error proves that it exists, because servers report a missing znode before they check
+        ACLs (which they do since 3.8.4).
+        """
         with contextlib.suppress(AuthorizationError):
             while await self._ask_whether(self._ensemble.path("/"), watch=False) is None:
                 reason = f"the chroot {self._ensemble.chroot} does not exist in this ZooKeeper ensemble"
@@ -317,6 +335,7 @@ class KazooSession(Reads):
         self._no_chroot, self._missed_chroot = None, 0
 
     async def _probe_multi_read(self) -> bool:
+        """Return whether the connected server supports multiRead, by its version or else by a trial request."""
         peer = self._attempts.peer
         if peer is None or self._was_refused:
             return False
@@ -326,7 +345,7 @@ class KazooSession(Reads):
         (_, port), name = peer
         return await may_multi_read(Ensemble((Address(name, port),)), self._config)
 
-    # -- questions --------------------------------------------------------------------------------------
+    # -- requests ---------------------------------------------------------------------------------------
 
     def _ask_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
         return self._ask(_GetData(path, _watched if watch else None))
@@ -341,7 +360,10 @@ class KazooSession(Reads):
         return self._ask(request)
 
     def _ask(self, request: Any) -> asyncio.Future[Any]:
-        """Queue one question. Whatever is not a question is refused: no write ever leaves this program."""
+        """Queue a request and return a future of its response.
+
+        Raises AssertionError unless the request is read-only, so that ktui can never write to ZooKeeper.
+        """
         if request.type not in READ_REQUESTS:
             raise AssertionError(f"{request!r} is not a read-only request")
         question: asyncio.Future[Any] = self._loop.create_future()
@@ -352,6 +374,7 @@ class KazooSession(Reads):
     def _answered(
         self, question: asyncio.Future[Any], request: Any, answer: Any, error: Exception | None
     ) -> None:
+        """Resolve a request's future with the response, None for a missing znode, or a translated error."""
         self._questions.pop(question, None)
         code = getattr(error, "code", None)
         if error is None or code in (NO_NODE, NO_AUTH):
@@ -369,16 +392,17 @@ class KazooSession(Reads):
 
 
 class _Probe(KazooSession):
-    """A session that is there to be lost: an older server ends one that asks what it does not know."""
+    """A disposable session that tests multiRead support. Older servers end a session that sends an unknown request."""
 
     async def _greet(self) -> None:
+        """Send a multiRead request, and mark the session as connected if it succeeds."""
         with contextlib.suppress(AdapterError):
             await self._ask_many(MultiRead(("/",)))
             self._set_state(SessionState.CONNECTED)
 
 
 async def may_multi_read(server: Ensemble, config: ZkConfig) -> bool:
-    """Find out whether a server has multiRead by asking for one."""
+    """Return whether a server supports multiRead, by sending one in a disposable session."""
     answered = asyncio.Event()
     probe = _Probe(server, config, lambda state: answered.set())
     probe.start()
@@ -394,4 +418,7 @@ async def may_multi_read(server: Ensemble, config: ZkConfig) -> bool:
 
 
 def _watched(_: WatchedEvent) -> None:
-    """Makes kazoo ask for a watch; it is called when the connection broke, which `on_state` tells of as well."""
+    """Do nothing. Passing this callback makes kazoo request a watch.
+
+    kazoo calls it only when the connection breaks, which `on_state` also reports.
+    """

@@ -1,6 +1,6 @@
-"""ZooKeeper's error codes to the errors of this program.
+"""Translates ZooKeeper's error codes into ktui's exceptions.
 
-Source: `KeeperException.Code` of ZooKeeper.
+Source: ZooKeeper's `KeeperException.Code`.
 """
 
 from __future__ import annotations
@@ -18,11 +18,17 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, UNIMPLEMENTED
 
 CONNECTION_CODES: Final = frozenset({-4, -7, -112, -115, -116, -118, -119})
-"""Connection loss, time-out, session expired, login failed, closing, session moved, not read-only."""
+"""The codes for connection loss, timeout, expired session, failed authentication, closing, moved session and
+not read-only.
+"""
 
 
 def translated(error: Exception, path: str, *, is_zookeepers: bool) -> AdapterError:
-    """`error` has a `code` when a server sent it; else it is the client's own, or a bug met in an answer."""
+    """Return the `AdapterError` for an error from a ZooKeeper request on `path`.
+
+    An error has a `code` if a server sent it. Without a code, it comes from the client library
+    (`is_zookeepers`) or from decoding a malformed response.
+    """
     code: int | None = getattr(error, "code", None)
     if code == NO_AUTH:
         return AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by a ZooKeeper ACL")

@@ -1,7 +1,7 @@
-"""Bytes of the requests and answers of ZooKeeper that are read in bulk. Pure.
+"""Encodes and decodes the ZooKeeper requests and responses that are used for bulk reads. No I/O.
 
-Source: ZooKeeper's `zookeeper.jute` and `MultiOperationRecord`; multiRead (opcode 22) and addWatch (106) are there
-from 3.6.
+Source: ZooKeeper's `zookeeper.jute` and `MultiOperationRecord`. multiRead (opcode 22) and addWatch (opcode 106)
+exist from version 3.6.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ MULTI_READ: Final = 22
 ADD_WATCH: Final = 106
 READ_REQUESTS: Final = frozenset({EXISTS, GET_DATA, GET_CHILDREN, MULTI_READ, ADD_WATCH})
 RECURSIVE: Final = 1
-"""Of addWatch: the watch stays after it fired, and stands on all that is below."""
+"""The addWatch mode for a watch that persists after firing and covers all descendants."""
 
 NO_NODE: Final = -101
 NO_AUTH: Final = -102
@@ -32,82 +32,82 @@ UNIMPLEMENTED: Final = -6
 _INT: Final = Struct("!i")
 _HEADER: Final = Struct("!iBi")
 _FOUND: Final = Struct("!iBii")
-"""The header of an answer and the length of its data."""
+"""The header of one result and the length of its data."""
 _STAT: Final = Struct("!qq8xqi24xq")
-"""czxid, mzxid, mtime, version, pzxid; the rest of the 68 bytes is not needed."""
+"""The czxid, mzxid, mtime, version and pzxid of a stat. The rest of its 68 bytes is skipped."""
 _EVENT: Final = Struct("!iii")
-"""Type, state and the length of the path."""
+"""The type, state and path length of a watch event."""
 END: Final = _HEADER.pack(-1, 1, -1)
-"""The last bytes of a MultiRead and of its answer."""
+"""The terminator of a multiRead request or response."""
 _GOT_DATA: Final = _HEADER.pack(GET_DATA, 0, 0)
 _ask_data: Final = Interned[int, str](
     lambda length: (_HEADER.pack(GET_DATA, 0, -1) + _INT.pack(length)).decode("latin-1")
 )
-"""What is before a path of this many bytes, a letter for each; behind it is a zero: no watch."""
+"""The bytes that precede a path, as Latin-1 text, by path length. A zero byte (no watch) follows the path."""
 
 
 class ZNode(NamedTuple):
-    """A node that was read. With an error (NO_NODE, NO_AUTH, …) everything else is empty."""
+    """The data and stat of a znode. If `error` is set (NO_NODE, NO_AUTH, …), the other fields are empty."""
 
     data: bytes
     version: int = -1
-    """Counts the changes of the data."""
+    """The number of changes to the data."""
     czxid: int = -1
-    """The transaction that made the node: it tells a new node from an old one of the same name."""
+    """The ID of the transaction that created the znode. It distinguishes a recreated znode from the old one."""
     mzxid: int = -1
-    """The transaction that wrote the data."""
+    """The ID of the transaction that last wrote the data."""
     error: int = 0
     mtime: int = 0
-    """When the data was written, in milliseconds since the epoch by the server's clock."""
+    """The time of the last write, in milliseconds since the epoch by the server's clock."""
     pzxid: int = -1
-    """The transaction that made or removed a child last."""
+    """The ID of the transaction that last created or deleted a child."""
 
     @property
     def written_at(self) -> float | None:
-        """When the data was written, in seconds since the epoch."""
+        """Return the time of the last write in seconds since the epoch, or None if it is unknown."""
         return self.mtime / 1000 if self.mtime > 0 else None
 
 
 @frozen
 class MultiRead:
-    """Data of many nodes in one question: each answer is a node or an error of its own."""
+    """A multiRead request for the data of many znodes. Each result is a znode or its own error."""
 
     type: ClassVar[int] = MULTI_READ
     paths: Sequence[str]
     chroot: str = ""
 
     def serialize(self) -> bytes:
-        """The request after its header."""
+        """Return the encoded request body, without the header."""
         paths = [self.chroot + path for path in self.paths] if self.chroot else self.paths
         if not "".join(paths).isascii():
-            paths = [path.encode().decode("latin-1") for path in paths]  # a letter for each byte
+            paths = [path.encode().decode("latin-1") for path in paths]  # One character per byte.
         asked = map(add, map(_ask_data.__getitem__, map(len, paths)), paths)
         return "\0".join([*asked, ""]).encode("latin-1") + END
 
     def deserialize(self, answer: bytes, offset: int) -> bytes:
-        """The answer after its header, as it came: `nodes_of` decodes it."""
+        """Return the raw response body, for `nodes_of` to decode."""
         return answer[offset:]
 
 
 @frozen
 class AddWatch:
-    """A watch on a path and everything below it, whether it is there or not; needs no permission."""
+    """A request for a persistent recursive watch. The path need not exist, and no permission is required."""
 
     type: ClassVar[int] = ADD_WATCH
     path: str
 
     def serialize(self) -> bytes:
-        """The request after its header."""
+        """Return the encoded request body, without the header."""
         encoded = self.path.encode()
         return _INT.pack(len(encoded)) + encoded + _INT.pack(RECURSIVE)
 
     def deserialize(self, answer: bytes, offset: int) -> bytes:
-        """The answer after its header: it says nothing more."""
+        """Return the raw response body, which carries no information."""
         return answer[offset:]
 
 
 def changed_path(event: bytes, offset: int) -> str:
-    """The path in a watch event after its header; ProtocolError for bytes that are not one."""
+    """Return the path in the watch event at `offset`. Raises ProtocolError if the event is malformed."""
     try:
         _, _, length = _EVENT.unpack_from(event, offset)
         return event[offset + _EVENT.size : offset + _EVENT.size + length].decode(errors="replace")
@@ -116,12 +116,15 @@ def changed_path(event: bytes, offset: int) -> str:
 
 
 def nodes_of(answer: bytes, offset: int = 0) -> list[ZNode]:
-    """The nodes of a MultiRead's answer from there on, in the order that was asked; ProtocolError."""
+    """Decode all znodes of a multiRead response from `offset`, in request order. Raises ProtocolError."""
     return some_nodes(answer, offset)[0]
 
 
 def some_nodes(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNode], int]:
-    """The next few nodes of a MultiRead's answer, and the offset after them. ProtocolError for other bytes."""
+    """Decode up to `most` znodes of a multiRead response, and return them with the next offset.
+
+    Raises ProtocolError if the response is malformed.
+    """
     try:
         return _nodes(answer, offset, most)
     except (ValueError, struct_error) as error:
@@ -129,8 +132,9 @@ def some_nodes(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNo
 
 
 def _nodes(answer: bytes, offset: int, most: int) -> tuple[list[ZNode], int]:
+    """Unpack up to `limit` znodes (-1 for all) of a multiRead response, and return them with the next offset."""
     nodes: list[ZNode] = []
-    make = tuple.__new__  # what Node's own constructor does, and half its time
+    make = tuple.__new__  # Equivalent to the ZNode constructor, in half the time.
     end = len(answer) - _FOUND.size
     while offset <= end and len(nodes) != most:
         kind, done, error, length = _FOUND.unpack_from(answer, offset)
@@ -150,7 +154,7 @@ def _nodes(answer: bytes, offset: int, most: int) -> tuple[list[ZNode], int]:
 
 
 def node_of(answer: bytes) -> ZNode:
-    """The node of a getData answer."""
+    """Decode a getData response into a `ZNode`."""
     (length,) = _INT.unpack_from(answer, 0)
     stop = _INT.size + max(length, 0)
     created, modified, at, version, below = _STAT.unpack_from(answer, stop)
@@ -158,7 +162,7 @@ def node_of(answer: bytes) -> ZNode:
 
 
 def joined(answers: Iterable[bytes | int]) -> bytes:
-    """Answers to single getData requests (bytes, or an error code) in the form of one MultiRead's answer."""
+    """Combine single getData results (raw bytes or error codes) into one multiRead response."""
     parts: list[bytes] = []
     for answer in answers:
         if isinstance(answer, int):
@@ -170,9 +174,9 @@ def joined(answers: Iterable[bytes | int]) -> bytes:
 
 
 def children_of(answer: bytes, offset: int = _INT.size, most: int = -1) -> tuple[list[str], int]:
-    """Up to `most` names of a getChildren answer from this offset on, and the offset of the next one.
+    """Decode up to `most` names of a getChildren response from `offset`, and return them with the next offset.
 
-    After the last name only the 68 bytes of the node's own state are left.
+    The last name is followed only by the 68 bytes of the znode's stat.
     """
     names: list[str] = []
     end = len(answer) - _STAT.size

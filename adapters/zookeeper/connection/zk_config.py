@@ -1,8 +1,8 @@
-"""Credentials for ZooKeeper from a file with the names of Kafka's `zookeeper-client.properties`.
+"""Reads ZooKeeper credentials from a file in the format of Kafka's `zookeeper-client.properties`.
 
-Names: Kafka's `--zk-tls-config-file` (`zookeeper.ssl.keystore.location`, …) and ZooKeeper's own spelling
-(`zookeeper.ssl.keyStore.location`) are the same here. Digest: `zookeeper.auth=digest:USER:PASSWORD`.
-SASL: see `zk_sasl.py`.
+Both the spelling of Kafka's `--zk-tls-config-file` (`zookeeper.ssl.keystore.location`, …) and ZooKeeper's own
+(`zookeeper.ssl.keyStore.location`) are accepted. Digest authentication uses
+`zookeeper.auth=digest:USER:PASSWORD`. For SASL, see `zk_sasl.py`.
 """
 
 from __future__ import annotations
@@ -39,17 +39,17 @@ _NOT_CHECKED: Final = ("zookeeper.ssl.crl.enable", "zookeeper.ssl.ocsp.enable")
 
 @frozen
 class ZkTls:
-    """Trust and identity; without `trusted` the system's authorities are trusted."""
+    """The TLS settings for ZooKeeper. Without `trusted`, the system's CAs are used."""
 
     trusted: str | None = None
-    """Path of a PEM file."""
+    """The path of a PEM file with the trusted CA certificates."""
     identity: str | None = None
-    """Path of a PEM file with the certificate chain and the private key."""
+    """The path of a PEM file with the certificate chain and the private key."""
     key_password: Secret | None = None
     checks_host_name: bool = True
 
     def context(self) -> ssl.SSLContext:
-        """A client's context; ConfigError when a file cannot be used."""
+        """Create a client SSL context. Raises ConfigError if a file cannot be used."""
         settings = TlsSettings(
             trusted=read_pem_store(self.trusted, _TRUST_STORE, StorePurpose.TRUST) if self.trusted else None,
             identity=Secret(read_pem_store(self.identity, _KEY_STORE, StorePurpose.IDENTITY))
@@ -65,36 +65,40 @@ class ZkTls:
 
 @frozen
 class ZkConfig:
-    """How to talk to an ensemble."""
+    """The authentication, TLS, timeout and tunnel settings for connecting to ZooKeeper."""
 
     digest: Secret | None = None
-    """USER:PASSWORD of the digest scheme."""
+    """The USER:PASSWORD credentials for the digest scheme."""
     tls: ZkTls | None = None
     session_timeout_s: float = 10.0
     sasl: ZkSasl | None = None
     via: Route | None = None
-    """What leads to servers that are not reached directly."""
+    """The tunnel to the servers, or None to connect directly."""
 
 
 NO_ZK_CONFIG: Final = ZkConfig()
 
 
 def zk_config_for(path: str | Path | None, via: Route | None) -> ZkConfig:
-    """Of a file, if there is one. ConfigError."""
+    """Return the settings in the file at `path`, or the defaults without a path, with `via` as the tunnel.
+
+    Raises ConfigError if the file is invalid.
+    """
     return replace(read_zk_config(path) if path else NO_ZK_CONFIG, via=via)
 
 
 def read_zk_config(path: str | Path) -> ZkConfig:
-    """Read a file; ConfigError names the file, the key and the reason."""
+    """Read ZooKeeper settings from a properties file. Raises ConfigError with the file, the key and the reason."""
     return _config(read_properties(path), str(path))
 
 
 def zk_config_of(text: str, what: str) -> ZkConfig:
-    """The same from text; `what` names it in messages."""
+    """Parse ZooKeeper settings from properties text. `what` names the text in error messages."""
     return _config(parse_properties(text, what), what)
 
 
 def _config(entries: Mapping[str, PropertyEntry], what: str) -> ZkConfig:
+    """Build a `ZkConfig` from parsed properties. Raises ConfigError for invalid or unsupported settings."""
     given = {
         _plain(key): plain_value(entry, f"{what}: line {entry.line}: {key}") for key, entry in entries.items()
     }
@@ -108,12 +112,13 @@ def _config(entries: Mapping[str, PropertyEntry], what: str) -> ZkConfig:
 
 
 def _plain(key: str) -> str:
-    """In small letters, with the prefix `zookeeper.`, which ZooKeeper's own files may leave out."""
+    """Return the key in lower case with the prefix `zookeeper.`, which ZooKeeper's own files may omit."""
     small = plain_key(key)
     return small if small.startswith("zookeeper.") else f"zookeeper.{small}"
 
 
 def _digest(given: Mapping[str, str], what: str) -> Secret | None:
+    """Return the USER:PASSWORD in `zookeeper.auth`, or None if it is unset. Raises ConfigError if it is invalid."""
     text = given.get("zookeeper.auth", "")
     if not text:
         return None
@@ -126,6 +131,7 @@ def _digest(given: Mapping[str, str], what: str) -> Secret | None:
 
 
 def _tls(given: Mapping[str, str], what: str) -> ZkTls | None:
+    """Return the TLS settings, or None if TLS is off. Raises ConfigError if the stores cannot be loaded."""
     switch = given.get("zookeeper.ssl.client.enable", given.get("zookeeper.client.secure"))
     stores = [
         key for key in given if key.startswith(("zookeeper.ssl.keystore.", "zookeeper.ssl.truststore."))
@@ -148,6 +154,7 @@ def _tls(given: Mapping[str, str], what: str) -> ZkTls | None:
 
 
 def _checks_host_name(given: Mapping[str, str]) -> bool:
+    """Return whether the properties leave TLS host name verification enabled."""
     algorithm = given.get("zookeeper.ssl.endpoint.identification.algorithm", "https")
     return (
         bool(algorithm.strip()) and given.get("zookeeper.ssl.hostnameverification", "true").lower() in _TRUE
@@ -155,6 +162,7 @@ def _checks_host_name(given: Mapping[str, str]) -> bool:
 
 
 def _password(given: Mapping[str, str], store: str, what: str) -> Secret | None:
+    """Return a store's password from the properties or from the file that they name, or None if there is none."""
     text = given.get(f"zookeeper.ssl.{store}.password")
     path = given.get(f"zookeeper.ssl.{store}.passwordpath")
     if text is None and path:
@@ -166,6 +174,7 @@ def _password(given: Mapping[str, str], store: str, what: str) -> Secret | None:
 
 
 def _session_timeout_s(given: Mapping[str, str], what: str) -> float:
+    """Return the session timeout in seconds, or the default. Raises ConfigError unless it is from 1 to 300 s."""
     text = given.get("zookeeper.session.timeout.ms")
     if text is None:
         return NO_ZK_CONFIG.session_timeout_s

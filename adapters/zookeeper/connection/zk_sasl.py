@@ -1,8 +1,8 @@
-"""A login at ZooKeeper by SASL (DIGEST-MD5), from a JAAS configuration as ZooKeeper's own clients read it.
+"""Reads SASL (DIGEST-MD5) credentials for ZooKeeper from a JAAS configuration, as ZooKeeper's clients do.
 
-Either `zookeeper.sasl.jaas.config=MODULE required username="…" password="…";`, or the section `Client` (another one:
-`zookeeper.sasl.clientconfig`) of the file that `java.security.auth.login.config` names. Source: ZooKeeper's
-`ZKClientConfig` and `DigestLoginModule`.
+The configuration is either `zookeeper.sasl.jaas.config=MODULE required username="…" password="…";` or a section
+of the file named by `java.security.auth.login.config`. That section is `Client` unless
+`zookeeper.sasl.clientconfig` names another. Source: ZooKeeper's `ZKClientConfig` and `DigestLoginModule`.
 """
 
 from __future__ import annotations
@@ -30,14 +30,17 @@ _LARGEST: Final = 1 << 20
 
 @frozen
 class ZkSasl:
-    """Who logs in."""
+    """The SASL username and password for ZooKeeper."""
 
     username: str
     password: Secret
 
 
 def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
-    """The login that was asked for; ConfigError names the key and the reason, never a value of the login."""
+    """Return the SASL credentials configured in the properties `given`, or None if SASL is not used.
+
+    Raises ConfigError with the key and the reason, but never with a credential.
+    """
     if given.get(SWITCH, "true").lower() == "false":
         return None
     key = next((key for key in (INLINE, FILE) if given.get(key)), None)
@@ -61,6 +64,7 @@ def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
 
 
 def _login(module: LoginModule) -> ZkSasl:
+    """Return the credentials in a JAAS login module. Raises ConfigError if it is unsupported or incomplete."""
     if module.short_name not in _MODULES:
         raise ConfigError(f"{module.short_name} is not supported; use DigestLoginModule (DIGEST-MD5)")
     username, password = module.options.get("username"), module.options.get("password")
@@ -70,6 +74,7 @@ def _login(module: LoginModule) -> ZkSasl:
 
 
 def _section(path: str, wanted: str) -> str:
+    """Return the body of the named section of a JAAS file. Raises ConfigError if there is no such section."""
     for section in _SECTION.finditer(read_text(path, largest=_LARGEST)):
         if section["name"] == wanted:
             return section["body"]

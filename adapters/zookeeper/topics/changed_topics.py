@@ -1,4 +1,4 @@
-"""Which nodes below `/brokers/topics` a tree watch told of and nobody has read again yet. No I/O."""
+"""Tracks the znodes below `/brokers/topics` that have changed and not been read again yet. No I/O."""
 
 from __future__ import annotations
 
@@ -9,15 +9,14 @@ from ktui.adapters.zookeeper.decode import TOPICS
 
 _OWN: Final = TOPICS.count("/") + 1
 _STATE: Final = _OWN + 3
-"""Slashes in the path of a topic's own node, and in that of a partition's state."""
+"""The number of slashes in the path of a partition state. `_TOPIC_DEPTH` is the same for a topic's znode."""
 _DIGITS: Final = 9
-"""Of the number of a partition at most."""
 
 
 class ChangedTopics:
-    """By topic the partitions whose state changed; none of them: only the topic's own node did.
+    """The partitions whose state has changed, by topic. An empty set means that only the topic's znode changed.
 
-    However often a node changes before it is read, it is read once.
+    A znode is read once, however often it changes before the read.
     """
 
     def __init__(self) -> None:
@@ -27,7 +26,7 @@ class ChangedTopics:
         return bool(self._rows)
 
     def note(self, path: str) -> bool:
-        """Whether this path tells of something that is to be read: folders in between are not."""
+        """Record a changed path, and return whether it is a topic or partition state that must be read."""
         slashes = path.count("/")
         if not path.startswith(TOPICS) or slashes not in (_OWN, _STATE):
             return False
@@ -41,18 +40,18 @@ class ChangedTopics:
         return True
 
     def add(self, name: str, rows: Iterable[int]) -> None:
-        """These partitions of a topic are to be read."""
+        """Mark the partitions `rows` of a topic as needing a read."""
         self._rows.setdefault(name, set()).update(rows)
 
     def drop(self, name: str, rows: Iterable[int]) -> None:
-        """A topic's own node and these partitions are being read, whatever told of them so far."""
+        """Unmark a topic's znode and the partitions `rows`, because they are being read."""
         if name in self._rows:
             self._rows[name].difference_update(rows)
             if not self._rows[name]:
                 del self._rows[name]
 
     def take(self, most_nodes: int) -> dict[str, set[int]]:
-        """Take out what changed first, about this many nodes of it."""
+        """Remove and return the oldest changes, covering about `most_nodes` znodes."""
         taken: dict[str, set[int]] = {}
         while self._rows and most_nodes > 0:
             name = next(iter(self._rows))

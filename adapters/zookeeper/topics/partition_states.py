@@ -1,8 +1,8 @@
-"""States of many partitions in one answer, as columns. Pure.
+"""Decodes the partition states in a multiRead response into columns. No I/O.
 
-Source: Kafka's `TopicPartitionStateZNode` in `kafka/zk/ZkData.scala`. All brokers write the keys in one order, so one
-expression cuts an answer into columns; where it does not cover every byte, the nodes are read one by one. The data
-version of a state node is the partition epoch.
+Source: Kafka's `TopicPartitionStateZNode` in `kafka/zk/ZkData.scala`. All brokers write the JSON keys in the
+same order, so one regular expression can split a response into columns. If it does not match every byte, the
+znodes are decoded one by one. The data version of a state znode is the partition epoch.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _LITERALS: Final = (
 )
 _GOT_DATA: Final = rb"\0\0\0\x04\0\0\0\0\0.{4}"
 _STAT: Final = "8xq8xqi32x"
-"""mzxid, mtime and version."""
+"""The format of the mzxid, mtime and version in a stat."""
 _STAT_BYTES: Final = Struct("!" + _STAT).size
 _STATE: Final = re.compile(
     _GOT_DATA
@@ -41,33 +41,35 @@ _STATE: Final = re.compile(
     re.DOTALL,
 )
 _FIXED: Final = 9 + 4 + sum(map(len, _LITERALS)) + _STAT_BYTES
-"""The bytes of a state apart from its values."""
+"""The size of an encoded state without its values."""
 
 
 class State(NamedTuple):
+    """The leader, leader epoch and ISR of one partition."""
+
     leader: int
     epoch: int
     in_sync: int
-    """The number of the in-sync set in `replica_sets`."""
+    """The ID of the ISR in `replica_sets`."""
 
 
 class States(NamedTuple):
-    """One place for each partition that was asked for; one without a node is NOT_LOADED."""
+    """The states of the requested partitions, as parallel columns. A partition without a znode is NOT_LOADED."""
 
     leaders: array[int]
     epochs: array[int]
     in_sync: array[int]
-    """Numbers of `replica_sets`."""
+    """The IDs of the ISRs in `replica_sets`."""
     versions: array[int]
     written: Sequence[int]
-    """The transactions that wrote the nodes (mzxid)."""
+    """The IDs of the transactions that last wrote the znodes (mzxid)."""
     mtimes: Sequence[int]
-    """When that was, in milliseconds since the epoch."""
+    """The times of those writes, in milliseconds since the epoch."""
     faults: Mapping[int, str]
-    """By place: why a node cannot be read."""
+    """The reason why a znode is unreadable, by position."""
 
     def part(self, first: int, last: int) -> States:
-        """Those from one place up to another."""
+        """Return the states from position `first` up to, but not including, `last`."""
         leaders, epochs, in_sync, versions, written, mtimes, faults = self
         cut = slice(first, last)
         inside = {place - first: reason for place, reason in faults.items() if first <= place < last}
@@ -77,11 +79,12 @@ class States(NamedTuple):
 
 
 def states_of(answer: bytes, offset: int) -> States:
-    """From this offset of a MultiRead's answer to its end; ProtocolError for bytes that are not one."""
+    """Decode the partition states in a multiRead response from `offset` to its end. Raises ProtocolError."""
     return _cut(answer, offset) or _one_by_one(answer, offset)
 
 
 def _cut(answer: bytes, offset: int) -> States | None:
+    """Decode all partition states with one regular expression, or return None if any has an unexpected form."""
     found = _STATE.findall(answer, offset)
     if not found:
         return None
@@ -110,11 +113,12 @@ def _cut(answer: bytes, offset: int) -> States | None:
 
 @lru_cache(maxsize=64)
 def _stats(nodes: int) -> Struct:
-    """Of this many nodes: one call for all takes half as long."""
+    """Return a Struct that unpacks `count` stats in one call, which halves the time."""
     return Struct("!" + _STAT * nodes)
 
 
 def _one_by_one(answer: bytes, offset: int) -> States:
+    """Decode each partition state as JSON, and record the unreadable ones as faults. This is the slow path."""
     rows: list[tuple[int, ...]] = []
     faults: dict[int, str] = {}
     for place, node in enumerate(nodes_of(answer, offset)):
@@ -131,7 +135,7 @@ def _one_by_one(answer: bytes, offset: int) -> States:
 
 
 def state_of(data: bytes) -> State:
-    """UnreadableNode for bytes that are not a state."""
+    """Parse the JSON of a partition state znode. Raises UnreadableNode if it is invalid."""
     path = "a partition's state"
     held = object_of(data, path)
     leader = integer(held.get("leader"), path, "leader")

@@ -1,4 +1,4 @@
-"""Questions under way, answered in the order in which they were asked."""
+"""Pipelines bulk reads, and returns their responses in request order."""
 
 from __future__ import annotations
 
@@ -10,11 +10,14 @@ from ktui.adapters.zookeeper.connection.port import ZkSession
 from ktui.adapters.zookeeper.topics.topic_records import NodesQuestion
 
 MOST: Final = 3
-"""Under way at once: the server works while an answer is decoded, and brokers' requests never wait long."""
+"""The limit of concurrent requests. The server works while ktui decodes, and brokers' requests never wait long."""
 
 
 class Pipe:
-    """Of one session and one task. What was asked last is taken last, so that nothing old replaces something new."""
+    """A queue of in-flight bulk reads, for one session and one task.
+
+    Responses are returned in request order, so that old data never replaces newer data.
+    """
 
     def __init__(self, session: ZkSession) -> None:
         self._session = session
@@ -28,13 +31,15 @@ class Pipe:
         return len(self._under_way) >= MOST
 
     async def ask(self, question: NodesQuestion) -> None:
-        """Send it after the others; the caller sees to it that the pipe is not full."""
+        """Send a request without waiting for its response. The caller must ensure that the pipeline is not full."""
         task = asyncio.create_task(self._session.read_many(question.paths()))
         self._under_way.append((question, task))
-        await asyncio.sleep(0)  # it is sent now, not after the next answers: those may be here already
+        await asyncio.sleep(0)  # Send it now, before handling responses that may have arrived already.
 
     async def answer(self) -> tuple[NodesQuestion, bytes]:
-        """Of the question that is under way longest. NoResponseError when the connection breaks."""
+        """Wait for the oldest request, and return it with its response. Raises NoResponseError if the
+        connection breaks.
+        """
         question, task = self._under_way.popleft()
         try:
             return question, await task
@@ -42,7 +47,7 @@ class Pipe:
             task.cancel()
 
     async def close(self) -> None:
-        """Give up what is under way."""
+        """Cancel all in-flight requests."""
         tasks = [task for _, task in self._under_way]
         self._under_way.clear()
         for task in tasks:

@@ -1,7 +1,7 @@
-"""Bytes of `/brokers/topics/T` to columns. Pure.
+"""Parses the replica assignment in `/brokers/topics/T`. No I/O.
 
-Source: Kafka's `TopicZNode` in `kafka/zk/ZkData.scala` (version 1 to 2.3, 2 to 2.7 with reassignments, 3 with topic
-ids).
+Source: Kafka's `TopicZNode` in `kafka/zk/ZkData.scala`. Version 1 is used up to Kafka 2.3, version 2 (with
+reassignments) up to 2.7, and version 3 adds topic IDs.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from ktui.adapters.zookeeper.interned import Interned
 from ktui.frozen import frozen
 
 MOST_PARTITIONS: Final = 1_000_000
-"""Of one topic: a node that claims more is taken for broken instead of filling the memory."""
+"""The limit of partitions per topic. A znode that claims more is treated as corrupt, to protect memory."""
 MOST_INT: Final = 2**31
 
 INTERNAL_TOPICS: Final = frozenset({"__consumer_offsets", "__transaction_state"})
@@ -26,16 +26,16 @@ INTERNAL_TOPICS: Final = frozenset({"__consumer_offsets", "__transaction_state"}
 
 @frozen
 class TopicNode:
-    """What the topic's own node says."""
+    """The contents of a topic's znode: its ID, its replica assignment and the partitions being reassigned."""
 
     id: bytes | None
     replicas: array[int]
-    """Numbers of `replica_sets`; row i is partition i."""
+    """The ID in `replica_sets` of each partition's replicas, by partition index."""
     moving: tuple[int, ...]
 
 
 def topic_of(name: str, data: bytes) -> TopicNode:
-    """One topic; UnreadableNode names it."""
+    """Parse the data of a topic's znode. Raises UnreadableNode, naming the path, if it is invalid."""
     path = f"{TOPICS}/{name}"
     held = object_of(data, path)
     assigned = held.get("partitions")
@@ -54,6 +54,7 @@ def topic_of(name: str, data: bytes) -> TopicNode:
 
 
 def _replicas(assigned: Mapping[str, object]) -> array[int]:
+    """Return the replica set ID of each partition in an assignment, by partition index. Gaps are EMPTY."""
     try:
         numbers = list(map(_sets.__getitem__, map(tuple, assigned.values())))  # type: ignore[arg-type]
     except TypeError:
@@ -66,21 +67,25 @@ def _replicas(assigned: Mapping[str, object]) -> array[int]:
 
 @lru_cache(maxsize=1024)
 def _places(partitions: tuple[str, ...]) -> Sequence[int | None]:
-    """Where each partition stands among these, which come in the same order in topics of the same size."""
+    """Return the position of each partition among the JSON keys, by partition index, or None for a gap.
+
+    The result is cached, because topics of the same size have their keys in the same order.
+    """
     places = {_indexes[text]: place for place, text in enumerate(partitions)}
     return [places.get(index) for index in range(max(places, default=-1) + 1)]
 
 
 def _non_empty(changes: object) -> Iterable[str]:
+    """Return the partition keys whose broker list is not empty, or nothing if `changes` is not a dictionary."""
     return [text for text, brokers in changes.items() if brokers] if isinstance(changes, dict) else ()
 
 
 class Impossible(ValueError):
-    """Says what a node has that cannot be."""
+    """Raised for an invalid value in a znode. The message is a noun phrase that describes the value."""
 
 
 def set_number(written: object) -> int:
-    """The number in `replica_sets` of broker ids as JSON holds them; Impossible."""
+    """Return the ID in `replica_sets` of a JSON list of broker IDs. Raises `Impossible` if the list is invalid."""
     if type(written) is not list:
         raise Impossible("replicas that are not a list")
     try:
@@ -90,13 +95,14 @@ def set_number(written: object) -> int:
 
 
 def readable(node: ZNode) -> bytes:
-    """Its data; UnreadableNode when ZooKeeper did not give it."""
+    """Return a znode's data. Raises UnreadableNode if ZooKeeper returned an error instead."""
     if node.error:
         raise UnreadableNode(f"cannot be read (ZooKeeper error {node.error})")
     return node.data
 
 
 def _index(text: str) -> int:
+    """Parse a partition index. Raises `Impossible` if it is not a number or is out of range."""
     try:
         index = int(text)
     except ValueError:
@@ -107,6 +113,7 @@ def _index(text: str) -> int:
 
 
 def _number(brokers: tuple[object, ...]) -> int:
+    """Validate broker IDs and return their ID in `replica_sets`. Raises `Impossible` if one is invalid."""
     if not all(type(broker) is int and 0 <= broker < MOST_INT for broker in brokers):
         raise Impossible("replicas that are not broker IDs")
     return number_of(brokers)  # type: ignore[arg-type]

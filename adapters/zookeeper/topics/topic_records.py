@@ -1,4 +1,4 @@
-"""What is remembered of a topic, and the questions that read it again. No I/O."""
+"""The cached state of each topic, and the bulk requests that read it again. No I/O."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.adapters.zookeeper.topics.topic_nodes import INTERNAL_TOPICS
 from ktui.frozen import frozen
 
 NODES_AT_ONCE: Final = 2_000
-"""Of one question: some 6 ms of the server, and with the longest names far below the megabyte that it takes."""
+"""The size of one request. It takes a server about 6 ms, and is far below its 1 MB limit even with long names."""
 
 
 _states: Final = Interned[int, str]("{}/state".format)
@@ -22,32 +22,35 @@ _states: Final = Interned[int, str]("{}/state".format)
 
 @dataclass(slots=True, eq=False)
 class KnownTopic:
-    """One topic: what was read of it last."""
+    """The last state of a topic that was read from ZooKeeper."""
 
     name: str
     id: bytes | None = None
     version: tuple[int, int] = (-1, -1)
-    """czxid and data version of the topic's own node."""
+    """The czxid and data version of the topic's znode."""
     table: bytes = b""
     moving: tuple[int, ...] = ()
     is_deleting: bool = False
     is_told: bool = False
+    """Whether the topic has been reported at least once."""
     group: NodeGroup | None = None
     newest: int = -1
-    """The highest mzxid of all that was read of it."""
+    """The highest mzxid among the topic's znodes that were read."""
     written_at: float | None = None
-    """When that was written."""
+    """The time of the write that `newest` identifies."""
 
     @property
     def partitions(self) -> int:
+        """Return the number of partitions."""
         return count(self.table)
 
     def put_table(self, table: bytes) -> None:
-        """One that is equal stays the same object."""
+        """Replace the partition table, but keep the existing object if the two are equal."""
         if table != self.table:
             self.table = table
 
     def state(self) -> TopicState:
+        """Return the topic as an immutable `TopicState`."""
         return TopicState(
             self.name, self.id, self.name in INTERNAL_TOPICS, self.table, self.moving, self.is_deleting
         )
@@ -55,41 +58,41 @@ class KnownTopic:
 
 @dataclass(slots=True, eq=False)
 class NodeGroup:
-    """Neighbours that are read with one question, or one topic that needs several."""
+    """A group of topics that are read with one request, or a single large topic that needs several."""
 
     records: list[KnownTopic] = field(default_factory=list)
     nodes: int = 0
     hashes: dict[int, int] = field(default_factory=dict)
-    """Of the last answers, by the first partition of the question."""
+    """The hash of the last response to each request, by the request's first partition."""
     is_due: bool = True
-    """Whether it was not asked for since topics came or went."""
+    """Whether the group has not been read since its topics changed."""
 
     def changed(self) -> None:
-        """It holds other topics now, or another number of partitions."""
+        """Clear the response hashes and mark the group as due, after its topics or partition counts changed."""
         self.hashes.clear()
         self.is_due = True
 
 
 class TopicSpan(NamedTuple):
-    """What is asked of one topic."""
+    """The partitions of one topic that a request reads."""
 
     record: KnownTopic
     rows: Sequence[int]
-    """Indexes of partitions, ascending."""
+    """The partition indexes, in ascending order."""
     with_node: bool = True
-    """Whether the topic's own node is asked for too."""
+    """Whether the topic's znode is read as well."""
 
 
 @frozen
 class NodesQuestion:
-    """Nodes that are read together."""
+    """A bulk request for topic znodes and partition states."""
 
     spans: tuple[TopicSpan, ...]
     group: NodeGroup | None = None
-    """None: a question besides the groups, whose answer is always decoded."""
+    """The group that the request reads, or None for an ad hoc request, whose response is always decoded."""
 
     def paths(self) -> list[str]:
-        """The topics' own nodes, then the states of all."""
+        """Return the paths to read: the topics' znodes first, then all partition states."""
         own = [f"{TOPICS}/{record.name}" for record, _, with_node in self.spans if with_node]
         states: list[str] = []
         for record, rows, _ in self.spans:
@@ -99,18 +102,18 @@ class NodesQuestion:
 
     @property
     def size(self) -> int:
-        """How many nodes that are."""
+        """Return the number of znodes in the request."""
         return sum(len(span.rows) + span.with_node for span in self.spans)
 
     @property
     def mark(self) -> int:
-        """Which question of its group it is."""
+        """Return the first partition index of the request, which identifies it within its group."""
         rows = self.spans[0].rows
         return rows[0] if rows else 0
 
 
 def packed(spans: Iterable[TopicSpan]) -> Iterator[NodesQuestion]:
-    """As many together as one question may ask for, about."""
+    """Pack topic spans into requests of about `NODES_AT_ONCE` znodes each."""
     together: list[TopicSpan] = []
     nodes = 0
     for span in spans:

@@ -1,7 +1,8 @@
-"""The topics as ZooKeeper told of them, and the questions that read them again. No I/O.
+"""Caches the topics read from ZooKeeper, and builds the requests that read them again. No I/O.
 
-Topics stand in groups of about 2,000 nodes; a group is one question. Its answer is remembered as a hash, so an
-answer that did not change costs no decoding, and nothing is kept for a partition but its row in the topic's table.
+Topics are arranged in groups of about 2,000 znodes, and one request reads a group. The hash of each response is
+kept, so an unchanged response needs no decoding. A partition costs no memory beyond its row in the topic's
+table.
 """
 
 from __future__ import annotations
@@ -33,33 +34,33 @@ from ktui.adapters.zookeeper.topics.topic_records import (
 _MISSING: Final = [
     array("i", [value]).tobytes() for value in (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, EMPTY, -1)
 ]
-"""A cell of each column for a partition that is not loaded."""
+"""The cell of each column for a partition that is not loaded."""
 
 
 @dataclass(slots=True)
 class ReadOutcome:
-    """What an answer brought."""
+    """The changes that one response made to the topic store."""
 
     changed: list[TopicState] = field(default_factory=list)
-    """In the order in which they were written last."""
+    """The changed topics, ordered by their last write."""
     written: list[tuple[int, float | None]] = field(default_factory=list)
-    """Of each of these: the transaction and the instant."""
+    """The transaction ID and time of the last write to each topic in `changed`."""
     unsettled: set[str] = field(default_factory=set)
-    """Topics with partitions whose state is not there yet, or was not asked for because the topic grew."""
+    """The topics with a partition whose state does not exist yet, or was not requested because the topic grew."""
     vanished: list[str] = field(default_factory=list)
-    """Topics whose own node is gone."""
+    """The topics whose znode has been deleted."""
     missing: dict[str, set[int]] = field(default_factory=dict)
-    """Partitions that were not asked for, because the topic grew or was made anew."""
+    """The partitions that were not requested because their topic grew or was recreated."""
 
 
 class TopicStore:
-    """All topics by name."""
+    """A cache of all topics by name, which builds bulk read requests and applies their responses."""
 
     def __init__(self) -> None:
         self._records: dict[str, KnownTopic] = {}
         self._groups: list[NodeGroup] = []
         self.unreadable: dict[str, str] = {}
-        """Reason by topic; such a topic stays as it was."""
+        """The reason why a topic is unreadable, by name. Such a topic keeps its last state."""
 
     def __len__(self) -> int:
         return len(self._records)
@@ -68,19 +69,19 @@ class TopicStore:
         return name in self._records
 
     def compare(self, listed: Iterable[str]) -> tuple[set[str], set[str]]:
-        """The names that are new, and those that are gone."""
+        """Return the names in `listed` that are new, and the stored names that it lacks."""
         names = set(listed)
         return names - self._records.keys(), self._records.keys() - names
 
     def add(self, name: str, node: ZNode) -> None:
-        """A new topic by its own node; its partitions are not loaded yet. One that cannot be read is not added."""
+        """Add a new topic from its znode, without partition states. An unreadable topic is not added."""
         record = KnownTopic(name)
         if name not in self._records and self._take_node(record, node):
             self._records[name] = record
             self._place(record)
 
     def remove(self, names: Iterable[str]) -> None:
-        """Topics that are gone."""
+        """Remove deleted topics from the store."""
         for name in names:
             record = self._records.pop(name, None)
             self.unreadable.pop(name, None)
@@ -88,14 +89,17 @@ class TopicStore:
                 self._displace(record)
 
     def forget_versions(self) -> None:
-        """This is another ZooKeeper: its transactions are numbered anew, and whatever it tells is newer."""
+        """Reset all versions and hashes, so that any later response counts as newer.
+
+        Use this when the ZooKeeper data was replaced, because its transaction IDs start again.
+        """
         for record in self._records.values():
             record.version = (-1, -1)
         for group in self._groups:
             group.hashes.clear()
 
     def mark_deleting(self, names: Iterable[str]) -> list[TopicState]:
-        """Exactly these are marked for deletion; gives the topics where that changed."""
+        """Mark exactly these topics as being deleted, and return the topics whose mark changed."""
         marked = set(names)
         changed = [
             record for record in self._records.values() if record.is_deleting != (record.name in marked)
@@ -104,20 +108,23 @@ class TopicStore:
             record.is_deleting = not record.is_deleting
         return [record.state() for record in changed]
 
-    # -- questions --------------------------------------------------------------------------------------
+    # -- requests ---------------------------------------------------------------------------------------
 
     def questions(self) -> Iterator[NodesQuestion]:
-        """All that there is, question by question; topics may come and go meanwhile."""
+        """Yield the requests that read every topic. Topics may be added or removed during iteration."""
         for group in list(self._groups):
             yield from self._of_group(group)
 
     def unread(self, *, with_last: bool = True) -> Iterator[NodesQuestion]:
-        """What was not asked for since topics came or went; the last group may still be filling."""
+        """Yield the requests for the groups that have not been read since their topics changed.
+
+        Set `with_last` to False to skip the last group, which may still be filling.
+        """
         for group in [group for group in self._groups[: None if with_last else -1] if group.is_due]:
             yield from self._of_group(group)
 
     def questions_for(self, names: Iterable[str], most_nodes: int) -> Iterator[NodesQuestion]:
-        """These topics whole, as far as they need no more nodes than that."""
+        """Yield requests for all partitions of the named topics, up to `most_nodes` znodes in total."""
         spans: list[TopicSpan] = []
         for record in filter(None, map(self._records.get, names)):
             for start in range(0, max(record.partitions, 1), NODES_AT_ONCE):
@@ -129,7 +136,10 @@ class TopicStore:
         yield from packed(spans)
 
     def questions_of(self, rows: Mapping[str, Set[int]]) -> Iterator[NodesQuestion]:
-        """Single partitions of topics by name; each topic's own node tells whether it is still the same topic."""
+        """Yield requests for specific partitions, given by topic name.
+
+        Each topic's znode is read too, to detect whether the topic was recreated.
+        """
         spans: list[TopicSpan] = []
         for name, wanted in rows.items():
             record = self._records.get(name)
@@ -140,6 +150,7 @@ class TopicStore:
         yield from packed(spans)
 
     def _of_group(self, group: NodeGroup) -> Iterator[NodesQuestion]:
+        """Yield the requests that read one group, and mark the group as no longer due."""
         group.is_due = False
         if len(group.records) > 1:
             spans = tuple(TopicSpan(record, range(record.partitions)) for record in group.records)
@@ -151,6 +162,7 @@ class TopicStore:
                 yield NodesQuestion((TopicSpan(record, rows, start == 0),), group)
 
     def _place(self, record: KnownTopic) -> None:
+        """Add a topic to the last group, or to a new group if it does not fit."""
         nodes = record.partitions + 1
         group = self._groups[-1] if self._groups else None
         if group is None or (group.records and group.nodes + nodes > NODES_AT_ONCE):
@@ -162,6 +174,7 @@ class TopicStore:
         record.group = group
 
     def _displace(self, record: KnownTopic) -> None:
+        """Remove a topic from its group, and drop the group if it becomes empty."""
         group = record.group
         if group is None:
             return
@@ -172,10 +185,12 @@ class TopicStore:
         if not group.records:
             self._groups.remove(group)
 
-    # -- answers ----------------------------------------------------------------------------------------
+    # -- responses --------------------------------------------------------------------------------------
 
     def take(self, question: NodesQuestion, answer: bytes) -> ReadOutcome:
-        """Put in an answer; ProtocolError when it does not fit the question."""
+        """Apply a response to the store and return the changes. Raises ProtocolError if it does not match the
+        request.
+        """
         outcome = ReadOutcome()
         group, mark = question.group, hash(answer)
         if group is not None and group.hashes.get(question.mark) == mark:
@@ -204,7 +219,9 @@ class TopicStore:
     def _take_topic(
         self, record: KnownTopic, own: ZNode | None, rows: Sequence[int], states: States, outcome: ReadOutcome
     ) -> bool:
-        """Whether anything of the topic is another now, or is to be told for the first time."""
+        """Apply one topic's znode and partition states. Return whether the topic changed or has not been
+        reported yet.
+        """
         before = (record.id, record.table, record.moving)
         partitions, incarnation = record.partitions, record.version[0]
         if own is not None and not self._take_node(record, own):
@@ -223,7 +240,7 @@ class TopicStore:
         return True
 
     def _take_node(self, record: KnownTopic, node: ZNode) -> bool:
-        """Whether the record says now what the topic's own node says."""
+        """Update a record from the topic's znode, and return whether the record now matches that znode."""
         if node.error == NO_NODE:
             self.unreadable.pop(record.name, None)
             return False
@@ -231,7 +248,7 @@ class TopicStore:
         if not node.error and version <= record.version:
             return (
                 version == record.version
-            )  # an older one is of another time: its states are not taken either
+            )  # An older version is stale, so its states are not applied either.
         try:
             decoded = topic_of(record.name, readable(node))
         except UnreadableNode as error:
@@ -246,6 +263,7 @@ class TopicStore:
         return True
 
     def _resize(self, record: KnownTopic, before: int) -> None:
+        """Update a group's size after a topic's partition count changed, and move the topic if the group overflows."""
         group = record.group
         if group is None:
             return
@@ -256,7 +274,7 @@ class TopicStore:
             self._place(record)
 
     def _put(self, record: KnownTopic, rows: Sequence[int], states: States) -> bool:
-        """Put states into the record's table; gives whether any partition of it is not loaded."""
+        """Write partition states to a topic's table, and return whether any partition is still not loaded."""
         table = record.table
         is_whole = rows == range(record.partitions) and not states.faults
         if not is_whole or not all(map(ge, states.versions, column(table, Column.VERSION))):
@@ -271,7 +289,10 @@ class TopicStore:
         return NOT_LOADED in states.leaders
 
     def _patch(self, record: KnownTopic, indexes: Sequence[int], states: States) -> bool:
-        """The same row by row: some are missing, cannot be read or are older than what is held."""
+        """Write partition states row by row, and return whether any partition is still not loaded.
+
+        This is the slow path for states that are incomplete, unreadable or older than the stored ones.
+        """
         rows, cells = record.partitions, array("i")
         cells.frombytes(record.table)
         epochs, in_sync, versions = rows * Column.LEADER_EPOCH, rows * Column.ISR, rows * Column.VERSION
@@ -283,9 +304,9 @@ class TopicStore:
                 continue
             if leader == NOT_LOADED:
                 if record.is_deleting:
-                    continue  # how it was is of more use than that its end has begun
+                    continue  # The last known state is more useful than a half-deleted one.
             elif version < cells[versions + row] and written <= newest:
-                continue  # from a server that lags behind
+                continue  # The state comes from a lagging server.
             cells[row], cells[epochs + row], cells[in_sync + row] = leader, epoch, isr
             cells[versions + row] = version
             _note_write(record, written, mtime)
@@ -299,12 +320,16 @@ class TopicStore:
 
 
 def _note_write(record: KnownTopic, written: int, mtime: int) -> None:
+    """Store the transaction ID and time of a write if it is the topic's newest."""
     if written > record.newest:
         record.newest, record.written_at = written, mtime / 1000 if mtime > 0 else None
 
 
 def _assigned(table: bytes, node: TopicNode) -> bytes:
-    """The table with the replicas of a topic's own node: rows are added as not loaded, or cut off."""
+    """Return the partition table with the replica assignment of `node`.
+
+    New partitions are added as not loaded, and surplus ones are dropped.
+    """
     size, held = len(node.replicas), count(table)
     if not held:
         before, after = _around_replicas(size)
@@ -322,6 +347,6 @@ def _assigned(table: bytes, node: TopicNode) -> bytes:
 
 @lru_cache(maxsize=1024)
 def _around_replicas(size: int) -> tuple[bytes, bytes]:
-    """The columns before and behind the replicas of a topic of which no partition is loaded."""
+    """Return the columns before and after the replicas column for a table of `size` unloaded partitions."""
     columns = [cell * size for cell in _MISSING]
     return b"".join(columns[: Column.REPLICAS]), b"".join(columns[Column.REPLICAS + 1 :])
