@@ -21,27 +21,27 @@ class ReadAhead:
     def __init__(self, sock: socket.socket) -> None:
         self._sock = sock
         self._tls = sock if isinstance(sock, ssl.SSLSocket) else None
-        self._piece = b""
-        self._at = 0
+        self._buffer = b""
+        self._position = 0
 
     def recv(self, most: int) -> bytes:
         """Return up to `most` bytes, or b"" at the end of the stream. Socket errors propagate if the buffer is empty."""
-        if self._at == len(self._piece):
-            self._piece, self._at = b"", 0
-            self._piece = self._sock.recv(max(most, PIECE))
-        taken = self._piece[self._at : self._at + most]
-        self._at += len(taken)
-        return taken
+        if self._position == len(self._buffer):
+            self._buffer, self._position = b"", 0
+            self._buffer = self._sock.recv(max(most, PIECE))
+        data = self._buffer[self._position : self._position + most]
+        self._position += len(data)
+        return data
 
     def pending(self) -> int:
         """Return the number of buffered bytes that can be read without blocking, like `SSLSocket.pending`."""
-        return len(self._piece) - self._at + (self._tls.pending() if self._tls else 0)
+        return len(self._buffer) - self._position + (self._tls.pending() if self._tls else 0)
 
     def has_frame(self) -> bool:
         """Return whether the next frame is fully buffered. Call this only between frames."""
-        start = self._at + LENGTH
-        length = int.from_bytes(self._piece[self._at : start], "big")
-        return start + length <= len(self._piece)
+        start = self._position + LENGTH
+        length = int.from_bytes(self._buffer[self._position : start], "big")
+        return start + length <= len(self._buffer)
 
     def send(self, data: bytes) -> int:
         return self._sock.send(data)
@@ -64,24 +64,24 @@ class Readiness:
     """
 
     def __init__(self) -> None:
-        self._unasked = 0
+        self._skipped_polls = 0
 
     def of(
         self, readers: Sequence[Any], writers: Sequence[Any], timeout_s: float | None
     ) -> tuple[list[Any], list[Any]]:
         """Return the sockets that are ready to read and those ready to write. Buffered bytes count as readable."""
-        ahead = [reader for reader in readers if isinstance(reader, ReadAhead) and reader.pending()]
-        if self._unasked < FRAMES_AT_ONCE and any(reader.has_frame() for reader in ahead):
-            self._unasked += 1
-            return ahead, []
-        self._unasked = 0
+        buffered = [reader for reader in readers if isinstance(reader, ReadAhead) and reader.pending()]
+        if self._skipped_polls < FRAMES_AT_ONCE and any(reader.has_frame() for reader in buffered):
+            self._skipped_polls += 1
+            return buffered, []
+        self._skipped_polls = 0
         poller = poll()
         for reader in readers:
             poller.register(reader, POLLIN)
         for writer in writers:
             poller.register(writer, POLLOUT)
-        numbers = {number for number, _ in poller.poll(0 if ahead else timeout_s and timeout_s * 1000)}
+        ready_fds = {fd for fd, _ in poller.poll(0 if buffered else timeout_s and timeout_s * 1000)}
         return (
-            [reader for reader in readers if reader in ahead or reader.fileno() in numbers],
-            [writer for writer in writers if writer.fileno() in numbers],
+            [reader for reader in readers if reader in buffered or reader.fileno() in ready_fds],
+            [writer for writer in writers if writer.fileno() in ready_fds],
         )

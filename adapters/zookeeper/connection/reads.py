@@ -61,13 +61,13 @@ class Reads(ABC):
 
         Raises AuthorizationError or NoResponseError.
         """
-        self._need_connection()
-        full = self._ensemble.path(path)
+        self._require_connection()
+        full_path = self._ensemble.path(path)
         while True:
-            answer = await self._ask_data(full, watch=watch)
-            if answer is not None:
-                return node_of(answer)
-            if not watch or await self._ask_whether(full, watch=True) is None:
+            response = await self._ask_data(full_path, watch=watch)
+            if response is not None:
+                return node_of(response)
+            if not watch or await self._ask_whether(full_path, watch=True) is None:
                 return None
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
@@ -75,13 +75,13 @@ class Reads(ABC):
 
         Raises AuthorizationError or NoResponseError.
         """
-        self._need_connection()
-        full = self._ensemble.path(path)
+        self._require_connection()
+        full_path = self._ensemble.path(path)
         while True:
-            answer = await self._ask_names(full, watch=watch)
-            if answer is not None:
-                return await _names(answer)
-            if not watch or await self._ask_whether(full, watch=True) is None:
+            response = await self._ask_names(full_path, watch=watch)
+            if response is not None:
+                return await _decode_child_names(response)
+            if not watch or await self._ask_whether(full_path, watch=True) is None:
                 return None
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
@@ -89,22 +89,22 @@ class Reads(ABC):
 
         Raises NoResponseError.
         """
-        self._need_connection()
+        self._require_connection()
         if not paths:
             return joined(())
         if not self._has_multi_read:
-            return await self._read_one_by_one(paths)
-        return await self._ask_newer(MultiRead(paths, self._ensemble.chroot))
+            return await self._read_individually(paths)
+        return await self._send_if_supported(MultiRead(paths, self._ensemble.chroot))
 
     async def watch_tree(self, path: str) -> bool:
         """Set a persistent recursive watch on `path`. Return False if the server cannot. Raises NoResponseError."""
-        self._need_connection()
+        self._require_connection()
         if not self._has_multi_read:
             return False
-        await self._ask_newer(AddWatch(self._ensemble.path(path)))
+        await self._send_if_supported(AddWatch(self._ensemble.path(path)))
         return True
 
-    async def _ask_newer(self, request: MultiRead | AddWatch) -> bytes:
+    async def _send_if_supported(self, request: MultiRead | AddWatch) -> bytes:
         """Send a request that needs ZooKeeper 3.6, and return the raw response.
 
         If the server rejects it as unsupported, switch to single reads and raise NoResponseError.
@@ -117,34 +117,34 @@ class Reads(ABC):
                 "ZooKeeper is older than 3.6, so znodes will be read one at a time"
             ) from None
 
-    async def _read_one_by_one(self, paths: Sequence[str]) -> bytes:
+    async def _read_individually(self, paths: Sequence[str]) -> bytes:
         """Read znodes with one getData request each, and combine the results into a multiRead response."""
-        answers: list[bytes | int] = []
-        for first in range(0, len(paths), SINGLE_WINDOW):
-            window = paths[first : first + SINGLE_WINDOW]
-            answers += await asyncio.gather(*(self._read_one(path) for path in window))
-        return joined(answers)
+        responses: list[bytes | int] = []
+        for start in range(0, len(paths), SINGLE_WINDOW):
+            window = paths[start : start + SINGLE_WINDOW]
+            responses += await asyncio.gather(*(self._read_single(path) for path in window))
+        return joined(responses)
 
-    async def _read_one(self, path: str) -> bytes | int:
+    async def _read_single(self, path: str) -> bytes | int:
         """Return the raw getData response for a znode, or the error code NO_NODE or NO_AUTH."""
         try:
-            answer = await self._ask_data(self._ensemble.path(path), watch=False)
+            response = await self._ask_data(self._ensemble.path(path), watch=False)
         except AuthorizationError:
             return NO_AUTH
-        return NO_NODE if answer is None else answer
+        return NO_NODE if response is None else response
 
-    def _need_connection(self) -> None:
+    def _require_connection(self) -> None:
         """Raise NoResponseError unless the session is connected."""
         if self.state is not SessionState.CONNECTED:
             raise NoResponseError("not connected to ZooKeeper")
 
 
-async def _names(answer: bytes) -> list[str]:
+async def _decode_child_names(response: bytes) -> list[str]:
     """Decode the names in a getChildren response, yielding to the event loop between batches."""
-    names, offset = children_of(answer, most=NAMES_AT_ONCE)
-    more = names
-    while len(more) == NAMES_AT_ONCE:
+    names, offset = children_of(response, most=NAMES_AT_ONCE)
+    batch = names
+    while len(batch) == NAMES_AT_ONCE:
         await asyncio.sleep(0)
-        more, offset = children_of(answer, offset, NAMES_AT_ONCE)
-        names = names + more
+        batch, offset = children_of(response, offset, NAMES_AT_ONCE)
+        names = names + batch
     return names

@@ -71,22 +71,22 @@ MULTI_READ_SINCE: Final = (3, 6)
 Sockets = Sequence[Any]
 
 
-class _Raw:
+class _RawResponseMixin:
     """A mixin for kazoo requests that leaves the response undecoded."""
 
     @classmethod
-    def deserialize(cls, answer: bytes, offset: int) -> bytes:
+    def deserialize(cls, response: bytes, offset: int) -> bytes:
         """Return the raw response body, which is decoded later on the event loop."""
-        return answer[offset:]
+        return response[offset:]
 
 
-class _GetData(_Raw, GetData): ...  # type: ignore[misc]
+class _GetData(_RawResponseMixin, GetData): ...  # type: ignore[misc]
 
 
-class _GetChildren(_Raw, GetChildren2): ...  # type: ignore[misc]
+class _GetChildren(_RawResponseMixin, GetChildren2): ...  # type: ignore[misc]
 
 
-class _Threads(SequentialThreadingHandler):  # type: ignore[misc]
+class _ThreadingHandler(SequentialThreadingHandler):  # type: ignore[misc]
     """A kazoo threading handler that uses buffered sockets and logs thread errors instead of printing them."""
 
     def __init__(self, connect: Callable[[tuple[str, int], str], ReadAhead]) -> None:
@@ -106,13 +106,15 @@ class _Threads(SequentialThreadingHandler):  # type: ignore[misc]
 
     def spawn(self, work: Callable[..., object], *args: object, **kwargs: object) -> threading.Thread:
         """Start and return a daemon thread that runs `work` and logs any exception."""
-        thread = threading.Thread(target=_logged, args=(partial(work, *args, **kwargs),), daemon=True)
+        thread = threading.Thread(
+            target=_run_and_log_errors, args=(partial(work, *args, **kwargs),), daemon=True
+        )
         thread.name = f"zookeeper {getattr(work, '__name__', '')}"
         thread.start()
         return thread
 
 
-def _logged(work: Callable[[], object]) -> None:
+def _run_and_log_errors(work: Callable[[], object]) -> None:
     """Call `work`, and log an exception instead of raising it."""
     try:
         work()
@@ -120,14 +122,14 @@ def _logged(work: Callable[[], object]) -> None:
         log.exception("the ZooKeeper client thread stopped")
 
 
-class _Connection(ConnectionHandler):  # type: ignore[misc]
+class _TrackingConnectionHandler(ConnectionHandler):  # type: ignore[misc]
     """A kazoo connection handler that records the progress of connection attempts and forwards watch events."""
 
     def __init__(
         self, client: KazooClient, attempts: Attempts, on_change: Callable[[str], None], sasl: ZkSasl | None
     ) -> None:
         super().__init__(
-            client, client._conn_retry.copy(), logger=client.logger, sasl_options=sasl and _options_of(sasl)
+            client, client._conn_retry.copy(), logger=client.logger, sasl_options=sasl and _sasl_options(sasl)
         )
         self._attempts = attempts
         self._on_change = on_change
@@ -138,19 +140,19 @@ class _Connection(ConnectionHandler):  # type: ignore[misc]
 
     def _expand_client_hosts(self) -> list[tuple[str, Any, int]]:
         """Resolve the servers to (host, IP address, port) tuples, and record DNS failures."""
-        found: list[tuple[str, Any, int]] = []
+        hosts: list[tuple[str, Any, int]] = []
         self._attempts.rounds += 1
         if self._attempts.via is not None:  # The far end of the tunnel resolves the names.
             return [(host, host, port) for host, port in self.client.hosts]
         for host, port in self.client.hosts:
             self._attempts.begin(Address(host, port), ConnectStep.NAME)
             try:
-                answers = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+                addresses = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
             except (OSError, UnicodeError) as error:
                 self._attempts.failed(error)
             else:
-                found += [(host, answer[4][0], port) for answer in answers]
-        return found
+                hosts += [(host, address[4][0], port) for address in addresses]
+        return hosts
 
     def _connect(self, host: str, hostip: str, port: int) -> Any:
         """Connect to one server and record the outcome.
@@ -159,7 +161,7 @@ class _Connection(ConnectionHandler):  # type: ignore[misc]
         """
         self._attempts.begin(Address(host, port), ConnectStep.CONNECT)
         try:
-            limits = super()._connect(host, hostip, port)
+            timeouts = super()._connect(host, hostip, port)
         except (AuthFailedError, SASLException) as error:
             self._attempts.at_step(ConnectStep.SASL)
             self._attempts.failed(error)
@@ -168,31 +170,31 @@ class _Connection(ConnectionHandler):  # type: ignore[misc]
             self._attempts.failed(TimeoutError())
             raise
         except (ConnectionDropped, OSError) as error:
-            self._attempts.failed(_ended_by(error))
+            self._attempts.failed(_underlying_error(error))
             if self.client._session_id and self._attempts.are_refused(self.client._session_timeout / 1000):
                 raise SessionExpiredError("no server accepted the session on reconnect") from error
             raise
         self._attempts.succeeded((hostip, port), host)
-        return limits
+        return timeouts
 
 
-def _ended_by(error: Exception) -> Exception:
+def _underlying_error(error: Exception) -> Exception:
     """Return the socket error that kazoo wrapped, or EOFError if the server closed the connection."""
     if isinstance(error.__context__, Exception):
         return error.__context__
     return EOFError() if isinstance(error, ConnectionDropped) else error
 
 
-def _options_of(sasl: ZkSasl) -> dict[str, str]:
+def _sasl_options(sasl: ZkSasl) -> dict[str, str]:
     """Return the options that kazoo passes to its SASL library."""
     return {"mechanism": "DIGEST-MD5", "username": sasl.username, "password": sasl.password.reveal()}
 
 
-def _new_client(
+def _create_client(
     ensemble: Ensemble, config: ZkConfig, attempts: Attempts, on_change: Callable[[str], None]
 ) -> KazooClient:
     """Create an unstarted kazoo client that retries forever and uses this module's handlers."""
-    threads = _Threads(attempts.connect)
+    threads = _ThreadingHandler(attempts.connect)
     retry = KazooRetry(max_tries=-1, delay=0.1, backoff=2, max_delay=1.0, sleep_func=threads.sleep_func)
     client = KazooClient(
         hosts=",".join(map(str, ensemble.addresses)),
@@ -202,7 +204,7 @@ def _new_client(
         command_retry=KazooRetry(sleep_func=threads.sleep_func),
         auth_data=[("digest", config.digest.reveal())] if config.digest else None,
     )
-    client._connection = _Connection(client, attempts, on_change, config.sasl)
+    client._connection = _TrackingConnectionHandler(client, attempts, on_change, config.sasl)
     return client
 
 
@@ -224,10 +226,10 @@ class KazooSession(Reads):
         self._attempts = Attempts(config.tls.context() if config.tls else None, config.via)
         chroot = self._ensemble.chroot
         changes = ChangedPaths(self._loop, lambda path: on_change(path.removeprefix(chroot) or "/"))
-        self._client = _new_client(ensemble, config, self._attempts, changes.put)
-        self._client.add_listener(self._heard_of_state)
-        self._questions: dict[asyncio.Future[Any], float] = {}
-        self._greeting: asyncio.Task[None] | None = None
+        self._client = _create_client(ensemble, config, self._attempts, changes.put)
+        self._client.add_listener(self._forward_kazoo_state)
+        self._pending_requests: dict[asyncio.Future[Any], float] = {}
+        self._setup_task: asyncio.Task[None] | None = None
         self._started_at: float | None = None
         self._no_chroot: ConnectFailed | None = None
         self._missed_chroot = 0
@@ -248,15 +250,15 @@ class KazooSession(Reads):
         # A session that ended because authentication failed still has open sockets.
         self._is_closed = True
         self.state = SessionState.ENDED
-        if self._greeting is not None:
-            self._greeting.cancel()
-        for question in list(self._questions):
-            settle(question, None, NoResponseError("the ZooKeeper session was closed"))
+        if self._setup_task is not None:
+            self._setup_task.cancel()
+        for future in list(self._pending_requests):
+            settle(future, None, NoResponseError("the ZooKeeper session was closed"))
         if self._started_at is not None:
-            gone = daemon_thread.start(self._end, "zookeeper good-bye")
-            await asyncio.wait([gone], timeout=CLOSE_S)
+            closing = daemon_thread.start(self._stop_client, "zookeeper good-bye")
+            await asyncio.wait([closing], timeout=CLOSE_S)
 
-    def _end(self) -> None:
+    def _stop_client(self) -> None:
         """Stop and close the kazoo client, ignoring errors. This call blocks."""
         with contextlib.suppress(KazooException, OSError, AttributeError):
             self._client.stop()
@@ -275,34 +277,34 @@ class KazooSession(Reads):
     def waiting_since(self) -> float | None:
         """Return the `time.monotonic()` at which the oldest pending request or connection attempt began, or None."""
         if self.state is SessionState.CONNECTED:
-            return next(iter(self._questions.values()), None)
+            return next(iter(self._pending_requests.values()), None)
         progress = self._attempts.progress
         return progress.since if progress else self._started_at
 
     def under_way(self) -> ConnectFailed:
         """Return the error to report if the current connection attempt timed out now."""
-        silence = ZooKeeperFailed(str(self._ensemble), ConnectStep.CONNECT, "no response")
-        return self._attempts.under_way() or silence
+        no_response = ZooKeeperFailed(str(self._ensemble), ConnectStep.CONNECT, "no response")
+        return self._attempts.under_way() or no_response
 
-    def _heard_of_state(self, state: str) -> None:
+    def _forward_kazoo_state(self, state: str) -> None:
         """Pass a state change from kazoo's threads to the event loop."""
-        keeper = self._client.client_state
+        keeper_state = self._client.client_state
         with contextlib.suppress(RuntimeError):
-            self._loop.call_soon_threadsafe(self._kazoo_is, state, keeper)
+            self._loop.call_soon_threadsafe(self._apply_kazoo_state, state, keeper_state)
 
-    def _kazoo_is(self, state: str, keeper: str) -> None:
+    def _apply_kazoo_state(self, state: str, keeper_state: str) -> None:
         """Translate a kazoo state change into a session state, or start the setup of a new connection."""
         if self.state is SessionState.ENDED:
             return
-        if self._greeting is not None:
-            self._greeting.cancel()
-            self._greeting = None
+        if self._setup_task is not None:
+            self._setup_task.cancel()
+            self._setup_task = None
         if state == KazooState.CONNECTED:
-            self._greeting = self._loop.create_task(self._greet(), name="zookeeper greeting")
+            self._setup_task = self._loop.create_task(self._set_up_connection(), name="zookeeper greeting")
         elif state == KazooState.SUSPENDED:
             self._set_state(SessionState.SUSPENDED)
         else:
-            is_expired = keeper == KeeperState.EXPIRED_SESSION
+            is_expired = keeper_state == KeeperState.EXPIRED_SESSION
             self._set_state(SessionState.LOST if is_expired else SessionState.ENDED)
 
     def _set_state(self, state: SessionState) -> None:
@@ -311,7 +313,7 @@ class KazooSession(Reads):
             self.state = state
             self._on_state(state)
 
-    async def _greet(self) -> None:
+    async def _set_up_connection(self) -> None:
         """Wait for the chroot and detect multiRead support, then mark the session as connected."""
         try:
             await self._wait_for_chroot()
@@ -348,42 +350,44 @@ class KazooSession(Reads):
     # -- requests ---------------------------------------------------------------------------------------
 
     def _ask_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
-        return self._ask(_GetData(path, _watched if watch else None))
+        return self._send_request(_GetData(path, _ignore_watch_event if watch else None))
 
     def _ask_names(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
-        return self._ask(_GetChildren(path, _watched if watch else None))
+        return self._send_request(_GetChildren(path, _ignore_watch_event if watch else None))
 
     def _ask_whether(self, path: str, *, watch: bool) -> asyncio.Future[object | None]:
-        return self._ask(Exists(path, _watched if watch else None))
+        return self._send_request(Exists(path, _ignore_watch_event if watch else None))
 
     def _ask_many(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]:
-        return self._ask(request)
+        return self._send_request(request)
 
-    def _ask(self, request: Any) -> asyncio.Future[Any]:
+    def _send_request(self, request: Any) -> asyncio.Future[Any]:
         """Queue a request and return a future of its response.
 
         Raises AssertionError unless the request is read-only, so that ktui can never write to ZooKeeper.
         """
         if request.type not in READ_REQUESTS:
             raise AssertionError(f"{request!r} is not a read-only request")
-        question: asyncio.Future[Any] = self._loop.create_future()
-        self._questions[question] = time.monotonic()
-        self._client._call(request, AnswerToLoop(self._loop, partial(self._answered, question, request)))
-        return question
+        future: asyncio.Future[Any] = self._loop.create_future()
+        self._pending_requests[future] = time.monotonic()
+        self._client._call(
+            request, AnswerToLoop(self._loop, partial(self._complete_request, future, request))
+        )
+        return future
 
-    def _answered(
-        self, question: asyncio.Future[Any], request: Any, answer: Any, error: Exception | None
+    def _complete_request(
+        self, future: asyncio.Future[Any], request: Any, response: Any, error: Exception | None
     ) -> None:
         """Resolve a request's future with the response, None for a missing znode, or a translated error."""
-        self._questions.pop(question, None)
+        self._pending_requests.pop(future, None)
         code = getattr(error, "code", None)
         if error is None or code in (NO_NODE, NO_AUTH):
             self.heard_at = time.monotonic()
         if error is None or code == NO_NODE:
-            settle(question, None if error else answer, None)
+            settle(future, None if error else response, None)
         else:
             settle(
-                question,
+                future,
                 None,
                 translated(
                     error, getattr(request, "path", ""), is_zookeepers=isinstance(error, KazooException)
@@ -391,10 +395,10 @@ class KazooSession(Reads):
             )
 
 
-class _Probe(KazooSession):
+class _ProbeSession(KazooSession):
     """A disposable session that tests multiRead support. Older servers end a session that sends an unknown request."""
 
-    async def _greet(self) -> None:
+    async def _set_up_connection(self) -> None:
         """Send a multiRead request, and mark the session as connected if it succeeds."""
         with contextlib.suppress(AdapterError):
             await self._ask_many(MultiRead(("/",)))
@@ -403,21 +407,21 @@ class _Probe(KazooSession):
 
 async def may_multi_read(server: Ensemble, config: ZkConfig) -> bool:
     """Return whether a server supports multiRead, by sending one in a disposable session."""
-    answered = asyncio.Event()
-    probe = _Probe(server, config, lambda state: answered.set())
+    state_changed = asyncio.Event()
+    probe = _ProbeSession(server, config, lambda state: state_changed.set())
     probe.start()
     try:
         async with asyncio.timeout(PROBE_S):
-            await answered.wait()
+            await state_changed.wait()
     except TimeoutError:
         return False
     finally:
-        has_it = probe.state is SessionState.CONNECTED
+        is_supported = probe.state is SessionState.CONNECTED
         await probe.close()
-    return has_it
+    return is_supported
 
 
-def _watched(_: WatchedEvent) -> None:
+def _ignore_watch_event(_: WatchedEvent) -> None:
     """Do nothing. Passing this callback makes kazoo request a watch.
 
     kazoo calls it only when the connection breaks, which `on_state` also reports.

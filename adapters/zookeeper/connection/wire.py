@@ -31,7 +31,7 @@ UNIMPLEMENTED: Final = -6
 
 _INT: Final = Struct("!i")
 _HEADER: Final = Struct("!iBi")
-_FOUND: Final = Struct("!iBii")
+_RESULT_HEADER: Final = Struct("!iBii")
 """The header of one result and the length of its data."""
 _STAT: Final = Struct("!qq8xqi24xq")
 """The czxid, mzxid, mtime, version and pzxid of a stat. The rest of its 68 bytes is skipped."""
@@ -39,8 +39,8 @@ _EVENT: Final = Struct("!iii")
 """The type, state and path length of a watch event."""
 END: Final = _HEADER.pack(-1, 1, -1)
 """The terminator of a multiRead request or response."""
-_GOT_DATA: Final = _HEADER.pack(GET_DATA, 0, 0)
-_ask_data: Final = Interned[int, str](
+_DATA_RESULT_HEADER: Final = _HEADER.pack(GET_DATA, 0, 0)
+_get_data_prefixes: Final = Interned[int, str](
     lambda length: (_HEADER.pack(GET_DATA, 0, -1) + _INT.pack(length)).decode("latin-1")
 )
 """The bytes that precede a path, as Latin-1 text, by path length. A zero byte (no watch) follows the path."""
@@ -81,8 +81,8 @@ class MultiRead:
         paths = [self.chroot + path for path in self.paths] if self.chroot else self.paths
         if not "".join(paths).isascii():
             paths = [path.encode().decode("latin-1") for path in paths]  # One character per byte.
-        asked = map(add, map(_ask_data.__getitem__, map(len, paths)), paths)
-        return "\0".join([*asked, ""]).encode("latin-1") + END
+        operations = map(add, map(_get_data_prefixes.__getitem__, map(len, paths)), paths)
+        return "\0".join([*operations, ""]).encode("latin-1") + END
 
     def deserialize(self, answer: bytes, offset: int) -> bytes:
         """Return the raw response body, for `nodes_of` to decode."""
@@ -126,25 +126,25 @@ def some_nodes(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNo
     Raises ProtocolError if the response is malformed.
     """
     try:
-        return _nodes(answer, offset, most)
+        return _unpack_nodes(answer, offset, most)
     except (ValueError, struct_error) as error:
         raise ProtocolError(f"malformed response from ZooKeeper: {error}") from error
 
 
-def _nodes(answer: bytes, offset: int, most: int) -> tuple[list[ZNode], int]:
+def _unpack_nodes(response: bytes, offset: int, limit: int) -> tuple[list[ZNode], int]:
     """Unpack up to `limit` znodes (-1 for all) of a multiRead response, and return them with the next offset."""
     nodes: list[ZNode] = []
     make = tuple.__new__  # Equivalent to the ZNode constructor, in half the time.
-    end = len(answer) - _FOUND.size
-    while offset <= end and len(nodes) != most:
-        kind, done, error, length = _FOUND.unpack_from(answer, offset)
+    end = len(response) - _RESULT_HEADER.size
+    while offset <= end and len(nodes) != limit:
+        kind, done, error, length = _RESULT_HEADER.unpack_from(response, offset)
         if done:
             break
-        offset += _FOUND.size
+        offset += _RESULT_HEADER.size
         if kind == GET_DATA:
             stop = offset + length if length > 0 else offset
-            created, modified, at, version, below = _STAT.unpack_from(answer, stop)
-            nodes.append(make(ZNode, (answer[offset:stop], version, created, modified, 0, at, below)))
+            czxid, mzxid, mtime, version, pzxid = _STAT.unpack_from(response, stop)
+            nodes.append(make(ZNode, (response[offset:stop], version, czxid, mzxid, 0, mtime, pzxid)))
             offset = stop + _STAT.size
         elif kind == -1:
             nodes.append(ZNode(b"", error=length or error))
@@ -157,18 +157,18 @@ def node_of(answer: bytes) -> ZNode:
     """Decode a getData response into a `ZNode`."""
     (length,) = _INT.unpack_from(answer, 0)
     stop = _INT.size + max(length, 0)
-    created, modified, at, version, below = _STAT.unpack_from(answer, stop)
-    return ZNode(answer[_INT.size : stop], version, created, modified, 0, at, below)
+    czxid, mzxid, mtime, version, pzxid = _STAT.unpack_from(answer, stop)
+    return ZNode(answer[_INT.size : stop], version, czxid, mzxid, 0, mtime, pzxid)
 
 
 def joined(answers: Iterable[bytes | int]) -> bytes:
     """Combine single getData results (raw bytes or error codes) into one multiRead response."""
     parts: list[bytes] = []
-    for answer in answers:
-        if isinstance(answer, int):
-            parts += (_HEADER.pack(-1, 0, answer), _INT.pack(answer))
+    for response in answers:
+        if isinstance(response, int):
+            parts += (_HEADER.pack(-1, 0, response), _INT.pack(response))
         else:
-            parts += (_GOT_DATA, answer)
+            parts += (_DATA_RESULT_HEADER, response)
     parts.append(END)
     return b"".join(parts)
 

@@ -33,8 +33,8 @@ from ktui.frozen import frozen
 _TRUE: Final = frozenset({"true"})
 _TRUST_STORE: Final = "zookeeper.ssl.truststore.location"
 _KEY_STORE: Final = "zookeeper.ssl.keystore.location"
-_LARGEST_SECRET: Final = 1 << 16
-_NOT_CHECKED: Final = ("zookeeper.ssl.crl.enable", "zookeeper.ssl.ocsp.enable")
+_MAX_SECRET_BYTES: Final = 1 << 16
+_REVOCATION_KEYS: Final = ("zookeeper.ssl.crl.enable", "zookeeper.ssl.ocsp.enable")
 
 
 @frozen
@@ -89,97 +89,104 @@ def zk_config_for(path: str | Path | None, via: Route | None) -> ZkConfig:
 
 def read_zk_config(path: str | Path) -> ZkConfig:
     """Read ZooKeeper settings from a properties file. Raises ConfigError with the file, the key and the reason."""
-    return _config(read_properties(path), str(path))
+    return _build_config(read_properties(path), str(path))
 
 
 def zk_config_of(text: str, what: str) -> ZkConfig:
     """Parse ZooKeeper settings from properties text. `what` names the text in error messages."""
-    return _config(parse_properties(text, what), what)
+    return _build_config(parse_properties(text, what), what)
 
 
-def _config(entries: Mapping[str, PropertyEntry], what: str) -> ZkConfig:
+def _build_config(entries: Mapping[str, PropertyEntry], label: str) -> ZkConfig:
     """Build a `ZkConfig` from parsed properties. Raises ConfigError for invalid or unsupported settings."""
-    given = {
-        _plain(key): plain_value(entry, f"{what}: line {entry.line}: {key}") for key, entry in entries.items()
+    properties = {
+        _normalize_key(key): plain_value(entry, f"{label}: line {entry.line}: {key}")
+        for key, entry in entries.items()
     }
-    for key in _NOT_CHECKED:
-        if given.get(key, "").lower() in _TRUE:
+    for key in _REVOCATION_KEYS:
+        if properties.get(key, "").lower() in _TRUE:
             raise ConfigError(
-                f"{what}: {key}: ktui does not check certificate revocation; remove this property"
+                f"{label}: {key}: ktui does not check certificate revocation; remove this property"
             )
-    sasl = sasl_of(given, what)
-    return ZkConfig(_digest(given, what), _tls(given, what), _session_timeout_s(given, what), sasl)
+    sasl = sasl_of(properties, label)
+    return ZkConfig(
+        _parse_digest(properties, label),
+        _parse_tls(properties, label),
+        _session_timeout_s(properties, label),
+        sasl,
+    )
 
 
-def _plain(key: str) -> str:
+def _normalize_key(key: str) -> str:
     """Return the key in lower case with the prefix `zookeeper.`, which ZooKeeper's own files may omit."""
-    small = plain_key(key)
-    return small if small.startswith("zookeeper.") else f"zookeeper.{small}"
+    normalized = plain_key(key)
+    return normalized if normalized.startswith("zookeeper.") else f"zookeeper.{normalized}"
 
 
-def _digest(given: Mapping[str, str], what: str) -> Secret | None:
+def _parse_digest(properties: Mapping[str, str], label: str) -> Secret | None:
     """Return the USER:PASSWORD in `zookeeper.auth`, or None if it is unset. Raises ConfigError if it is invalid."""
-    text = given.get("zookeeper.auth", "")
+    text = properties.get("zookeeper.auth", "")
     if not text:
         return None
     scheme, _, credentials = text.partition(":")
     if scheme != "digest" or not all(credentials.partition(":")):
         raise ConfigError(
-            f"{what}: zookeeper.auth: expected digest:USER:PASSWORD; other schemes are not supported"
+            f"{label}: zookeeper.auth: expected digest:USER:PASSWORD; other schemes are not supported"
         )
     return Secret(credentials)
 
 
-def _tls(given: Mapping[str, str], what: str) -> ZkTls | None:
+def _parse_tls(properties: Mapping[str, str], label: str) -> ZkTls | None:
     """Return the TLS settings, or None if TLS is off. Raises ConfigError if the stores cannot be loaded."""
-    switch = given.get("zookeeper.ssl.client.enable", given.get("zookeeper.client.secure"))
+    enabled = properties.get("zookeeper.ssl.client.enable", properties.get("zookeeper.client.secure"))
     stores = [
-        key for key in given if key.startswith(("zookeeper.ssl.keystore.", "zookeeper.ssl.truststore."))
+        key for key in properties if key.startswith(("zookeeper.ssl.keystore.", "zookeeper.ssl.truststore."))
     ]
-    if switch is None and not stores:
+    if enabled is None and not stores:
         return None
-    if switch is not None and switch.lower() not in _TRUE:
+    if enabled is not None and enabled.lower() not in _TRUE:
         return None
     tls = ZkTls(
-        trusted=given.get(_TRUST_STORE) or None,
-        identity=given.get(_KEY_STORE) or None,
-        key_password=_password(given, "keystore", what),
-        checks_host_name=_checks_host_name(given),
+        trusted=properties.get(_TRUST_STORE) or None,
+        identity=properties.get(_KEY_STORE) or None,
+        key_password=_store_password(properties, "keystore", label),
+        checks_host_name=_checks_host_name(properties),
     )
     try:
         tls.context()
     except ConfigError as error:
-        raise ConfigError(f"{what}: {error}") from None
+        raise ConfigError(f"{label}: {error}") from None
     return tls
 
 
-def _checks_host_name(given: Mapping[str, str]) -> bool:
+def _checks_host_name(properties: Mapping[str, str]) -> bool:
     """Return whether the properties leave TLS host name verification enabled."""
-    algorithm = given.get("zookeeper.ssl.endpoint.identification.algorithm", "https")
+    algorithm = properties.get("zookeeper.ssl.endpoint.identification.algorithm", "https")
     return (
-        bool(algorithm.strip()) and given.get("zookeeper.ssl.hostnameverification", "true").lower() in _TRUE
+        bool(algorithm.strip())
+        and properties.get("zookeeper.ssl.hostnameverification", "true").lower() in _TRUE
     )
 
 
-def _password(given: Mapping[str, str], store: str, what: str) -> Secret | None:
+def _store_password(properties: Mapping[str, str], store: str, label: str) -> Secret | None:
     """Return a store's password from the properties or from the file that they name, or None if there is none."""
-    text = given.get(f"zookeeper.ssl.{store}.password")
-    path = given.get(f"zookeeper.ssl.{store}.passwordpath")
+    text = properties.get(f"zookeeper.ssl.{store}.password")
+    path = properties.get(f"zookeeper.ssl.{store}.passwordpath")
     if text is None and path:
         try:
-            text = read_text(path, largest=_LARGEST_SECRET).strip("\n")
+            text = read_text(path, largest=_MAX_SECRET_BYTES).strip("\n")
         except ConfigError as error:
-            raise ConfigError(f"{what}: zookeeper.ssl.{store}.passwordPath: {error}") from None
+            raise ConfigError(f"{label}: zookeeper.ssl.{store}.passwordPath: {error}") from None
     return Secret(text) if text else None
 
 
-def _session_timeout_s(given: Mapping[str, str], what: str) -> float:
+def _session_timeout_s(properties: Mapping[str, str], label: str) -> float:
     """Return the session timeout in seconds, or the default. Raises ConfigError unless it is from 1 to 300 s."""
-    text = given.get("zookeeper.session.timeout.ms")
+    text = properties.get("zookeeper.session.timeout.ms")
     if text is None:
         return NO_ZK_CONFIG.session_timeout_s
     if not text.isascii() or not text.isdigit() or not 1_000 <= int(text) <= 300_000:
         raise ConfigError(
-            f"{what}: zookeeper.session.timeout.ms: {text!r} is not a number from 1000 to 300000"
+            f"{label}: zookeeper.session.timeout.ms: {text!r} is not a number from 1000 to 300000"
         )
     return int(text) / 1000

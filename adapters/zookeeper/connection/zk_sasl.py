@@ -25,7 +25,7 @@ SECTION: Final = "zookeeper.sasl.clientconfig"
 _MODULES: Final = frozenset({"DigestLoginModule"})
 _SECTION: Final = re.compile(r'(?P<name>[\w.-]+)\s*\{(?P<body>(?:[^{}"]|"(?:[^"\\]|\\.)*")*)\}\s*;')
 _PACKAGE: Final = "puresasl"
-_LARGEST: Final = 1 << 20
+_MAX_FILE_BYTES: Final = 1 << 20
 
 
 @frozen
@@ -51,8 +51,8 @@ def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
             )
         return None
     try:
-        text = given[key] if key == INLINE else _section(given[key], given.get(SECTION, "Client"))
-        login = _login(parse_jaas(text))
+        text = given[key] if key == INLINE else _read_jaas_section(given[key], given.get(SECTION, "Client"))
+        credentials = _extract_credentials(parse_jaas(text))
     except ConfigError as error:
         raise ConfigError(f"{what}: {key}: {error}") from error
     if find_spec(_PACKAGE) is None:
@@ -60,10 +60,10 @@ def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
             f"{what}: {key}: SASL for ZooKeeper requires an optional dependency; install "
             "'kafka-ktui[zookeeper-sasl]'"
         )
-    return login
+    return credentials
 
 
-def _login(module: LoginModule) -> ZkSasl:
+def _extract_credentials(module: LoginModule) -> ZkSasl:
     """Return the credentials in a JAAS login module. Raises ConfigError if it is unsupported or incomplete."""
     if module.short_name not in _MODULES:
         raise ConfigError(f"{module.short_name} is not supported; use DigestLoginModule (DIGEST-MD5)")
@@ -73,9 +73,9 @@ def _login(module: LoginModule) -> ZkSasl:
     return ZkSasl(username, Secret(password))
 
 
-def _section(path: str, wanted: str) -> str:
+def _read_jaas_section(path: str, name: str) -> str:
     """Return the body of the named section of a JAAS file. Raises ConfigError if there is no such section."""
-    for section in _SECTION.finditer(read_text(path, largest=_LARGEST)):
-        if section["name"] == wanted:
+    for section in _SECTION.finditer(read_text(path, largest=_MAX_FILE_BYTES)):
+        if section["name"] == name:
             return section["body"]
-    raise ConfigError(f"{path} has no section {wanted}")
+    raise ConfigError(f"{path} has no section {name}")

@@ -28,19 +28,19 @@ _LITERALS: Final = (
     b',"isr":[',
     b"]}",
 )
-_GOT_DATA: Final = rb"\0\0\0\x04\0\0\0\0\0.{4}"
+_DATA_RESULT_HEADER: Final = rb"\0\0\0\x04\0\0\0\0\0.{4}"
 _STAT: Final = "8xq8xqi32x"
 """The format of the mzxid, mtime and version in a stat."""
 _STAT_BYTES: Final = Struct("!" + _STAT).size
 _STATE: Final = re.compile(
-    _GOT_DATA
+    _DATA_RESULT_HEADER
     + b"([^,]*)".join(map(re.escape, _LITERALS[:4]))
     + b"([^]]*)"
     + re.escape(_LITERALS[4])
     + b"(.{%d})" % _STAT_BYTES,
     re.DOTALL,
 )
-_FIXED: Final = 9 + 4 + sum(map(len, _LITERALS)) + _STAT_BYTES
+_FIXED_BYTES: Final = 9 + 4 + sum(map(len, _LITERALS)) + _STAT_BYTES
 """The size of an encoded state without its values."""
 
 
@@ -71,30 +71,38 @@ class States(NamedTuple):
     def part(self, first: int, last: int) -> States:
         """Return the states from position `first` up to, but not including, `last`."""
         leaders, epochs, in_sync, versions, written, mtimes, faults = self
-        cut = slice(first, last)
-        inside = {place - first: reason for place, reason in faults.items() if first <= place < last}
+        span = slice(first, last)
+        sliced_faults = {
+            position - first: reason for position, reason in faults.items() if first <= position < last
+        }
         return States(
-            leaders[cut], epochs[cut], in_sync[cut], versions[cut], written[cut], mtimes[cut], inside
+            leaders[span],
+            epochs[span],
+            in_sync[span],
+            versions[span],
+            written[span],
+            mtimes[span],
+            sliced_faults,
         )
 
 
 def states_of(answer: bytes, offset: int) -> States:
     """Decode the partition states in a multiRead response from `offset` to its end. Raises ProtocolError."""
-    return _cut(answer, offset) or _one_by_one(answer, offset)
+    return _decode_with_regex(answer, offset) or _decode_individually(answer, offset)
 
 
-def _cut(answer: bytes, offset: int) -> States | None:
+def _decode_with_regex(response: bytes, offset: int) -> States | None:
     """Decode all partition states with one regular expression, or return None if any has an unexpected form."""
-    found = _STATE.findall(answer, offset)
-    if not found:
+    matches = _STATE.findall(response, offset)
+    if not matches:
         return None
-    *values, stats = zip(*found, strict=True)
-    covered = len(found) * _FIXED + sum(len(b"".join(texts)) for texts in values)
+    *values, stats = zip(*matches, strict=True)
+    covered = len(matches) * _FIXED_BYTES + sum(len(b"".join(texts)) for texts in values)
     controller_epochs, leaders, epochs, in_sync = values
-    if offset + covered + len(END) != len(answer):
+    if offset + covered + len(END) != len(response):
         return None
-    told = _stats(len(found)).unpack(b"".join(stats))
-    written, mtimes, versions = told[::3], told[1::3], told[2::3]
+    stat_fields = _stats_struct(len(matches)).unpack(b"".join(stats))
+    written, mtimes, versions = stat_fields[::3], stat_fields[1::3], stat_fields[2::3]
     try:
         for text in set(controller_epochs):
             state_of(b'{"leader":0,"leader_epoch":%s}' % text)
@@ -112,22 +120,22 @@ def _cut(answer: bytes, offset: int) -> States | None:
 
 
 @lru_cache(maxsize=64)
-def _stats(nodes: int) -> Struct:
+def _stats_struct(count: int) -> Struct:
     """Return a Struct that unpacks `count` stats in one call, which halves the time."""
-    return Struct("!" + _STAT * nodes)
+    return Struct("!" + _STAT * count)
 
 
-def _one_by_one(answer: bytes, offset: int) -> States:
+def _decode_individually(response: bytes, offset: int) -> States:
     """Decode each partition state as JSON, and record the unreadable ones as faults. This is the slow path."""
     rows: list[tuple[int, ...]] = []
     faults: dict[int, str] = {}
-    for place, node in enumerate(nodes_of(answer, offset)):
+    for position, node in enumerate(nodes_of(response, offset)):
         state = _ABSENT
         try:
             if node.error != NO_NODE:
                 state = _states[readable(node)]
         except UnreadableNode as error:
-            faults[place] = str(error)
+            faults[position] = str(error)
         rows.append((*state, node.version, node.mzxid, node.mtime))
     *columns, written, mtimes = zip(*rows, strict=True) if rows else 6 * ((),)
     leaders, epochs, in_sync, versions = (array("i", column) for column in columns)
@@ -137,10 +145,10 @@ def _one_by_one(answer: bytes, offset: int) -> States:
 def state_of(data: bytes) -> State:
     """Parse the JSON of a partition state znode. Raises UnreadableNode if it is invalid."""
     path = "a partition's state"
-    held = object_of(data, path)
-    leader = integer(held.get("leader"), path, "leader")
-    epoch = integer(held.get("leader_epoch"), path, "leader_epoch")
-    isr = held.get("isr")
+    document = object_of(data, path)
+    leader = integer(document.get("leader"), path, "leader")
+    epoch = integer(document.get("leader_epoch"), path, "leader_epoch")
+    isr = document.get("isr")
     if not (-MOST_INT <= leader < MOST_INT and 0 <= epoch < MOST_INT):
         raise UnreadableNode(f"{path} contains out-of-range numbers")
     try:

@@ -21,35 +21,35 @@ class Pipe:
 
     def __init__(self, session: ZkSession) -> None:
         self._session = session
-        self._under_way: deque[tuple[NodesQuestion, asyncio.Task[bytes]]] = deque()
+        self._in_flight: deque[tuple[NodesQuestion, asyncio.Task[bytes]]] = deque()
 
     def __len__(self) -> int:
-        return len(self._under_way)
+        return len(self._in_flight)
 
     @property
     def is_full(self) -> bool:
-        return len(self._under_way) >= MOST
+        return len(self._in_flight) >= MOST
 
     async def ask(self, question: NodesQuestion) -> None:
         """Send a request without waiting for its response. The caller must ensure that the pipeline is not full."""
         task = asyncio.create_task(self._session.read_many(question.paths()))
-        self._under_way.append((question, task))
+        self._in_flight.append((question, task))
         await asyncio.sleep(0)  # Send it now, before handling responses that may have arrived already.
 
     async def answer(self) -> tuple[NodesQuestion, bytes]:
         """Wait for the oldest request, and return it with its response. Raises NoResponseError if the
         connection breaks.
         """
-        question, task = self._under_way.popleft()
+        request, task = self._in_flight.popleft()
         try:
-            return question, await task
+            return request, await task
         finally:
             task.cancel()
 
     async def close(self) -> None:
         """Cancel all in-flight requests."""
-        tasks = [task for _, task in self._under_way]
-        self._under_way.clear()
+        tasks = [task for _, task in self._in_flight]
+        self._in_flight.clear()
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)

@@ -37,45 +37,47 @@ class TopicNode:
 def topic_of(name: str, data: bytes) -> TopicNode:
     """Parse the data of a topic's znode. Raises UnreadableNode, naming the path, if it is invalid."""
     path = f"{TOPICS}/{name}"
-    held = object_of(data, path)
-    assigned = held.get("partitions")
-    if not isinstance(assigned, dict):
+    document = object_of(data, path)
+    assignment = document.get("partitions")
+    if not isinstance(assignment, dict):
         raise UnreadableNode(f"{path} has no partitions")
     try:
         moving = {
             _indexes[text]
             for key in ("adding_replicas", "removing_replicas")
-            if (changes := held.get(key))
-            for text in _non_empty(changes)
+            if (changes := document.get(key))
+            for text in _non_empty_keys(changes)
         }
-        return TopicNode(topic_id_of(held.get("topic_id")), _replicas(assigned), tuple(sorted(moving)))
+        return TopicNode(
+            topic_id_of(document.get("topic_id")), _replica_column(assignment), tuple(sorted(moving))
+        )
     except Impossible as error:
         raise UnreadableNode(f"{path} has {error}") from None
 
 
-def _replicas(assigned: Mapping[str, object]) -> array[int]:
+def _replica_column(assignment: Mapping[str, object]) -> array[int]:
     """Return the replica set ID of each partition in an assignment, by partition index. Gaps are EMPTY."""
     try:
-        numbers = list(map(_sets.__getitem__, map(tuple, assigned.values())))  # type: ignore[arg-type]
+        set_ids = list(map(_set_ids.__getitem__, map(tuple, assignment.values())))  # type: ignore[arg-type]
     except TypeError:
         raise Impossible("replicas that are not broker IDs") from None
-    places = _places(tuple(assigned))
-    if None not in places:
-        return array("i", [*map(numbers.__getitem__, places)])  # type: ignore[arg-type]
-    return array("i", [EMPTY if place is None else numbers[place] for place in places])
+    positions = _partition_positions(tuple(assignment))
+    if None not in positions:
+        return array("i", [*map(set_ids.__getitem__, positions)])  # type: ignore[arg-type]
+    return array("i", [EMPTY if position is None else set_ids[position] for position in positions])
 
 
 @lru_cache(maxsize=1024)
-def _places(partitions: tuple[str, ...]) -> Sequence[int | None]:
+def _partition_positions(partitions: tuple[str, ...]) -> Sequence[int | None]:
     """Return the position of each partition among the JSON keys, by partition index, or None for a gap.
 
     The result is cached, because topics of the same size have their keys in the same order.
     """
-    places = {_indexes[text]: place for place, text in enumerate(partitions)}
-    return [places.get(index) for index in range(max(places, default=-1) + 1)]
+    positions = {_indexes[text]: position for position, text in enumerate(partitions)}
+    return [positions.get(index) for index in range(max(positions, default=-1) + 1)]
 
 
-def _non_empty(changes: object) -> Iterable[str]:
+def _non_empty_keys(changes: object) -> Iterable[str]:
     """Return the partition keys whose broker list is not empty, or nothing if `changes` is not a dictionary."""
     return [text for text, brokers in changes.items() if brokers] if isinstance(changes, dict) else ()
 
@@ -89,7 +91,7 @@ def set_number(written: object) -> int:
     if type(written) is not list:
         raise Impossible("replicas that are not a list")
     try:
-        return _sets[tuple(written)]
+        return _set_ids[tuple(written)]
     except TypeError:
         raise Impossible("replicas that are not broker IDs") from None
 
@@ -101,7 +103,7 @@ def readable(node: ZNode) -> bytes:
     return node.data
 
 
-def _index(text: str) -> int:
+def _parse_partition_index(text: str) -> int:
     """Parse a partition index. Raises `Impossible` if it is not a number or is out of range."""
     try:
         index = int(text)
@@ -112,12 +114,12 @@ def _index(text: str) -> int:
     return index
 
 
-def _number(brokers: tuple[object, ...]) -> int:
+def _intern_replica_set(brokers: tuple[object, ...]) -> int:
     """Validate broker IDs and return their ID in `replica_sets`. Raises `Impossible` if one is invalid."""
     if not all(type(broker) is int and 0 <= broker < MOST_INT for broker in brokers):
         raise Impossible("replicas that are not broker IDs")
     return number_of(brokers)  # type: ignore[arg-type]
 
 
-_indexes: Final = Interned(_index)
-_sets: Final = Interned(_number)
+_indexes: Final = Interned(_parse_partition_index)
+_set_ids: Final = Interned(_intern_replica_set)

@@ -17,7 +17,7 @@ NODES_AT_ONCE: Final = 2_000
 """The size of one request. It takes a server about 6 ms, and is far below its 1 MB limit even with long names."""
 
 
-_states: Final = Interned[int, str]("{}/state".format)
+_state_suffixes: Final = Interned[int, str]("{}/state".format)
 
 
 @dataclass(slots=True, eq=False)
@@ -93,12 +93,12 @@ class NodesQuestion:
 
     def paths(self) -> list[str]:
         """Return the paths to read: the topics' znodes first, then all partition states."""
-        own = [f"{TOPICS}/{record.name}" for record, _, with_node in self.spans if with_node]
+        topic_paths = [f"{TOPICS}/{record.name}" for record, _, with_node in self.spans if with_node]
         states: list[str] = []
         for record, rows, _ in self.spans:
-            below = f"{TOPICS}/{record.name}/partitions/"
-            states += [below + _states[index] for index in rows]
-        return own + states
+            prefix = f"{TOPICS}/{record.name}/partitions/"
+            states += [prefix + _state_suffixes[index] for index in rows]
+        return topic_paths + states
 
     @property
     def size(self) -> int:
@@ -114,13 +114,13 @@ class NodesQuestion:
 
 def packed(spans: Iterable[TopicSpan]) -> Iterator[NodesQuestion]:
     """Pack topic spans into requests of about `NODES_AT_ONCE` znodes each."""
-    together: list[TopicSpan] = []
+    batch: list[TopicSpan] = []
     nodes = 0
     for span in spans:
-        together.append(span)
+        batch.append(span)
         nodes += len(span.rows) + 1
         if nodes >= NODES_AT_ONCE:
-            yield NodesQuestion(tuple(together))
-            together, nodes = [], 0
-    if together:
-        yield NodesQuestion(tuple(together))
+            yield NodesQuestion(tuple(batch))
+            batch, nodes = [], 0
+    if batch:
+        yield NodesQuestion(tuple(batch))

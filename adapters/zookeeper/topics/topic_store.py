@@ -76,9 +76,9 @@ class TopicStore:
     def add(self, name: str, node: ZNode) -> None:
         """Add a new topic from its znode, without partition states. An unreadable topic is not added."""
         record = KnownTopic(name)
-        if name not in self._records and self._take_node(record, node):
+        if name not in self._records and self._apply_topic_node(record, node):
             self._records[name] = record
-            self._place(record)
+            self._add_to_group(record)
 
     def remove(self, names: Iterable[str]) -> None:
         """Remove deleted topics from the store."""
@@ -86,7 +86,7 @@ class TopicStore:
             record = self._records.pop(name, None)
             self.unreadable.pop(name, None)
             if record is not None:
-                self._displace(record)
+                self._remove_from_group(record)
 
     def forget_versions(self) -> None:
         """Reset all versions and hashes, so that any later response counts as newer.
@@ -113,7 +113,7 @@ class TopicStore:
     def questions(self) -> Iterator[NodesQuestion]:
         """Yield the requests that read every topic. Topics may be added or removed during iteration."""
         for group in list(self._groups):
-            yield from self._of_group(group)
+            yield from self._group_requests(group)
 
     def unread(self, *, with_last: bool = True) -> Iterator[NodesQuestion]:
         """Yield the requests for the groups that have not been read since their topics changed.
@@ -121,7 +121,7 @@ class TopicStore:
         Set `with_last` to False to skip the last group, which may still be filling.
         """
         for group in [group for group in self._groups[: None if with_last else -1] if group.is_due]:
-            yield from self._of_group(group)
+            yield from self._group_requests(group)
 
     def questions_for(self, names: Iterable[str], most_nodes: int) -> Iterator[NodesQuestion]:
         """Yield requests for all partitions of the named topics, up to `most_nodes` znodes in total."""
@@ -141,15 +141,15 @@ class TopicStore:
         Each topic's znode is read too, to detect whether the topic was recreated.
         """
         spans: list[TopicSpan] = []
-        for name, wanted in rows.items():
+        for name, partitions in rows.items():
             record = self._records.get(name)
             if record is not None:
-                ordered = sorted(wanted)
+                ordered = sorted(partitions)
                 starts = range(0, max(len(ordered), 1), NODES_AT_ONCE)
                 spans += [TopicSpan(record, ordered[first : first + NODES_AT_ONCE]) for first in starts]
         yield from packed(spans)
 
-    def _of_group(self, group: NodeGroup) -> Iterator[NodesQuestion]:
+    def _group_requests(self, group: NodeGroup) -> Iterator[NodesQuestion]:
         """Yield the requests that read one group, and mark the group as no longer due."""
         group.is_due = False
         if len(group.records) > 1:
@@ -161,7 +161,7 @@ class TopicStore:
                 rows = range(start, min(start + NODES_AT_ONCE, record.partitions))
                 yield NodesQuestion((TopicSpan(record, rows, start == 0),), group)
 
-    def _place(self, record: KnownTopic) -> None:
+    def _add_to_group(self, record: KnownTopic) -> None:
         """Add a topic to the last group, or to a new group if it does not fit."""
         nodes = record.partitions + 1
         group = self._groups[-1] if self._groups else None
@@ -173,7 +173,7 @@ class TopicStore:
         group.changed()
         record.group = group
 
-    def _displace(self, record: KnownTopic) -> None:
+    def _remove_from_group(self, record: KnownTopic) -> None:
         """Remove a topic from its group, and drop the group if it becomes empty."""
         group = record.group
         if group is None:
@@ -192,54 +192,59 @@ class TopicStore:
         request.
         """
         outcome = ReadOutcome()
-        group, mark = question.group, hash(answer)
-        if group is not None and group.hashes.get(question.mark) == mark:
+        group, response_hash = question.group, hash(answer)
+        if group is not None and group.hashes.get(question.mark) == response_hash:
             return outcome
-        own, offset = some_nodes(answer, most=sum(span.with_node for span in question.spans))
-        states, wanted = states_of(answer, offset), question.size
-        if len(own) + len(states.leaders) != wanted:
+        topic_nodes, offset = some_nodes(answer, most=sum(span.with_node for span in question.spans))
+        states, expected = states_of(answer, offset), question.size
+        if len(topic_nodes) + len(states.leaders) != expected:
             raise ProtocolError(
-                f"ZooKeeper returned {len(own) + len(states.leaders)} of {wanted} requested znodes"
+                f"ZooKeeper returned {len(topic_nodes) + len(states.leaders)} of {expected} requested znodes"
             )
-        nodes, first, changed = iter(own), 0, list[KnownTopic]()
+        nodes, first, changed = iter(topic_nodes), 0, list[KnownTopic]()
         for record, rows, with_node in question.spans:
             last = first + len(rows)
             node = next(nodes) if with_node else None
-            is_held = self._records.get(record.name) is record
-            if is_held and self._take_topic(record, node, rows, states.part(first, last), outcome):
+            is_current = self._records.get(record.name) is record
+            if is_current and self._apply_topic(record, node, rows, states.part(first, last), outcome):
                 changed.append(record)
             first = last
         if group is not None and not outcome.unsettled:
-            group.hashes[question.mark] = mark
+            group.hashes[question.mark] = response_hash
         changed.sort(key=lambda record: record.newest)
         outcome.changed = [record.state() for record in changed]
         outcome.written = [(record.newest, record.written_at) for record in changed]
         return outcome
 
-    def _take_topic(
-        self, record: KnownTopic, own: ZNode | None, rows: Sequence[int], states: States, outcome: ReadOutcome
+    def _apply_topic(
+        self,
+        record: KnownTopic,
+        node: ZNode | None,
+        rows: Sequence[int],
+        states: States,
+        outcome: ReadOutcome,
     ) -> bool:
         """Apply one topic's znode and partition states. Return whether the topic changed or has not been
         reported yet.
         """
         before = (record.id, record.table, record.moving)
         partitions, incarnation = record.partitions, record.version[0]
-        if own is not None and not self._take_node(record, own):
-            outcome.vanished += [record.name] if own.error == NO_NODE else []
+        if node is not None and not self._apply_topic_node(record, node):
+            outcome.vanished += [record.name] if node.error == NO_NODE else []
             return False
         if record.partitions != partitions:
-            self._resize(record, partitions)
+            self._resize_group(record, partitions)
             outcome.unsettled.add(record.name)
         if record.partitions != partitions or record.version[0] != incarnation:
             outcome.missing[record.name] = set(range(record.partitions)).difference(rows)
-        if self._put(record, rows, states):
+        if self._apply_states(record, rows, states):
             outcome.unsettled.add(record.name)
         if record.is_told and (record.id, record.table, record.moving) == before:
             return False
         record.is_told = True
         return True
 
-    def _take_node(self, record: KnownTopic, node: ZNode) -> bool:
+    def _apply_topic_node(self, record: KnownTopic, node: ZNode) -> bool:
         """Update a record from the topic's znode, and return whether the record now matches that znode."""
         if node.error == NO_NODE:
             self.unreadable.pop(record.name, None)
@@ -257,12 +262,12 @@ class TopicStore:
         self.unreadable.pop(record.name, None)
         is_new = node.czxid != record.version[0]
         record.newest = -1 if is_new else record.newest
-        _note_write(record, node.mzxid, node.mtime)
+        _record_write(record, node.mzxid, node.mtime)
         record.version, record.id, record.moving = version, decoded.id, decoded.moving
-        record.table = _assigned(b"" if is_new else record.table, decoded)
+        record.table = _with_assignment(b"" if is_new else record.table, decoded)
         return True
 
-    def _resize(self, record: KnownTopic, before: int) -> None:
+    def _resize_group(self, record: KnownTopic, before: int) -> None:
         """Update a group's size after a topic's partition count changed, and move the topic if the group overflows."""
         group = record.group
         if group is None:
@@ -270,25 +275,25 @@ class TopicStore:
         group.nodes += record.partitions - before
         group.changed()
         if group.nodes > NODES_AT_ONCE and len(group.records) > 1:
-            self._displace(record)
-            self._place(record)
+            self._remove_from_group(record)
+            self._add_to_group(record)
 
-    def _put(self, record: KnownTopic, rows: Sequence[int], states: States) -> bool:
+    def _apply_states(self, record: KnownTopic, rows: Sequence[int], states: States) -> bool:
         """Write partition states to a topic's table, and return whether any partition is still not loaded."""
         table = record.table
-        is_whole = rows == range(record.partitions) and not states.faults
-        if not is_whole or not all(map(ge, states.versions, column(table, Column.VERSION))):
-            return self._patch(record, rows, states)
+        is_complete = rows == range(record.partitions) and not states.faults
+        if not is_complete or not all(map(ge, states.versions, column(table, Column.VERSION))):
+            return self._apply_states_by_row(record, rows, states)
         if rows:
             newest = max(states.written)
-            _note_write(record, newest, states.mtimes[states.written.index(newest)])
+            _record_write(record, newest, states.mtimes[states.written.index(newest)])
         replicas, offline = raw_column(table, Column.REPLICAS), raw_column(table, Column.OFFLINE)
         columns = (states.leaders, states.epochs, replicas, states.in_sync, offline, states.versions)
         record.put_table(b"".join(columns))
         self.unreadable.pop(record.name, None)
         return NOT_LOADED in states.leaders
 
-    def _patch(self, record: KnownTopic, indexes: Sequence[int], states: States) -> bool:
+    def _apply_states_by_row(self, record: KnownTopic, indexes: Sequence[int], states: States) -> bool:
         """Write partition states row by row, and return whether any partition is still not loaded.
 
         This is the slow path for states that are incomplete, unreadable or older than the stored ones.
@@ -298,9 +303,9 @@ class TopicStore:
         epochs, in_sync, versions = rows * Column.LEADER_EPOCH, rows * Column.ISR, rows * Column.VERSION
         newest = record.newest
         *columns, faults = states
-        for place, (row, state) in enumerate(zip(indexes, zip(*columns, strict=True), strict=True)):
+        for position, (row, state) in enumerate(zip(indexes, zip(*columns, strict=True), strict=True)):
             leader, epoch, isr, version, written, mtime = state
-            if row >= rows or place in faults:
+            if row >= rows or position in faults:
                 continue
             if leader == NOT_LOADED:
                 if record.is_deleting:
@@ -309,44 +314,44 @@ class TopicStore:
                 continue  # The state comes from a lagging server.
             cells[row], cells[epochs + row], cells[in_sync + row] = leader, epoch, isr
             cells[versions + row] = version
-            _note_write(record, written, mtime)
+            _record_write(record, written, mtime)
         if faults:
-            place, reason = max(faults.items())
-            self.unreadable[record.name] = f"{record.name}-{indexes[place]}: {reason}"
+            position, reason = max(faults.items())
+            self.unreadable[record.name] = f"{record.name}-{indexes[position]}: {reason}"
         elif isinstance(indexes, range) and indexes.start == 0:
             self.unreadable.pop(record.name, None)
         record.put_table(cells.tobytes())
         return NOT_LOADED in cells[:rows]
 
 
-def _note_write(record: KnownTopic, written: int, mtime: int) -> None:
+def _record_write(record: KnownTopic, mzxid: int, mtime: int) -> None:
     """Store the transaction ID and time of a write if it is the topic's newest."""
-    if written > record.newest:
-        record.newest, record.written_at = written, mtime / 1000 if mtime > 0 else None
+    if mzxid > record.newest:
+        record.newest, record.written_at = mzxid, mtime / 1000 if mtime > 0 else None
 
 
-def _assigned(table: bytes, node: TopicNode) -> bytes:
+def _with_assignment(table: bytes, node: TopicNode) -> bytes:
     """Return the partition table with the replica assignment of `node`.
 
     New partitions are added as not loaded, and surplus ones are dropped.
     """
-    size, held = len(node.replicas), count(table)
-    if not held:
-        before, after = _around_replicas(size)
+    size, current_size = len(node.replicas), count(table)
+    if not current_size:
+        before, after = _unloaded_columns(size)
         return before + node.replicas.tobytes() + after
     parts: list[bytes] = []
-    for which in Column:
-        if which is Column.REPLICAS:
+    for column_id in Column:
+        if column_id is Column.REPLICAS:
             parts.append(node.replicas.tobytes())
             continue
-        parts.append(bytes(column(table, which)[:size]))
-        if size > held:
-            parts.append(_MISSING[which] * (size - held))
+        parts.append(bytes(column(table, column_id)[:size]))
+        if size > current_size:
+            parts.append(_MISSING[column_id] * (size - current_size))
     return b"".join(parts)
 
 
 @lru_cache(maxsize=1024)
-def _around_replicas(size: int) -> tuple[bytes, bytes]:
+def _unloaded_columns(size: int) -> tuple[bytes, bytes]:
     """Return the columns before and after the replicas column for a table of `size` unloaded partitions."""
     columns = [cell * size for cell in _MISSING]
     return b"".join(columns[: Column.REPLICAS]), b"".join(columns[Column.REPLICAS + 1 :])

@@ -326,13 +326,13 @@ async def test_closing_waits_for_nobody(
     """With a connection, and before there is one: the good-bye lasts until the test ends."""
     session = opened(None if host is None else Ensemble((Address(host, refused_port()),)))
     await until(lambda: session.failure or session.state is SessionState.CONNECTED)
-    is_heard, end = threading.Event(), session._end
+    is_heard, end = threading.Event(), session._stop_client
 
     def say_good_bye() -> None:
         is_heard.wait()
         end()
 
-    monkeypatch.setattr(session, "_end", say_good_bye)
+    monkeypatch.setattr(session, "_stop_client", say_good_bye)
     async with asyncio.timeout(PATIENCE_S):
         await session.close()
     assert all(thread.daemon for thread in threading.enumerate() if thread.name.startswith("zookeeper"))
@@ -353,7 +353,7 @@ async def test_closing_leaves_nothing_that_holds_the_exit(
 async def test_nothing_can_be_written(server: FakeServer, opened: Opened, write: object) -> None:
     session = await connected(opened())
     with pytest.raises(AssertionError, match="is not a read-only request"):
-        session._ask(write)
+        session._send_request(write)
     public = {name for name in dir(session) if not name.startswith("_")}
     assert public == {
         "start", "close", "state", "failure", "failed_rounds", "heard_at", "waiting_since", "under_way",

@@ -43,13 +43,15 @@ def columns(states: States) -> list[object]:
 
 
 def one_by_one(answer: bytes) -> list[object]:
-    return columns(partition_states._one_by_one(answer, len(BEFORE)))
+    return columns(partition_states._decode_individually(answer, len(BEFORE)))
 
 
 def test_many_states_are_cut_into_columns_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     answer = BEFORE + got_many(some_nodes(random.Random(4), 500))
     expected = one_by_one(answer)
-    monkeypatch.setattr(partition_states, "_one_by_one", lambda *answer: pytest.fail("read one at a time"))
+    monkeypatch.setattr(
+        partition_states, "_decode_individually", lambda *answer: pytest.fail("read one at a time")
+    )
     assert columns(states_of(answer, len(BEFORE))) == expected
 
 
