@@ -1,25 +1,27 @@
-"""Asks brokers and controllers again and again, each question at its own pace.
+"""Polls brokers and controllers, with a separate interval for each kind of request.
 
-| What | Pace |
+Start with `poller.py`, which has the `Poller` base class and the state that all pollers share.
+
+| Request | Interval |
 |---|---|
 | DescribeCluster, DescribeQuorum | 1 s |
-| Metadata of all topics | 1 s; answers above 100 kB less often, every 5 s at least; at once when brokers change |
-| topics on screen | 1 s, by name |
-| settings of a topic | once, again after 10 min; every 15 s where something is wrong |
-| log directories | 30 s, 2 min where answers are large |
-| settings of missing internal topics | when brokers change, and every 10 min; 30 s while one cannot be created |
+| Metadata for all topics | 1 s; up to 5 s above 100 kB, longer above 5 MB; at once when brokers change |
+| visible topics | 1 s, by name |
+| topic configs | 10 min; 15 s for topics with a problem |
+| log directories | 30 s; up to 2 min if the responses are large |
+| settings of missing internal topics | 10 min, and when brokers change; 30 s while one cannot be created |
 | a new connection to the advertised addresses | 5 s, only while no broker responds there |
 
-A limit of traffic in a profile is kept as a mean: before the next question ktui waits for what it moved
-beyond the limit. Only brokers and the controller are exempt.
+A profile's traffic limit applies to the average rate: before the next request, ktui waits until any excess has
+been paid off. Only the polls of the brokers and the controller are exempt.
 
-**The controller.** KRaft brokers name a random broker as controller. `controller.py` asks for the leader of
-the quorum, of controllers where they can be reached. Without an answer the controller is unknown, with the
-reason, and never a guess. With ZooKeeper it is `/controller` with its epoch, or the id in Metadata. During
-a migration ZooKeeper decides: a KRaft controller in `/controller` makes the mode `migrating`, whatever
-brokers say. While the quorum is not well each controller is asked by itself (`each_controller.py`).
+**The controller.** KRaft brokers report a random broker as the controller, so `controller.py` queries the
+quorum's leader instead, directly from the controllers if they are reachable. Without a response, the controller
+is reported as unknown with a reason, and is never guessed. In ZooKeeper mode, it comes from `/controller` with
+its epoch, or from Metadata. During a migration ZooKeeper takes precedence: a KRaft controller in `/controller`
+makes the mode `migrating`, whatever the brokers report. While the quorum is unhealthy, each controller is
+queried separately (`each_controller.py`).
 
-A single command asks for all topics before it loads what reads the answer (`head_start.py`).
-
-What the metadata log holds is not asked of brokers while that log is followed (`log_coverage.py`).
+A one-off command requests all topics before it imports the code that decodes the response (`head_start.py`).
+While the metadata log is followed, brokers are not polled for the data that it holds (`log_coverage.py`).
 """

@@ -21,11 +21,15 @@ from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 PERIOD_S: Final = 1.0
 PROBE_PERIOD_S: Final = 5.0
 SPREAD_S: Final = 0.5
-"""The connection attempts of one probe start within this time."""
+"""The time within which all connection attempts of one probe start."""
 
 
 class AdvertisedPoller(Poller):
-    """Sends nothing while some broker responds to `ModePoller`, whose timeout is too short to prove the opposite."""
+    """A poller that reports a fault if no broker is reachable at its advertised address.
+
+    It sends nothing while some broker responds to `ModePoller`, whose timeout is too short to prove that none
+    does.
+    """
 
     what, where = UNREACHABLE_LISTENERS
     is_vital = True
@@ -42,6 +46,7 @@ class AdvertisedPoller(Poller):
         return PROBE_PERIOD_S if self._has_probed else PERIOD_S
 
     async def ask(self) -> None:
+        """Probe the advertised addresses if only the bootstrap connection works. Raises AdapterError if all fail."""
         await self.state.is_oriented.wait()
         # A probe connects to every broker, so give distant ones the time to finish TLS and SASL first.
         with suppress(TimeoutError):
@@ -70,10 +75,12 @@ class AdvertisedPoller(Poller):
         return bool(self.state.up) and self._bootstrap_error() is None and not self._versions.reaches_any
 
     async def _connect(self, broker: int) -> None:
+        """Open a connection to a broker's advertised address, and close it again."""
         connection = await self.state.pool.open(broker, timeout_s=self.state.target.timeout_s)
         connection.abort()
 
     def _reason(self, brokers: list[int], error: Exception) -> str:
+        """Return the fault message that names the first broker's unreachable address and the error."""
         address = self.state.pool.address_of(brokers[0])
         why = f"{error.step}: {error.reason}" if isinstance(error, ConnectFailed) else str(error)
         others = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""

@@ -1,4 +1,4 @@
-"""Which brokers there are: DescribeCluster every second, and whether the fenced ones still answer."""
+"""Polls the broker list with DescribeCluster every second, and checks whether fenced brokers still respond."""
 
 from __future__ import annotations
 
@@ -33,23 +33,23 @@ from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 FOREIGN: Final = OTHER_CLUSTER[1]
-"""Where the fault is when those that answer are not of the expected cluster."""
+"""The location of the fault when the responding brokers belong to an unexpected cluster."""
 ASKED_AT_ONCE: Final = 8
-"""Brokers that are asked together when the one that was asked did not answer."""
+"""The number of brokers that are queried in parallel after the usual one failed to respond."""
 PROBE_S: Final = 0.8
-"""Time in which a fenced broker must answer not to be called missing."""
+"""The time within which a fenced broker must respond, or else it counts as missing."""
 FENCED_WITHIN_S: Final = 30.0
 """A restored quorum fences a dead broker within this time (`broker.session.timeout.ms` is 9 s by default)."""
 
 
 class BrokersPoller(Poller):
-    """Also the question that tells whether the cluster can be reached at all."""
+    """A poller for the broker list. Its result also determines whether the cluster is reachable."""
 
     what = "brokers"
     is_vital = True
 
     def __init__(self, state: PollState, on_change: Callable[[bool], None]) -> None:
-        """`on_change` is told whether brokers were known before."""
+        """Create the poller. `on_change` is called when the brokers change, with whether any were known before."""
         super().__init__(state)
         self._on_change = on_change
         self._answering: dict[int, bool] = {}
@@ -57,13 +57,14 @@ class BrokersPoller(Poller):
         """Brokers that refuse connections but are still listed as active, because no controller can fence them."""
         self._no_quorum_at = 0.0
         self._is_in_doubt = False
-        """Whether the broker that was asked last did not answer."""
+        """Whether the last broker that was queried failed to respond."""
         self.last_error: AdapterError | None = None
 
     def period_s(self) -> float:
         return PERIOD_S
 
     def on_failure(self, error: AdapterError) -> None:
+        """Report a failed poll. The fault is blocking if the cluster is unreachable or is the wrong one."""
         self.last_error = error
         is_foreign = isinstance(error, WrongCluster)
         blocks = is_foreign or isinstance(error, ConnectFailed | NoResponseError)
@@ -72,6 +73,7 @@ class BrokersPoller(Poller):
         self.state.forget(self.what, (where,))
 
     async def ask(self) -> None:
+        """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
         try:
             answer = await self._described()
         except ClusterMismatch:
@@ -92,10 +94,12 @@ class BrokersPoller(Poller):
             self._tell(answer)
 
     async def _find_dead(self, active: Collection[int]) -> frozenset[int]:
-        """Probe the active brokers while the quorum is lost. With combined nodes, a dead broker is the usual cause.
+        """Return the brokers that are listed as active but refuse connections, during and shortly after a
+        quorum loss.
 
-        After the quorum is back, a dead broker stays listed until its session expires, so it is probed further.
-        One that is still listed after that is alive, and only unreachable from here.
+        With combined nodes, a dead broker is the usual cause of a lost quorum. After the quorum is back, a dead
+        broker stays listed until its session expires, so probing continues. A broker that is still listed after
+        that is alive, and only unreachable from this machine.
         """
         has_no_quorum = self.state.has_no_quorum and self.state.mode is Mode.KRAFT
         if has_no_quorum:
@@ -136,7 +140,11 @@ class BrokersPoller(Poller):
         return True
 
     async def _described(self) -> ClusterDescription:
-        """By the broker that answered last; after one was silent by whoever answers first, as it may hang alone."""
+        """Describe the cluster through the broker that responded last.
+
+        After a failure, query several brokers at once and use the first response, since only one broker may be
+        hung.
+        """
         links: list[Link] = [self.state.any_broker(timeout_s=QUICK_S)]
         if self._is_in_doubt:
             known = random.sample(list(self.state.brokers), min(ASKED_AT_ONCE, len(self.state.brokers)))
@@ -151,17 +159,22 @@ class BrokersPoller(Poller):
         return answer
 
     async def _describe(self, link: Link) -> ClusterDescription:
+        """Describe the cluster on one link. Raises NoResponseError if the broker is still starting and lists no
+        brokers.
+        """
         answer = await describe_cluster(link)
         if not answer.brokers and self.state.mode is not Mode.KRAFT:
             raise NoResponseError("the broker is still starting")  # KAFKA-7924
         return answer
 
     def _check(self, cluster_id: str | None) -> None:
+        """Raise WrongCluster if the user expects a different cluster ID."""
         expected = self.state.target.expect_cluster_id
         if expected is not None and cluster_id != expected:
             raise WrongCluster(f"this is cluster {cluster_id}, but --expect-cluster-id requires {expected}")
 
     def _tell(self, answer: ClusterDescription) -> None:
+        """Store the described brokers and emit events for them and for the cluster ID."""
         brokers = {b.id: self._broker(b) for b in answer.brokers}
         before, self.state.brokers = self.state.brokers, brokers
         self.state.orient()
@@ -174,6 +187,7 @@ class BrokersPoller(Poller):
             self._on_change(bool(before))
 
     def _broker(self, described: DescribedBroker) -> Broker:
+        """Convert a described broker to a `Broker` that is up, fenced or missing according to the probes."""
         state = BrokerState.MISSING if described.id in self._dead else BrokerState.UP
         if described.is_fenced:
             is_answering = self._answering.get(described.id, False)
@@ -181,9 +195,11 @@ class BrokersPoller(Poller):
         return Broker(described.id, described.host, described.port, described.rack, state)
 
     async def _answers(self, broker_id: int) -> bool:
+        """Return whether a broker responds to a probe."""
         return await self._probe(broker_id) is None
 
     async def _probe(self, broker_id: int) -> AdapterError | None:
+        """Send ApiVersions to a broker, and return the error, or None if it responds."""
         link = self.state.pool.link(broker_id, Lane.READ, timeout_s=PROBE_S, is_urgent=True)
         try:
             await api_versions(link)

@@ -1,4 +1,4 @@
-"""Certificates that are about to end: those that servers showed when we connected, and our own. Nobody is asked."""
+"""Warns about expiring TLS certificates: the client's own and those that servers presented. It sends no requests."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ SEARCH_PERIOD_S: Final = 1.0
 
 
 class CertificatesPoller(Poller):
-    """A warning each, by the address; gone when a renewed one was shown."""
+    """A poller that keeps one warning for each expiring certificate, until a renewed one is presented."""
 
     what = CERTIFICATE
 

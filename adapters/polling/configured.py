@@ -1,4 +1,4 @@
-"""Where the controllers are by the settings of a broker, for when nobody else tells."""
+"""Finds the controllers' addresses in a broker's configuration, for when no other source reports them."""
 
 from __future__ import annotations
 
@@ -14,18 +14,22 @@ from ktui.adapters.polling.poller import QUICK_S, PollState
 _VOTERS: Final = "controller.quorum.voters"
 _BOOTSTRAP: Final = "controller.quorum.bootstrap.servers"
 _ASKED: Final = 3
-"""Brokers that are asked for their configuration."""
+"""The number of brokers that are queried for their configuration."""
 
 
 class Configured(NamedTuple):
-    """`controller.quorum.voters` names ids, `controller.quorum.bootstrap.servers` addresses only."""
+    """The controller addresses in a broker's configuration.
+
+    `by_id` comes from `controller.quorum.voters`. `others` comes from `controller.quorum.bootstrap.servers`,
+    which has no IDs.
+    """
 
     by_id: dict[int, Address]
     others: Sequence[Address]
 
 
 async def configured_controllers(state: PollState) -> Configured:
-    """Raises why no broker tells of any."""
+    """Read the controllers' addresses from a broker's configuration. Raises AdapterError if no broker reports any."""
     error: AdapterError = NoResponseError("no broker reports the controllers' addresses")
     for broker in _brokers(state):
         link = state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
@@ -42,11 +46,12 @@ async def configured_controllers(state: PollState) -> Configured:
 
 
 def _brokers(state: PollState) -> Iterator[int]:
+    """Yield the first few brokers that are up, starting with the one that is already connected."""
     yield from state.nearest_first(state.up)[:_ASKED]
 
 
 def voters_in(text: str) -> dict[int, Address]:
-    """`1@host:port,2@host:port`; what is not of this form is left out."""
+    """Parse `1@host:port,2@host:port` into addresses by node ID, skipping malformed entries."""
     found: dict[int, Address] = {}
     for part in text.split(","):
         node, at, address = part.strip().partition("@")
@@ -57,6 +62,7 @@ def voters_in(text: str) -> dict[int, Address]:
 
 
 def _addresses_in(text: str) -> tuple[Address, ...]:
+    """Parse a comma-separated address list, or return an empty tuple if it is blank or invalid."""
     try:
         return parse_addresses(text, _BOOTSTRAP) if text.strip() else ()
     except ConfigError:

@@ -1,7 +1,8 @@
-"""Who the active controller is. KRaft: the quorum's leader, asked directly where controllers can be reached.
+"""Finds the active controller. In KRaft mode, that is the quorum's leader, queried directly if it is reachable.
 
-A broker forwards the question to the controller and holds it for up to a minute while there is none, so nobody is
-waited for alone: when the one that answered last does not, all are asked at once, and the first true answer counts.
+A broker forwards DescribeQuorum to the controller, and holds it for up to a minute while there is none. The
+poller therefore never waits for a single node. If the node that responded last fails, all are queried at once
+and the first valid response is used.
 """
 
 from __future__ import annotations
@@ -37,30 +38,32 @@ from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 PERIOD_S: Final = 1.0
 SEARCH_PERIOD_S: Final = 0.25
 DIRECT_S: Final = 1.0
-"""Time for a controller to answer from memory."""
+"""The timeout for a direct request, which a controller serves from memory."""
 FORWARDED_S: Final = 20.0
-"""A question that a broker holds is answered as soon as there is a controller again."""
+"""The timeout for a forwarded request. A broker responds to a held request as soon as there is a controller."""
 ROUND_S: Final = 0.6
 PATIENCE_S: Final = 2.5
-"""After this long without an answer the controller counts as unknown."""
+"""The time without a response after which the controller counts as unknown."""
 DIRECT_AGAIN_S: Final = 30.0
-"""A controller that could not be reached is tried again after this time."""
+"""The time after which an unreachable controller is tried again."""
 LOOK_UP_AGAIN_S: Final = 10.0
 WITNESSES: Final = 3
-"""Brokers that are asked at once."""
+"""The number of brokers that are queried at once."""
 
 _FINAL: Final = (AuthorizationError, NotSupported)
-"""Refusals that asking again does not change."""
+"""The errors that a retry cannot fix."""
 _ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
 NOBODY: Final = "no broker or controller is responding"
 ControllerNode = int | Address
+"""A node to send DescribeQuorum to: a broker ID or a controller's address."""
 
 
 class ControllerPoller(Poller):
-    """In KRaft mode DescribeQuorum, in ZooKeeper mode the id that every broker is told by the controller.
+    """A poller that reports the active controller, from DescribeQuorum in KRaft mode and Metadata in ZooKeeper mode.
 
-    Where controllers were named they are asked also while all brokers are in ZooKeeper mode: it may be migrating.
+    Controllers that the user named are queried even while all brokers are in ZooKeeper mode, because the
+    cluster may be migrating.
     """
 
     what = "controller"
@@ -69,23 +72,25 @@ class ControllerPoller(Poller):
     def __init__(
         self, state: PollState, on_quorum: Callable[[QuorumResponse | None], None] = lambda answer: None
     ) -> None:
-        """`on_quorum` is called with every answer of a leader, and with None while there is none."""
+        """Create the poller. `on_quorum` is called with each response from the leader, or None while there is
+        no leader.
+        """
         super().__init__(state)
         self._on_quorum = on_quorum
         self._endpoints: Mapping[int, Address] = {}
         self._configured: Sequence[Address] = ()
-        """Controllers by the settings of a broker, looked up only while nobody tells of any."""
+        """The controllers in a broker's configuration, looked up only while no response lists their endpoints."""
         self._looked_up_at = -LOOK_UP_AGAIN_S
         self._check_at: dict[Address, float] = {}
         """When the cluster id of each named controller is due to be checked again."""
         self.foreign: dict[Address, str] = {}
-        """Controllers that the user named and that are another cluster's, with a sentence."""
+        """An error message for each controller that the user named and that belongs to another cluster."""
         self._last: QuorumResponse | None = None
         self._last_of: str | None = None
-        """The cluster that the last answer was of, as far as brokers had told."""
+        """The cluster ID that brokers were reporting when the last response arrived."""
         self._last_metadata: RawMetadata | None = None
         self.is_decided = asyncio.Event()
-        """Set once it was told who it is, or why nobody knows."""
+        """Set once the controller, or the reason why it is unknown, has been reported."""
         self._favourite: ControllerNode | None = None
         self._answered_at = time.monotonic()
         self._pending: dict[ControllerNode, asyncio.Task[QuorumResponse]] = {}
@@ -98,16 +103,18 @@ class ControllerPoller(Poller):
         return SEARCH_PERIOD_S if is_searching else PERIOD_S
 
     async def keep_asking(self) -> None:
+        """Poll until cancelled, then cancel the pending requests."""
         try:
             await super().keep_asking()
         finally:
             self._cancel_pending()
 
     def forget(self) -> None:
-        """The next answer is told, whatever it says."""
+        """Discard the cached response, so that the next one is reported even if it is unchanged."""
         self._last_metadata = None
 
     async def ask(self) -> None:
+        """Query and report the active controller in the way that suits the cluster's mode."""
         await self.state.is_oriented.wait()
         if self.state.mode is Mode.UNKNOWN:
             reason = "the brokers do not report whether the cluster uses KRaft or ZooKeeper"
@@ -118,6 +125,7 @@ class ControllerPoller(Poller):
             await self._ask_quorum()
 
     async def _ask_metadata(self) -> None:
+        """Read the controller ID from a Metadata response, and report it if the response changed."""
         raw = await fetch_metadata(self.state.any_broker(), [])
         if raw == self._last_metadata:
             self.state.tell()
@@ -153,6 +161,7 @@ class ControllerPoller(Poller):
             self._check_at[address] = now + RECHECK_PERIOD_S if address in self.foreign else inf
 
     async def _cluster_of(self, address: Address) -> str | None:
+        """Return the cluster ID of the controller at `address`, or None if the request fails."""
         link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
         try:
             return await cluster_of_controller(link)
@@ -162,9 +171,10 @@ class ControllerPoller(Poller):
             return None
 
     async def _ask_quorum(self) -> None:
+        """Describe the quorum through the preferred node, and search the other nodes if that fails."""
         await self._check_named()
         if self._favourite is not None:
-            # At a slow pace nobody was asked for long, which is not their silence.
+            # At a slow pace no request was sent for a long time, which must not count as a failure to respond.
             self._answered_at = max(self._answered_at, time.monotonic() - PERIOD_S)
             try:
                 self._take(await self._describe(self._favourite), self._favourite)
@@ -176,7 +186,10 @@ class ControllerPoller(Poller):
         await self._search()
 
     async def _search(self) -> None:
-        """Ask everybody who is not being asked already; the first true answer ends it."""
+        """Query every candidate node that has no pending request, and apply the first valid response.
+
+        Report the controller as unknown if access is denied or no node has responded for too long.
+        """
         for node in self._witnesses():
             if node not in self._pending:
                 self._pending[node] = asyncio.create_task(self._describe(node))
@@ -198,9 +211,10 @@ class ControllerPoller(Poller):
             self._give_up()
 
     async def _look_up(self) -> None:
-        """Brokers hold the question while the leader that they know hangs. Their settings name the others.
+        """Look up more controller addresses in a broker's configuration, if no response has listed any.
 
-        So they do where the user named controllers: those may be the one that hangs, and some that do not lead.
+        Brokers hold the request while the leader that they know is hung. The lookup also helps if the user
+        named controllers, since those may be only the hung one and some followers.
         """
         now = time.monotonic()
         if self._endpoints or self.state.mode is not Mode.KRAFT or now - self._looked_up_at < LOOK_UP_AGAIN_S:
@@ -209,10 +223,10 @@ class ControllerPoller(Poller):
         with suppress(AdapterError):
             found = await configured_controllers(self.state)
             self._configured = (*found.by_id.values(), *found.others)
-            self._answered_at = time.monotonic()  # they get their time to answer, too
+            self._answered_at = time.monotonic()  # Give the new controllers time to respond too.
 
     async def _wait_for_one(self) -> None:
-        """Until one of those that are asked has told, all have refused, or the round is over."""
+        """Wait until one pending request succeeds, all of them fail, or `ROUND_S` passes."""
         until = time.monotonic() + ROUND_S
         waiting = set(self._pending.values())
         while waiting and (left := until - time.monotonic()) > 0:
@@ -221,13 +235,15 @@ class ControllerPoller(Poller):
                 return
 
     def _is_denied(self) -> bool:
-        """Whether everybody has answered, and somebody will never tell."""
+        """Return whether all requests have finished and at least one failed with a permanent error."""
         return not self._pending and any(isinstance(each, _FINAL) for each in self._refusals.values())
 
     def _has_waited(self) -> bool:
+        """Return whether no valid response has arrived for longer than `PATIENCE_S`."""
         return time.monotonic() - self._answered_at > PATIENCE_S
 
     def _witnesses(self) -> list[ControllerNode]:
+        """Return the nodes to query: all known controllers, and a few brokers that rotate with each call."""
         named = [each for each in self.state.target.bootstrap_controllers if each not in self.foreign]
         controllers = [*named, *self._endpoints.values(), *self._configured]
         up = self.state.up
@@ -236,13 +252,17 @@ class ControllerPoller(Poller):
         return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:WITNESSES]]
 
     async def _describe(self, node: ControllerNode) -> QuorumResponse:
+        """Send DescribeQuorum directly to a controller's address, or to a broker that forwards it."""
         if isinstance(node, Address):
             return await self._describe_directly(node)
         timeout_s = QUICK_S if node == self._favourite else FORWARDED_S
         return await describe_quorum(self.state.pool.link(node, Lane.FORWARD, timeout_s=timeout_s))
 
     async def _describe_directly(self, address: Address) -> QuorumResponse:
-        """Report a controller address that leads to another cluster. Brokers forward the request instead."""
+        """Send DescribeQuorum to a controller, and report a fault if its address leads to another cluster.
+
+        Brokers then forward the request instead.
+        """
         link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
         try:
             answer = await describe_quorum(link)
@@ -256,6 +276,10 @@ class ControllerPoller(Poller):
         return answer
 
     def _take(self, answer: QuorumResponse, node: ControllerNode) -> None:
+        """Report the leader and quorum in a response, and prefer `node` for the next poll.
+
+        Raises RequestError if the leader epoch is older than the last one seen.
+        """
         last = self._last if self._last_of == self.state.cluster_id else None
         if last is not None and answer.quorum.leader_epoch < last.quorum.leader_epoch:
             raise RequestError(74, "FENCED_LEADER_EPOCH", "reported an outdated leader epoch")
@@ -279,12 +303,12 @@ class ControllerPoller(Poller):
         stamp = self.state.stamp()
         events = ControllerChanged(stamp, controller), QuorumObserved(stamp, answer.quorum)
         if isinstance(node, Address):
-            self._conclude(*events)  # a controller says nothing of brokers and partitions
+            self._conclude(*events)  # A controller's response says nothing about brokers and partitions.
         else:
             self._tell(*events)
 
     def _prefer_direct(self, answer: QuorumResponse) -> None:
-        """Ask the leader itself from now on, if it can be reached: no broker has to forward."""
+        """Try to query the leader directly, so that no broker has to forward later requests if it is reachable."""
         endpoint = self._endpoints.get(answer.quorum.leader_id)
         if endpoint is None or endpoint == self._favourite:
             return
@@ -295,6 +319,7 @@ class ControllerPoller(Poller):
             task.add_done_callback(lambda done: self._adopt(endpoint, done))
 
     def _adopt(self, endpoint: Address, task: asyncio.Task[QuorumResponse]) -> None:
+        """Make `endpoint` the preferred node if the direct request to it succeeded."""
         if self._pending.get(endpoint) is task:
             del self._pending[endpoint]
         if task.cancelled():
@@ -303,26 +328,31 @@ class ControllerPoller(Poller):
             self._favourite = endpoint
 
     def _give_up(self) -> None:
+        """Report that the controller and the quorum are unknown, with the reason."""
         stamp = self.state.stamp()
         reason = self._reason()
         is_absent = self.state.has_no_quorum = reason == NO_LEADER
         if reason in (NO_LEADER, NOBODY):
             self._on_quorum(None)
         if reason == NOBODY:
-            self._last = None  # who comes back may be a cluster that was made anew, with epochs from 1
+            self._last = None  # The cluster may come back recreated, with epochs starting at 1.
         self._conclude(ControllerChanged(stamp, None, reason, is_absent), QuorumObserved(stamp, None))
 
     def _tell(self, *events: ClusterEvent) -> None:
+        """Emit events from a broker's response, which marks the cluster state as fresh, and set `is_decided`."""
         self.state.tell(*events)
         self.is_decided.set()
 
     def _conclude(self, *events: ClusterEvent) -> None:
-        """Hand on what no broker said: the picture of brokers and partitions goes on growing old."""
+        """Emit events that did not come from a broker, and set `is_decided`.
+
+        The state of brokers and partitions is not marked as fresh.
+        """
         self.state.sink(events)
         self.is_decided.set()
 
     def _reason(self) -> str:
-        """Why nobody knows, in one sentence."""
+        """Return a message that explains why the controller is unknown."""
         refusals = list(self._refusals.values())
         denied = next((r for r in refusals if isinstance(r, _FINAL)), None)
         if denied is not None:

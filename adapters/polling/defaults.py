@@ -1,4 +1,4 @@
-"""What the brokers' files say of topics, for those who get everything else from the metadata log."""
+"""Polls the topic defaults in the brokers' config files, which the metadata log does not contain."""
 
 from __future__ import annotations
 
@@ -13,11 +13,14 @@ from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 PERIOD_S: Final = 600.0
 SEARCH_PERIOD_S: Final = 1.0
 ASKED: Final = 3
-"""Brokers that are tried; their files ought to say the same."""
+"""The number of brokers to try. Their config files should agree."""
 
 
 class DefaultsPoller(Poller):
-    """Asked of the broker that answers us, as topics' settings are when they are polled."""
+    """A poller for the topic defaults in a broker's config file.
+
+    It prefers the broker that is already connected, as the poll of topic configs does.
+    """
 
     what = "settings in brokers' files"
 
@@ -26,6 +29,7 @@ class DefaultsPoller(Poller):
         self._are_told = False
 
     def on_failure(self, error: AdapterError) -> None:
+        """Report a failed poll. After an authorization error, retry only at the long interval."""
         self._are_told = isinstance(error, AuthorizationError)
         super().on_failure(error)
 
@@ -33,6 +37,7 @@ class DefaultsPoller(Poller):
         return PERIOD_S if self._are_told else SEARCH_PERIOD_S
 
     async def ask(self) -> None:
+        """Fetch and store the defaults from the first broker that responds. Raises AdapterError if none does."""
         await self.state.is_oriented.wait()
         error: AdapterError = NoResponseError("no broker is up")
         for broker in self.state.nearest_first(self.state.up)[:ASKED]:

@@ -1,4 +1,4 @@
-"""Room on the disks of brokers, and directories that failed, for who wants no sizes of replicas."""
+"""Polls the free space and failed log directories of brokers, without the sizes of replicas."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ PERIOD_S: Final = 30.0
 
 
 class DisksPoller(Poller):
-    """Who may not know it, or asks a server that does not tell, has no fault: the disks were not looked at."""
+    """A poller for disk space and failed log directories.
+
+    A missing permission or an unsupported request is not a fault: the disks are simply not checked.
+    """
 
     what = "disks"
 
@@ -27,6 +30,7 @@ class DisksPoller(Poller):
         await asyncio.gather(*map(self._ask_one, self.state.up))
 
     async def _ask_one(self, broker: int) -> None:
+        """Describe and report one broker's log directories, ignoring errors."""
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
         try:
             told = await describe_log_dirs(link, {})

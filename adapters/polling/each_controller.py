@@ -1,6 +1,6 @@
-"""What each controller says itself, while the quorum is not well: the leader that told of all may be the one gone.
+"""Queries each controller separately while the quorum is unhealthy, since the leader may be the one that is down.
 
-As long as a leader tells that all are up with its log, nobody else is asked, and nothing is sent.
+Nothing is sent while a leader reports that all voters are caught up.
 """
 
 from __future__ import annotations
@@ -33,13 +33,13 @@ from ktui.adapters.polling.poller import Poller, PollState
 
 PERIOD_S: Final = 1.0
 ANSWER_S: Final = 1.0
-"""Time for a controller to answer from memory."""
+"""The timeout for a request, which a controller serves from memory."""
 LOOK_UP_AGAIN_S: Final = 10.0
 SILENT: Final = "no response"
 
 
 class EachControllerPoller(Poller):
-    """Asked while there is no leader, or one that lacks a voter; and once more when all is well again."""
+    """A poller that queries every controller while there is no leader or a voter lags, and once after recovery."""
 
     what = "each controller"
     is_vital = True
@@ -50,12 +50,12 @@ class EachControllerPoller(Poller):
         self._has_leader = True
         self._is_wanted = asyncio.Event()
         self._voters: dict[int, Address | None] = {}
-        """By the word of the last leader."""
+        """The voters' addresses by ID, as reported by the last leader."""
         self._others: Sequence[Address] = ()
-        """Of which only the address is known."""
+        """The addresses of controllers whose ID is unknown."""
         self._looked_up_at = -LOOK_UP_AGAIN_S
         self._heard_at: dict[int | str | None, float] = {}
-        """When the leader, or we, heard of each last, in seconds since the epoch."""
+        """When the leader or ktui last heard from each controller, in seconds since the epoch."""
         self._log_ends: dict[int | str | None, int] = {}
         self._told: tuple[AskedController, ...] = ()
 
@@ -63,7 +63,7 @@ class EachControllerPoller(Poller):
         return PERIOD_S
 
     def learn(self, answer: QuorumResponse | None) -> None:
-        """What the leader says of all; None: there is no leader."""
+        """Update the voters from a DescribeQuorum response (None if there is no leader), and start polling if needed."""
         was_troubled, self._has_leader = self.is_troubled, answer is not None
         self.is_troubled = answer is None or _lacks_somebody(answer.quorum)
         if answer is not None:
@@ -74,6 +74,7 @@ class EachControllerPoller(Poller):
             self.hurry()
 
     def _take(self, answer: QuorumResponse) -> None:
+        """Store each voter's address, log end offset and last contact time from the leader's response."""
         now, quorum = time.time(), answer.quorum
         told = {voter.id: _address(answer, voter.id) for voter in quorum.voters}
         self._voters = {voter: address or self._voters.get(voter) for voter, address in told.items()}
@@ -86,6 +87,7 @@ class EachControllerPoller(Poller):
                 self._heard_at[voter.id] = now - voter.caught_up_age_s
 
     async def ask(self) -> None:
+        """Wait until the quorum is unhealthy, then query all controllers and report the results if they changed."""
         await self._is_wanted.wait()
         if not self.is_troubled:
             self._is_wanted.clear()
@@ -99,7 +101,7 @@ class EachControllerPoller(Poller):
             self.state.sink([ControllersAsked(self.state.stamp(), told)])
 
     async def _look_up(self) -> None:
-        """The settings of a broker tell where they are; those that the user named count where none does."""
+        """Look up the controllers' addresses in a broker's configuration, falling back to those that the user named."""
         now = time.monotonic()
         if now - self._looked_up_at < LOOK_UP_AGAIN_S:
             return
@@ -117,7 +119,7 @@ class EachControllerPoller(Poller):
             self._voters = dict(await self._registered())
 
     async def _registered(self) -> Mapping[int, Address]:
-        """By id, from any that answers."""
+        """Return the registered controllers' addresses by ID, from the first controller that lists them."""
         for address in self._others:
             try:
                 if found := await controllers_by_id(self._link(address)):
@@ -127,9 +129,11 @@ class EachControllerPoller(Poller):
         return {}
 
     def _link(self, address: Address) -> Link:
+        """Return a link to the controller at `address`."""
         return self.state.controllers.link(address, Lane.READ, timeout_s=ANSWER_S, is_urgent=True)
 
     async def _ask_one(self, controller: int | None, address: Address | None) -> AskedController:
+        """Query one controller for the leader that it knows, and return the result or the reason for the failure."""
         if address is None:
             return AskedController(controller, None, None, reason="its address is unknown")
         place = str(address)
@@ -142,7 +146,7 @@ class EachControllerPoller(Poller):
         return self._remembered(asked)
 
     def _remembered(self, asked: AskedController) -> AskedController:
-        """With what was known of it before."""
+        """Return the result with the time since which it has held and the controller's last known log end offset."""
         now, known = time.time(), asked.address if asked.id is None else asked.id
         before = next((one for one in self._told if (one.id, one.address) == (asked.id, asked.address)), None)
         if before is not None and before.answers is asked.answers:
@@ -158,7 +162,10 @@ class EachControllerPoller(Poller):
 
 
 def is_there(error: AdapterError) -> bool | None:
-    """Whether somebody answers, and be it with a refusal; None: what fails is the way there."""
+    """Return whether an error shows that the node responds, even with a rejection.
+
+    Return None if the failure is in the path to the node: the tunnel, DNS, or an address of another cluster.
+    """
     if isinstance(error, WayFailed | ClusterMismatch):
         return None
     if isinstance(error, ConnectFailed) and error.step is ConnectStep.NAME:
@@ -169,15 +176,17 @@ def is_there(error: AdapterError) -> bool | None:
 
 
 def why(error: AdapterError) -> str:
-    """Without the address, which is told beside it."""
+    """Return the reason for an error without the address, which is shown separately."""
     if isinstance(error, ConnectFailed):
         return SILENT if error.is_silent else error.reason
     return SILENT if isinstance(error, NoResponseError) else str(error)
 
 
 def _lacks_somebody(quorum: Quorum) -> bool:
+    """Return whether any follower in the quorum is not caught up."""
     return any(voter.id != quorum.leader_id and not is_caught_up(voter) for voter in quorum.voters)
 
 
 def _address(answer: QuorumResponse, controller: int) -> Address | None:
+    """Return the address of a controller's first listener in the response, or None if it has none."""
     return next(iter(answer.listeners.get(controller, {}).values()), None)

@@ -29,7 +29,10 @@ TIMEOUT_S: Final = 5.0
 
 
 class EligibleLeadersPoller(Poller):
-    """Describes about one page of partitions per round, starting with the topics that have waited longest."""
+    """A poller for the eligible leader replicas of unhealthy topics.
+
+    Each poll describes about one page of partitions, starting with the topics that have waited longest.
+    """
 
     what = "eligible leaders"
 
@@ -38,13 +41,14 @@ class EligibleLeadersPoller(Poller):
         self._snapshot = snapshot
         self._known: CandidatesByTopic = {}
         self._described: dict[str, tuple[float, bytes]] = {}
-        """By topic: when it was last described, and its partition table at that time."""
+        """The time when each topic was last described, and its partition table at that time."""
         self._scanned: tuple[TopicMap | None, Mapping[str, Topic]] = (None, {})
 
     def period_s(self) -> float:
         return PERIOD_S
 
     async def ask(self) -> None:
+        """Describe the affected topics that are due, and report their leader candidates if they changed."""
         if self.state.mode is Mode.ZOOKEEPER:
             return
         affected = self._affected_topics()
@@ -57,6 +61,7 @@ class EligibleLeadersPoller(Poller):
             self.state.sink([EligibleLeadersObserved(self.state.stamp(), known)])
 
     def _affected_topics(self) -> Mapping[str, Topic]:
+        """Return the topics whose next leader may come from outside the ISR, by name. The result is cached."""
         topics = self._snapshot().topics
         if topics is not self._scanned[0]:
             chunks = (chunk for chunk in topics.chunks if chunk.health.troubled)
@@ -65,7 +70,10 @@ class EligibleLeadersPoller(Poller):
         return self._scanned[1]
 
     def _due(self, affected: Mapping[str, Topic]) -> list[Topic]:
+        """Return about one page of the affected topics that need describing, starting with the stalest."""
+
         def described_at(topic: Topic) -> float:
+            """Return when a topic was last described, or -inf if it never was or has changed since."""
             at, table = self._described.get(topic.name, (-inf, b""))
             return at if table == topic.table else -inf
 
@@ -79,6 +87,7 @@ class EligibleLeadersPoller(Poller):
         return due
 
     async def _describe(self, topics: list[Topic]) -> CandidatesByTopic:
+        """Describe the topics, and return their leader candidates by topic and partition."""
         link = self.state.any_broker(Lane.BULK, timeout_s=TIMEOUT_S)
         try:
             described = await describe_partitions_of(link, [topic.name for topic in topics])

@@ -1,6 +1,7 @@
-"""The question that takes longest, asked before the modules are loaded that read its answer.
+"""Sends the slow Metadata request for all topics before the modules that decode its response are imported.
 
-A broker needs a third of a second to tell of two hundred thousand partitions, and Python as long to load the rest.
+A broker needs a third of a second to describe 200,000 partitions, and Python needs about as long for the
+imports.
 """
 
 from __future__ import annotations
@@ -17,21 +18,24 @@ from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 
 PATIENCE_S: Final = 0.1
-"""Who takes longer to connect is waited for by those who need the answer."""
+"""The longest wait for the connection here. Any further waiting is left to the code that needs the response."""
 FIRST_WHOLE_S: Final = 30.0
-"""Time for the first full answer: nobody knows how large the cluster is."""
+"""The timeout for the first full Metadata response, when the cluster's size is still unknown."""
 
 
 @dataclass(frozen=True, slots=True)
 class HeadStart:
-    """Connections, and the question about all topics that is under way on them."""
+    """A connection pool, and the Metadata request for all topics that is already in flight on it."""
 
     pool: BrokerPool
     topics: asyncio.Task[RawMetadata]
 
 
 async def head_start(target: ConnectionConfig) -> HeadStart | None:
-    """Ask; None where another source tells of the topics. ConfigError for files that cannot be used."""
+    """Start a Metadata request for all topics, or return None if another source provides the topics.
+
+    Raises ConfigError if a configured file cannot be used.
+    """
     if target.live_log or not target.bootstrap_servers:
         return None
     pool = verified_pool(target)
@@ -46,12 +50,13 @@ async def head_start(target: ConnectionConfig) -> HeadStart | None:
 
 
 def _look_at_failure(topics: asyncio.Task[RawMetadata]) -> None:
-    """Nobody may be there any more who waits for it, and asyncio would write that down."""
+    """Retrieve the task's exception, so that asyncio does not log it if the task is never awaited."""
     if not topics.cancelled():
         topics.exception()
 
 
 async def _ask(link: Link, is_connected: asyncio.Event) -> RawMetadata:
+    """Connect, set `is_connected`, and return the raw Metadata response for all topics."""
     await link.versions()
-    is_connected.set()  # the question is on its way before anybody who waits for this goes on
+    is_connected.set()  # The request is sent before any waiter resumes.
     return await fetch_metadata(link, None)

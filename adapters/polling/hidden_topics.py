@@ -1,6 +1,7 @@
-"""Topics that are there and may not be described: Kafka leaves them out of its answers, and says nothing.
+"""Detects topics that exist but that the principal may not describe. Kafka silently omits them from Metadata.
 
-By name it answers that a right is missing, also where no such topic is; brokers' disks say which there are.
+A request by name returns an authorization error whether or not the topic exists, so the names come from the
+brokers' log directories.
 """
 
 from __future__ import annotations
@@ -22,12 +23,12 @@ from ktui.adapters.polling.poller import QUICK_S, PollState
 
 LOOK_S: Final = 10.0
 SMALL_BYTES: Final = 100_000
-"""Of an answer about all topics. Disks with more are not asked for this alone."""
+"""The Metadata response size from which log directories are not described just to count hidden topics."""
 LARGE_DISKS_S: Final = 10.0
-"""Time for their answer where they are asked all the same."""
+"""The timeout for describing a large cluster's log directories when they are needed anyway."""
 NAMES_AT_ONCE: Final = 2_000
 _NO_TOPIC: Final = "__cluster_metadata"
-"""It has a directory, but Metadata never lists it."""
+"""The metadata log has a directory, but Metadata never lists it as a topic."""
 _RIGHT: Final = "needs Describe on Topic"
 _MAYBE_MORE: Final = "needs Describe on Cluster to check for hidden topics"
 
@@ -53,38 +54,45 @@ async def sort_missing(link: Callable[[], Link], names: Collection[str]) -> Miss
 
 
 def hidden_count(hidden: int, *, is_any: bool) -> str:
-    """Name the missing permission and the number of hidden topics. `is_any`: some topic is visible."""
+    """Return a message with the missing permission and the number of hidden topics.
+
+    `is_any` is whether any topic is visible.
+    """
     noun = "topic" if hidden == 1 else "topics"
     more = f"{hidden:,} more {noun}" if is_any else f"{hidden:,} hidden {noun}"
     return f"{_RIGHT} for {more}"
 
 
 class HiddenTopics:
-    """What we know of topics that we may not describe; reported as a fault, with their number."""
+    """A tracker of the topics that the principal may not describe. It reports their number as a fault."""
 
     def __init__(self, state: PollState, *, asks_disks: bool = False) -> None:
-        """`asks_disks`: nobody else asks for them."""
+        """Create the tracker. Set `asks_disks` if no other poller describes the log directories."""
         self.names: set[str] = set()
         self.counts_at_any_size = False
-        """For a command that must not miss any; the disks of a large cluster are asked once then."""
+        """Whether to describe the log directories once even on a large cluster, for commands that must miss no topic.
+        """
         self._state = state
         self._asks_disks = asks_disks
         self._looked_at = -inf
         self._was_any: bool | None = None
         self._failures: dict[int, AdapterError] = {}
-        """By broker, why it did not list its replicas in the current count."""
+        """The error of each broker that did not list its replicas in the current count."""
 
     async def sort_out(self, names: Collection[str]) -> MissingNames:
-        """Whether topics are gone or only hidden, by asking for them; AdapterError leaves that open."""
+        """Request topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
         return await sort_missing(lambda: self._state.any_broker(Lane.READ), names)
 
     async def look(self, told: Collection[str], answer_bytes: int) -> None:
-        """Count those that disks name and no answer does; `told` are the names that answers have told."""
+        """Count and report the topics that are on disk but not in Metadata, unless they were counted recently.
+
+        `told` has the names of the visible topics, and `answer_bytes` is the size of the Metadata response.
+        """
         now, is_any = monotonic(), bool(told)
         if is_any is self._was_any and now - self._looked_at < LOOK_S:
             return
         self._was_any, self._looked_at = is_any, now
-        with suppress(TimeoutError):  # topics may be told before it is known whom to ask for disks
+        with suppress(TimeoutError):  # Topics may arrive before the brokers are known.
             async with asyncio.timeout(QUICK_S):
                 await self._state.is_oriented.wait()
         is_large = answer_bytes >= SMALL_BYTES
@@ -97,7 +105,7 @@ class HiddenTopics:
         except AuthorizationError:
             self._tell(is_any, None)
         except AdapterError:
-            return  # who answers nothing now is told elsewhere
+            return  # Other pollers report unresponsive brokers.
         else:
             if not self.names and (gap := self._gap()) is not None:
                 self._tell(is_any, None, gap)
@@ -105,9 +113,10 @@ class HiddenTopics:
                 self._tell(is_any, len(self.names) if may_ask or self._state.may_see_disks else None)
 
     def _gap(self) -> str | None:
-        """Explain why a count of zero proves nothing.
+        """Return why a count of zero hidden topics is inconclusive, or None if it can be trusted.
 
-        Unless every topic matters, one broker's listing is enough: a silent broker is reported as a fault of its own.
+        Unless every topic matters, one broker's listing is enough: a silent broker is reported as a fault of
+        its own.
         """
         failures = self._failures
         if not self.counts_at_any_size:
@@ -119,18 +128,19 @@ class HiddenTopics:
         )
 
     async def look_again(self, told: Collection[str], answer_bytes: int) -> None:
-        """Count again at once, if we counted before: disks may have answered or refused since."""
+        """Repeat an earlier count now, because the log directories may have been described or denied since."""
         if self._was_any is not None:
             self._looked_at = -inf
             await self.look(told, answer_bytes)
 
     async def _find(self, told: Collection[str], *, may_ask: bool) -> None:
+        """Update `names` with the topics that are on disk and confirmed to be hidden."""
         untold = await unlisted_names(await self._names_on_disk(may_ask=may_ask), told)
         self.names &= untold
         self.names.update((await self.sort_out(untold - self.names)).hidden)
 
     async def _note_disks(self) -> None:
-        """Ask the brokers that have not told theirs yet. AuthorizationError."""
+        """Fetch and cache the topic names on disk for the brokers that have none cached. Raises AuthorizationError."""
         unknown = [broker for broker in self._state.up if broker not in self._state.on_disk]
         answers = await asyncio.gather(*(self._ask_disks(broker, LARGE_DISKS_S) for broker in unknown))
         self._state.on_disk |= {
@@ -138,7 +148,10 @@ class HiddenTopics:
         }
 
     async def _names_on_disk(self, *, may_ask: bool) -> list[Collection[str]]:
-        """By broker, of those that told it to somebody else before, or tell it now. AuthorizationError."""
+        """Return the topic names on each broker's disks from the cache, fetching missing ones if `may_query` is set.
+
+        Raises AuthorizationError.
+        """
         up, known = self._state.up, self._state.on_disk
         if may_ask:
             unknown = [broker for broker in up if broker not in known]
@@ -147,6 +160,10 @@ class HiddenTopics:
         return [known.get(broker, ()) for broker in up]
 
     async def _ask_disks(self, broker: int, timeout_s: float = QUICK_S) -> Collection[str]:
+        """Return the topic names in a broker's log directories, or record the error and return nothing.
+
+        Raises AuthorizationError.
+        """
         link = self._state.pool.link(broker, Lane.BULK, timeout_s=timeout_s)
         try:
             return (await describe_log_dirs(link)).replica_bytes.keys()
@@ -157,7 +174,10 @@ class HiddenTopics:
             return ()
 
     def _tell(self, is_any: bool, hidden: int | None, gap: str | None = None) -> None:
-        """Report the count. None is unknown, because of `gap` or else for lack of a permission."""
+        """Set or clear the fault about hidden topics.
+
+        A count of None is unknown, either for the reason `gap` or for lack of a permission.
+        """
         where, other = (HIDDEN, NONE_TOLD) if is_any else (NONE_TOLD, HIDDEN)
         self._state.works(*other)
         if hidden:

@@ -1,4 +1,4 @@
-"""Puts into events what was learned of topics, in the order in which it happened as far as the nodes tell."""
+"""Turns topic changes into events, in the order in which their znodes were written."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from ktui.adapters.zookeeper.fault_report import SourceReport, stamp
 from ktui.adapters.zookeeper.topics.topic_store import ReadOutcome
 
 SLICES: Final = 32
-"""Events that one answer is told in at most: each has one instant, and a storm brings thousands of topics."""
+"""The limit of events per response. Each event has one timestamp, and a burst can change thousands of topics."""
 
 
 class TopicTeller:
-    """Used by the follower of the topics."""
+    """A reporter that emits `TopicsReplaced` events for the topics follower."""
 
     def __init__(self, report: SourceReport) -> None:
         self._report = report
@@ -22,7 +22,7 @@ class TopicTeller:
 
     @property
     def is_complete(self) -> bool:
-        """Whether every topic of the cluster has been told of."""
+        """Return whether every topic of the cluster has been reported. Setting it for the first time emits an event."""
         return self._is_complete
 
     @is_complete.setter
@@ -32,13 +32,16 @@ class TopicTeller:
             self._report.tell(TopicsReplaced(stamp(), (), is_complete=True))
 
     def tell(self, changed: Collection[TopicState] = (), removed: Collection[str] = ()) -> None:
-        """Topics as they are now, and names that are gone; when that happened is not known."""
+        """Emit an event for changed and removed topics, without the time of the change."""
         if changed or removed:
             event = TopicsReplaced(stamp(), list(changed), list(removed), is_complete=self._is_complete)
             self._report.tell(event)
 
     def tell_of(self, outcome: ReadOutcome) -> None:
-        """What an answer brought. What is told for the first time did not happen just now."""
+        """Emit events for the topics that a response changed, stamped with their write times.
+
+        Events of the initial load have no write time, because those topics did not just change.
+        """
         changed = outcome.changed
         if not self._is_complete:
             self.tell(changed)

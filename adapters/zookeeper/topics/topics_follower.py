@@ -1,6 +1,6 @@
-"""Follows the topics: by one watch on their whole tree where the server has such watches, else by reading again.
+"""Follows all topics with one recursive watch, or by polling on servers that have no such watches.
 
-A watch tells paths only. What changed is collected for a moment and read in bulk, whatever else is under way.
+A watch reports only paths. Changed paths are collected briefly and read in bulk, even during a full read.
 """
 
 from __future__ import annotations
@@ -28,29 +28,33 @@ from ktui.adapters.zookeeper.topics.topic_store import TopicStore
 from ktui.adapters.zookeeper.topics.topic_teller import TopicTeller
 
 REST: Final = 9.0
-"""Pause after a question, in durations of that question: a long round takes a tenth of one core of a server."""
+"""The pause after each request, as a multiple of its duration. A long full read uses a tenth of a server core."""
 HURRIED_REST: Final = 1.0
 HURRY_S: Final = 5.0
-"""After the brokers or the controller changed, leaders move for a while."""
+"""How long pauses stay short after the brokers or the controller changed, since leaders move for a while."""
 LOOK_NODES: Final = 2_000
-"""Most that is read besides the round for the topics on screen."""
+"""The limit of znodes in each extra read of the visible topics."""
 UNSETTLED_S: Final = 0.25
 UNSETTLED_TIMES: Final = 20
 STEP_S: Final = 0.005
-"""Longest the loop is held by decoding."""
+"""The longest time that decoding blocks the event loop."""
 GATHER_S: Final = 0.05
-"""At least so far apart are two looks at what the watch told of."""
+"""The minimum interval between two reads of the paths that the watch reported."""
 BURST_S: Final = 0.01
-"""What one transaction of the controller changed is read together."""
+"""The minimum delay before a read, so that the changes of one controller transaction are read together."""
 SAFETY_S: Final = 300.0
-"""With a watch everything is still read again this often, slowly."""
+"""The interval between slow full reads when a recursive watch is set."""
 JITTER_S: Final = 0.3
-"""After a break consoles do not all read everything at the same moment."""
+"""The longest random delay after a reconnect, so that consoles do not all reload at the same time."""
 AT_ONCE: Final = 400
 
 
 class TopicsFollower:
-    """Used by one task; `path_changed`, `hurry`, `refresh` and `looked` are set from others of the same loop."""
+    """A follower that keeps all topics and partition states up to date and reports their changes.
+
+    One task runs it. Other tasks on the same event loop may use `path_changed`, `hurry`, `refresh` and
+    `looked`.
+    """
 
     def __init__(
         self,
@@ -59,13 +63,17 @@ class TopicsFollower:
         on_whole: Callable[[], None],
         members_read: Callable[[], Awaitable[None]],
     ) -> None:
-        """`members_read`: waits for what happened to brokers, so that it is told before what came of it."""
+        """Create the follower.
+
+        `on_whole` is called after each full read. `members_read` waits for pending broker changes, so that they
+        are reported before their effects on partitions.
+        """
         self._report = report
         self.period_s = period_s
         self._on_whole = on_whole
         self._members_read = members_read
         self.whole = asyncio.Event()
-        """Everything has been read once."""
+        """Set once all topics have been read."""
         self._store = TopicStore()
         self._teller = TopicTeller(report)
         self._wake = asyncio.Event()
@@ -73,22 +81,23 @@ class TopicsFollower:
         self._changed = ChangedTopics()
         self._changes_read_at = -math.inf
         self._is_behind = False
-        """Whether more has changed than is read at once: then nothing is waited for."""
+        """Whether more has changed than one batch can read. The next batch is then read without delay."""
         self._is_told = False
-        """Whether a watch stands on the tree."""
+        """Whether a recursive watch is set on the topics."""
         self._round: Iterator[NodesQuestion] | None = None
         self._round_at = self._looked_at = -math.inf
         self._hurry_until = 0.0
         self._is_first_round = True
         self._unsettled: dict[str, int] = {}
         self.looked: Collection[str] = ()
+        """The visible topics, which are polled with priority."""
         self.cluster_id: str | None = None
-        """Known before anything is told; None where it may not be read."""
+        """The cluster ID, which is read before anything is reported, or None if it cannot be read."""
         self._birth: tuple[int, bytes] | None = None
-        """Of the cluster: the transaction that made its id, and the id."""
+        """The czxid and data of `/cluster/id`, which identify this incarnation of the cluster."""
 
     def path_changed(self, path: str) -> None:
-        """A watch fired."""
+        """Schedule a read if the watch that fired concerns topics, partition states or pending deletions."""
         if path in (TOPICS, DELETE_TOPICS):
             self._lists.add(path)
             self._wake.set()
@@ -96,13 +105,16 @@ class TopicsFollower:
             self._wake.set()
 
     def hurry(self) -> None:
-        """Something happened that moves leaders: read everything now, and with short pauses for a while."""
+        """Start a full read and shorten the pauses for a while, because leaders are about to move.
+
+        This does nothing if a recursive watch is set.
+        """
         if not self._is_told:
             self._hurry_until = time.monotonic() + HURRY_S
             self.refresh()
 
     def refresh(self) -> None:
-        """Read everything now."""
+        """Schedule an immediate read of all topics."""
         self._round_at = -math.inf
         self._round = None
         self._is_first_round = True
@@ -110,7 +122,7 @@ class TopicsFollower:
         self._wake.set()
 
     async def follow(self, session: ZkSession) -> None:
-        """Read everything, then what changes. Ends with NoResponseError when the connection breaks."""
+        """Read all topics, then follow their changes. Raises NoResponseError when the connection breaks."""
         await self.read_cluster_id(session)
         self._is_told = await session.watch_tree(TOPICS)
         self.refresh()
@@ -129,7 +141,8 @@ class TopicsFollower:
                 await self._read_changed(session, pipe)
                 await self._read_looked(pipe)
                 pause = await self._read_on(session, pipe)
-                if pause and not self._changed:  # what a watch told of while all was read is still to be read
+                # Changes that were signalled during a full read still have to be read.
+                if pause and not self._changed:
                     await self._rest(pause)
         finally:
             await pipe.close()
@@ -143,9 +156,10 @@ class TopicsFollower:
             self._birth = self._birth if node is None else (node.czxid, node.data)
             self.cluster_id = None if node is None else cluster_id_of(node.data)
 
-    # -- the lists --------------------------------------------------------------------------------------
+    # -- topic lists ------------------------------------------------------------------------------------
 
     async def _read_lists(self, session: ZkSession, pipe: Pipe) -> None:
+        """Read the topic list and the pending deletions if they are stale, and report the changes."""
         if TOPICS in self._lists:
             self._lists.discard(TOPICS)
             names = await self._children(session, TOPICS, "topics", watch=not self._is_told)
@@ -159,6 +173,7 @@ class TopicsFollower:
             self._teller.tell(self._store.mark_deleting(deleting or ()))
 
     async def _children(self, session: ZkSession, path: str, what: str, *, watch: bool) -> list[str] | None:
+        """Return a znode's children, or None if it is missing or hidden, and set or clear the named fault."""
         try:
             names = await session.children(path, watch=watch)
         except AuthorizationError as error:
@@ -171,6 +186,7 @@ class TopicsFollower:
         return names
 
     async def _add(self, session: ZkSession, pipe: Pipe, names: list[str]) -> None:
+        """Read the znodes and partition states of new topics, and add them to the store."""
         async with aclosing(own_nodes(session, names)) as pieces:
             async for some, answer, is_last in pieces:
                 pause_at = time.monotonic() + STEP_S
@@ -186,14 +202,16 @@ class TopicsFollower:
             self._lists.add(DELETE_TOPICS)
 
     def _remove(self, names: Collection[str]) -> None:
+        """Remove deleted topics from the store and report them."""
         self._store.remove(names)
         self._teller.tell((), names)
 
-    # -- what the watch told of -------------------------------------------------------------------------
+    # -- watch events -----------------------------------------------------------------------------------
 
     async def _read_changed(self, session: ZkSession, pipe: Pipe) -> None:
+        """Read one batch of the topics and partition states that the watch reported as changed."""
         if self._is_first_round or not self._changed:
-            return  # while everything is read at once, most of it is on its way already
+            return  # During an unpaced full read, most changes have been requested already.
         if not self._is_behind:
             await asyncio.sleep(max(BURST_S, self._changes_read_at + GATHER_S - time.monotonic()))
         await self._members_read()
@@ -208,10 +226,10 @@ class TopicsFollower:
         if self._is_behind:
             self._wake.set()
 
-    # -- the states -------------------------------------------------------------------------------------
+    # -- partition states -------------------------------------------------------------------------------
 
     async def _read_on(self, session: ZkSession, pipe: Pipe) -> float:
-        """Ask the next question of the round; gives the pause until the next one."""
+        """Send the next request of the periodic full read, and return the seconds to pause before continuing."""
         now = time.monotonic()
         period_s = SAFETY_S if self._is_told else self.period_s
         if self._round is None:
@@ -236,6 +254,7 @@ class TopicsFollower:
         return (time.monotonic() - now) * (HURRIED_REST if is_hurried else REST)
 
     def _end_round(self) -> None:
+        """Mark the full read as finished, report unreadable topics and notify the waiters."""
         self._round = None
         self._is_first_round = False
         self._tell_unreadable()
@@ -245,10 +264,11 @@ class TopicsFollower:
         self._on_whole()
 
     def _tell_unreadable(self) -> None:
+        """Set or clear the fault that lists unreadable topic znodes."""
         self._report.fault("topic nodes", listed(self._store.unreadable, "topic nodes"))
 
     async def _read_looked(self, pipe: Pipe) -> None:
-        """The topics on screen and those that are just being made, in the pauses of a long round."""
+        """Read the visible topics and those being created, if due, between the requests of a long full read."""
         now = time.monotonic()
         due = self._side_period_s()
         if due is None or now < self._looked_at + due:
@@ -262,6 +282,7 @@ class TopicsFollower:
         await self._take_all(pipe)
 
     def _side_period_s(self) -> float | None:
+        """Return the interval between extra reads of visible and new topics, or None if none are needed."""
         if self._is_told:
             return None
         if any(left > 0 for left in self._unsettled.values()):
@@ -269,6 +290,7 @@ class TopicsFollower:
         return self.period_s if self.looked and self._round is not None else None
 
     async def _ask(self, pipe: Pipe, question: NodesQuestion) -> None:
+        """Send a request through the pipeline, first applying the oldest response if the pipeline is full."""
         if pipe.is_full:
             self._take(*await pipe.answer())
         for record, rows, with_node in question.spans:
@@ -277,10 +299,12 @@ class TopicsFollower:
         await pipe.ask(question)
 
     async def _take_all(self, pipe: Pipe) -> None:
+        """Wait for all in-flight responses and apply them."""
         while len(pipe):
             self._take(*await pipe.answer())
 
     def _take(self, question: NodesQuestion, answer: bytes) -> None:
+        """Apply a response to the store, report the changes and schedule any follow-up reads."""
         outcome = self._store.take(question, answer)
         for record, _, _ in question.spans:
             if record.name in outcome.unsettled:
@@ -298,6 +322,7 @@ class TopicsFollower:
                 self._lists.add(TOPICS)
 
     async def _rest(self, pause: float) -> None:
+        """Sleep for `pause` seconds, or until woken or until the priority topics are due."""
         side_period_s = self._side_period_s()
         try:
             async with asyncio.timeout(pause if side_period_s is None else min(pause, side_period_s)):
@@ -306,16 +331,21 @@ class TopicsFollower:
             pass
 
 
-# The own nodes of topics, piece by piece: the next piece is under way while one is worked on.
+# Batched reads of topic znodes. The next batch is in flight while the current one is processed.
 class NodesPiece(NamedTuple):
+    """A batch of topic names with the raw response that contains their znodes."""
+
     names: Sequence[str]
     answer: bytes
-    """One node for each name, in the form of a MultiRead's answer."""
+    """A multiRead response with one znode for each name."""
     is_last: bool
 
 
 async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[NodesPiece, None]:
-    """In the order of the names. NoResponseError when the connection breaks."""
+    """Yield the znodes of the named topics in order, in batches, prefetching the next batch.
+
+    Raises NoResponseError if the connection breaks.
+    """
     starts = range(0, len(names), AT_ONCE)
     pieces = [names[start : start + AT_ONCE] for start in starts]
     ahead: asyncio.Task[bytes] | None = None
@@ -324,7 +354,7 @@ async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[
             asked = ahead or asyncio.create_task(_read(session, some))
             is_last = number + 1 == len(pieces)
             ahead = None if is_last else asyncio.create_task(_read(session, pieces[number + 1]))
-            await asyncio.sleep(0)  # it is sent before this piece is worked on
+            await asyncio.sleep(0)  # Send the prefetch before this batch is processed.
             yield NodesPiece(some, await asked, is_last)
     finally:
         if ahead is not None:
@@ -333,4 +363,5 @@ async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[
 
 
 async def _read(session: ZkSession, names: Sequence[str]) -> bytes:
+    """Read the znodes of the named topics, and return the raw multiRead response."""
     return await session.read_many([f"{TOPICS}/{name}" for name in names])
