@@ -52,7 +52,7 @@ class AdvertisedPoller(Poller):
         with suppress(TimeoutError):
             async with asyncio.timeout(QUICK_S):
                 await self._versions.first_round.wait()
-        self._has_probed = self._is_in_doubt()
+        self._has_probed = self._needs_probe()
         if not self._has_probed:
             return
         brokers = sorted(self.state.up)
@@ -64,13 +64,13 @@ class AdvertisedPoller(Poller):
         except ExceptionGroup as group:
             # `MismatchPoller` reports addresses that lead to another cluster.
             are_foreign = all(isinstance(error, ClusterMismatch) for error in group.exceptions)
-            if self._is_in_doubt() and not are_foreign:
-                raise AdapterError(self._reason(brokers, group.exceptions[0])) from None
+            if self._needs_probe() and not are_foreign:
+                raise AdapterError(self._unreachable_message(brokers, group.exceptions[0])) from None
         else:
             if self.state.troubled(self.what):
                 self._versions.hurry()
 
-    def _is_in_doubt(self) -> bool:
+    def _needs_probe(self) -> bool:
         """Return whether only the bootstrap connection works. A complete outage is reported by `BrokersPoller`."""
         return bool(self.state.up) and self._bootstrap_error() is None and not self._versions.reaches_any
 
@@ -79,9 +79,11 @@ class AdvertisedPoller(Poller):
         connection = await self.state.pool.open(broker, timeout_s=self.state.target.timeout_s)
         connection.abort()
 
-    def _reason(self, brokers: list[int], error: Exception) -> str:
+    def _unreachable_message(self, brokers: list[int], error: Exception) -> str:
         """Return the fault message that names the first broker's unreachable address and the error."""
         address = self.state.pool.address_of(brokers[0])
-        why = f"{error.step}: {error.reason}" if isinstance(error, ConnectFailed) else str(error)
-        others = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""
-        return f"broker {brokers[0]} advertises {address}, which is not reachable from here ({why}){others}"
+        detail = f"{error.step}: {error.reason}" if isinstance(error, ConnectFailed) else str(error)
+        suffix = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""
+        return (
+            f"broker {brokers[0]} advertises {address}, which is not reachable from here ({detail}){suffix}"
+        )

@@ -52,11 +52,11 @@ class BrokersPoller(Poller):
         """Create the poller. `on_change` is called when the brokers change, with whether any were known before."""
         super().__init__(state)
         self._on_change = on_change
-        self._answering: dict[int, bool] = {}
+        self._responding: dict[int, bool] = {}
         self._dead: frozenset[int] = frozenset()
         """Brokers that refuse connections but are still listed as active, because no controller can fence them."""
         self._no_quorum_at = 0.0
-        self._is_in_doubt = False
+        self._last_request_failed = False
         """Whether the last broker that was queried failed to respond."""
         self.last_error: AdapterError | None = None
 
@@ -75,23 +75,25 @@ class BrokersPoller(Poller):
     async def ask(self) -> None:
         """Fetch and report the broker list, then probe the fenced brokers and those that may be dead."""
         try:
-            answer = await self._described()
+            response = await self._describe_cluster()
         except ClusterMismatch:
             if not (self.state.follows_replacement and self.switch_to_replacement()):
                 raise
-            answer = await self._described()
-        self._check(answer.cluster_id)
-        self.state.cluster_id = answer.cluster_id
+            response = await self._describe_cluster()
+        self._check_cluster_id(response.cluster_id)
+        self.state.cluster_id = response.cluster_id
         self.last_error = None
         self.state.forget(self.what, ())
-        self.state.pool.learn({b.id: Address(b.host, b.port) for b in answer.brokers})
-        self._tell(answer)
-        fenced = [b.id for b in answer.brokers if b.is_fenced]
-        before = (self._answering, self._dead)
-        self._answering = dict(zip(fenced, await asyncio.gather(*map(self._answers, fenced)), strict=True))
-        self._dead = await self._find_dead([b.id for b in answer.brokers if not b.is_fenced])
-        if before != (self._answering, self._dead):
-            self._tell(answer)
+        self.state.pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.brokers})
+        self._report_brokers(response)
+        fenced = [broker.id for broker in response.brokers if broker.is_fenced]
+        before = (self._responding, self._dead)
+        self._responding = dict(
+            zip(fenced, await asyncio.gather(*map(self._is_responding, fenced)), strict=True)
+        )
+        self._dead = await self._find_dead([broker.id for broker in response.brokers if not broker.is_fenced])
+        if before != (self._responding, self._dead):
+            self._report_brokers(response)
 
     async def _find_dead(self, active: Collection[int]) -> frozenset[int]:
         """Return the brokers that are listed as active but refuse connections, during and shortly after a
@@ -116,7 +118,7 @@ class BrokersPoller(Poller):
             if isinstance(error, ConnectFailed) and error.is_refused
         )
 
-    def _replacement(self) -> str | None:
+    def _replacement_cluster_id(self) -> str | None:
         """Return the id of the cluster that has taken over a bootstrap address, unless the user expects an id.
 
         An address that never led to this cluster is misconfigured, and its cluster is no replacement.
@@ -131,7 +133,7 @@ class BrokersPoller(Poller):
 
     def switch_to_replacement(self) -> bool:
         """Connect to the replacement cluster from now on. Return False if there is none."""
-        identity, cluster_id = self.state.pool.identity, self._replacement()
+        identity, cluster_id = self.state.pool.identity, self._replacement_cluster_id()
         if identity is None or cluster_id is None:
             return False
         successor = identity.replaced_by(cluster_id)
@@ -139,62 +141,62 @@ class BrokersPoller(Poller):
             pool.switch_cluster(successor)
         return True
 
-    async def _described(self) -> ClusterDescription:
+    async def _describe_cluster(self) -> ClusterDescription:
         """Describe the cluster through the broker that responded last.
 
         After a failure, query several brokers at once and use the first response, since only one broker may be
         hung.
         """
         links: list[Link] = [self.state.any_broker(timeout_s=QUICK_S)]
-        if self._is_in_doubt:
+        if self._last_request_failed:
             known = random.sample(list(self.state.brokers), min(ASKED_AT_ONCE, len(self.state.brokers)))
             links += [self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S) for broker in known]
-        self._is_in_doubt = True
-        attempts = [partial(self._describe, link) for link in links]
+        self._last_request_failed = True
+        attempts = [partial(self._describe_on_link, link) for link in links]
         try:
-            answer = await first_success(attempts, AdapterError, stagger_s=0, discard=lambda _: None)
+            response = await first_success(attempts, AdapterError, stagger_s=0, discard=lambda _: None)
         except ExceptionGroup as group:
             raise group.exceptions[0] from None
-        self._is_in_doubt = False
-        return answer
+        self._last_request_failed = False
+        return response
 
-    async def _describe(self, link: Link) -> ClusterDescription:
+    async def _describe_on_link(self, link: Link) -> ClusterDescription:
         """Describe the cluster on one link. Raises NoResponseError if the broker is still starting and lists no
         brokers.
         """
-        answer = await describe_cluster(link)
-        if not answer.brokers and self.state.mode is not Mode.KRAFT:
+        response = await describe_cluster(link)
+        if not response.brokers and self.state.mode is not Mode.KRAFT:
             raise NoResponseError("the broker is still starting")  # KAFKA-7924
-        return answer
+        return response
 
-    def _check(self, cluster_id: str | None) -> None:
+    def _check_cluster_id(self, cluster_id: str | None) -> None:
         """Raise WrongCluster if the user expects a different cluster ID."""
         expected = self.state.target.expect_cluster_id
         if expected is not None and cluster_id != expected:
             raise WrongCluster(f"this is cluster {cluster_id}, but --expect-cluster-id requires {expected}")
 
-    def _tell(self, answer: ClusterDescription) -> None:
+    def _report_brokers(self, response: ClusterDescription) -> None:
         """Store the described brokers and emit events for them and for the cluster ID."""
-        brokers = {b.id: self._broker(b) for b in answer.brokers}
+        brokers = {broker.id: self._to_broker(broker) for broker in response.brokers}
         before, self.state.brokers = self.state.brokers, brokers
         self.state.orient()
         stamp = self.state.stamp()
         self.state.tell(
-            ClusterIdentified(stamp, answer.cluster_id, None),
-            BrokersChanged(stamp, list(brokers.values()), is_whole=answer.tells_fenced),
+            ClusterIdentified(stamp, response.cluster_id, None),
+            BrokersChanged(stamp, list(brokers.values()), is_whole=response.tells_fenced),
         )
         if brokers != before:
             self._on_change(bool(before))
 
-    def _broker(self, described: DescribedBroker) -> Broker:
+    def _to_broker(self, described: DescribedBroker) -> Broker:
         """Convert a described broker to a `Broker` that is up, fenced or missing according to the probes."""
         state = BrokerState.MISSING if described.id in self._dead else BrokerState.UP
         if described.is_fenced:
-            is_answering = self._answering.get(described.id, False)
-            state = BrokerState.FENCED if is_answering else BrokerState.MISSING
+            is_responding = self._responding.get(described.id, False)
+            state = BrokerState.FENCED if is_responding else BrokerState.MISSING
         return Broker(described.id, described.host, described.port, described.rack, state)
 
-    async def _answers(self, broker_id: int) -> bool:
+    async def _is_responding(self, broker_id: int) -> bool:
         """Return whether a broker responds to a probe."""
         return await self._probe(broker_id) is None
 

@@ -26,16 +26,24 @@ class CertificatesPoller(Poller):
         pools = (self.state.pool, self.state.controllers)
         for pool in pools:
             pool.renew_certificate()
-        shown = {str(address): life for pool in pools for address, life in pool.certificates().items()}
-        own = self.state.pool.own_certificate
-        if own is not None:
-            shown[OWN_CERTIFICATE] = own
-        ending = {where: life for where, life in shown.items() if life.is_nearly_over(now)}
-        for where, life in ending.items():
+        certificates = {
+            str(address): validity for pool in pools for address, validity in pool.certificates().items()
+        }
+        client_certificate = self.state.pool.own_certificate
+        if client_certificate is not None:
+            certificates[OWN_CERTIFICATE] = client_certificate
+        expiring = {
+            location: validity for location, validity in certificates.items() if validity.is_nearly_over(now)
+        }
+        for location, validity in expiring.items():
             self.state.failed(
-                self.what, where, life.sentence(now), until=life.ends, is_urgent=life.is_almost_over(now)
+                self.what,
+                location,
+                validity.sentence(now),
+                until=validity.ends,
+                is_urgent=validity.is_almost_over(now),
             )
-        self.state.forget(self.what, ending)
+        self.state.forget(self.what, expiring)
 
 
 __getattr__ = old_names_of(__name__)

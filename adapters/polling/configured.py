@@ -13,7 +13,7 @@ from ktui.adapters.polling.poller import QUICK_S, PollState
 
 _VOTERS: Final = "controller.quorum.voters"
 _BOOTSTRAP: Final = "controller.quorum.bootstrap.servers"
-_ASKED: Final = 3
+_MAX_BROKERS_TRIED: Final = 3
 """The number of brokers that are queried for their configuration."""
 
 
@@ -31,7 +31,7 @@ class Configured(NamedTuple):
 async def configured_controllers(state: PollState) -> Configured:
     """Read the controllers' addresses from a broker's configuration. Raises AdapterError if no broker reports any."""
     error: AdapterError = NoResponseError("no broker reports the controllers' addresses")
-    for broker in _brokers(state):
+    for broker in _candidate_brokers(state):
         link = state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
         try:
             values = await describe_broker_configs(link, broker, keys=(_VOTERS, _BOOTSTRAP))
@@ -39,29 +39,31 @@ async def configured_controllers(state: PollState) -> Configured:
             error = failure
             continue
         texts = {name: value.value or "" for name, value in values.items()}
-        found = Configured(voters_in(texts.get(_VOTERS, "")), _addresses_in(texts.get(_BOOTSTRAP, "")))
+        found = Configured(
+            voters_in(texts.get(_VOTERS, "")), _parse_addresses_or_empty(texts.get(_BOOTSTRAP, ""))
+        )
         if found.by_id or found.others:
             return found
     raise error
 
 
-def _brokers(state: PollState) -> Iterator[int]:
+def _candidate_brokers(state: PollState) -> Iterator[int]:
     """Yield the first few brokers that are up, starting with the one that is already connected."""
-    yield from state.nearest_first(state.up)[:_ASKED]
+    yield from state.nearest_first(state.up)[:_MAX_BROKERS_TRIED]
 
 
 def voters_in(text: str) -> dict[int, Address]:
     """Parse `1@host:port,2@host:port` into addresses by node ID, skipping malformed entries."""
-    found: dict[int, Address] = {}
+    voters: dict[int, Address] = {}
     for part in text.split(","):
         node, at, address = part.strip().partition("@")
-        parsed = _addresses_in(address) if at and node.isdecimal() else ()
+        parsed = _parse_addresses_or_empty(address) if at and node.isdecimal() else ()
         if parsed:
-            found[int(node)] = parsed[0]
-    return found
+            voters[int(node)] = parsed[0]
+    return voters
 
 
-def _addresses_in(text: str) -> tuple[Address, ...]:
+def _parse_addresses_or_empty(text: str) -> tuple[Address, ...]:
     """Parse a comma-separated address list, or return an empty tuple if it is blank or invalid."""
     try:
         return parse_addresses(text, _BOOTSTRAP) if text.strip() else ()

@@ -50,7 +50,7 @@ LOOK_UP_AGAIN_S: Final = 10.0
 WITNESSES: Final = 3
 """The number of brokers that are queried at once."""
 
-_FINAL: Final = (AuthorizationError, NotSupported)
+_PERMANENT_ERRORS: Final = (AuthorizationError, NotSupported)
 """The errors that a retry cannot fix."""
 _ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
@@ -70,7 +70,7 @@ class ControllerPoller(Poller):
     is_vital = True
 
     def __init__(
-        self, state: PollState, on_quorum: Callable[[QuorumResponse | None], None] = lambda answer: None
+        self, state: PollState, on_quorum: Callable[[QuorumResponse | None], None] = lambda response: None
     ) -> None:
         """Create the poller. `on_quorum` is called with each response from the leader, or None while there is
         no leader.
@@ -86,20 +86,20 @@ class ControllerPoller(Poller):
         self.foreign: dict[Address, str] = {}
         """An error message for each controller that the user named and that belongs to another cluster."""
         self._last: QuorumResponse | None = None
-        self._last_of: str | None = None
+        self._last_cluster_id: str | None = None
         """The cluster ID that brokers were reporting when the last response arrived."""
         self._last_metadata: RawMetadata | None = None
         self.is_decided = asyncio.Event()
         """Set once the controller, or the reason why it is unknown, has been reported."""
-        self._favourite: ControllerNode | None = None
-        self._answered_at = time.monotonic()
+        self._preferred_node: ControllerNode | None = None
+        self._responded_at = time.monotonic()
         self._pending: dict[ControllerNode, asyncio.Task[QuorumResponse]] = {}
-        self._refusals: dict[ControllerNode, AdapterError] = {}
+        self._errors: dict[ControllerNode, AdapterError] = {}
         self._rounds = 0
         self._direct_tried_at: dict[Address, float] = {}
 
     def period_s(self) -> float:
-        is_searching = self.state.mode is Mode.KRAFT and self._favourite is None
+        is_searching = self.state.mode is Mode.KRAFT and self._preferred_node is None
         return SEARCH_PERIOD_S if is_searching else PERIOD_S
 
     async def keep_asking(self) -> None:
@@ -118,13 +118,13 @@ class ControllerPoller(Poller):
         await self.state.is_oriented.wait()
         if self.state.mode is Mode.UNKNOWN:
             reason = "the brokers do not report whether the cluster uses KRaft or ZooKeeper"
-            self._conclude(ControllerChanged(self.state.stamp(), None, reason))
+            self._emit_without_refresh(ControllerChanged(self.state.stamp(), None, reason))
         elif self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
-            await self._ask_metadata()
+            await self._poll_metadata()
         else:
-            await self._ask_quorum()
+            await self._poll_quorum()
 
-    async def _ask_metadata(self) -> None:
+    async def _poll_metadata(self) -> None:
         """Read the controller ID from a Metadata response, and report it if the response changed."""
         raw = await fetch_metadata(self.state.any_broker(), [])
         if raw == self._last_metadata:
@@ -136,13 +136,13 @@ class ControllerPoller(Poller):
         self.state.is_controller_told.set()
         stamp = self.state.stamp()
         if controller_id is None:
-            self._tell(
+            self._emit_from_broker(
                 ControllerChanged(stamp, None, "no controller: the brokers report none", is_absent=True)
             )
         else:
-            self._tell(ControllerChanged(stamp, Controller(controller_id, None, "metadata")))
+            self._emit_from_broker(ControllerChanged(stamp, Controller(controller_id, None, "metadata")))
 
-    async def _check_named(self) -> None:
+    async def _check_named_controllers(self) -> None:
         """Check that the named controllers belong to the brokers' cluster. Repeat it only for those that do not."""
         expected, now = self.state.expected_cluster_id, time.monotonic()
         named = [
@@ -150,17 +150,19 @@ class ControllerPoller(Poller):
         ]
         if expected is None or not named:
             return
-        for address, found in zip(named, await asyncio.gather(*map(self._cluster_of, named)), strict=True):
+        for address, found in zip(
+            named, await asyncio.gather(*map(self._fetch_cluster_id, named)), strict=True
+        ):
             if found not in (None, expected):
-                sentence = f"this controller belongs to cluster {found}, not {expected}; check --bootstrap-controller"
-                self.foreign[address] = sentence
-                self.state.failed("controllers", str(address), sentence)
+                message = f"this controller belongs to cluster {found}, not {expected}; check --bootstrap-controller"
+                self.foreign[address] = message
+                self.state.failed("controllers", str(address), message)
             elif found == expected and address in self.foreign:
                 del self.foreign[address]
                 self.state.works("controllers", str(address))
             self._check_at[address] = now + RECHECK_PERIOD_S if address in self.foreign else inf
 
-    async def _cluster_of(self, address: Address) -> str | None:
+    async def _fetch_cluster_id(self, address: Address) -> str | None:
         """Return the cluster ID of the controller at `address`, or None if the request fails."""
         link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
         try:
@@ -170,47 +172,47 @@ class ControllerPoller(Poller):
         except AdapterError:
             return None
 
-    async def _ask_quorum(self) -> None:
+    async def _poll_quorum(self) -> None:
         """Describe the quorum through the preferred node, and search the other nodes if that fails."""
-        await self._check_named()
-        if self._favourite is not None:
+        await self._check_named_controllers()
+        if self._preferred_node is not None:
             # At a slow pace no request was sent for a long time, which must not count as a failure to respond.
-            self._answered_at = max(self._answered_at, time.monotonic() - PERIOD_S)
+            self._responded_at = max(self._responded_at, time.monotonic() - PERIOD_S)
             try:
-                self._take(await self._describe(self._favourite), self._favourite)
+                self._apply_response(await self._describe_quorum(self._preferred_node), self._preferred_node)
             except AdapterError as error:
-                self._refusals[self._favourite] = error
-                self._favourite = None
+                self._errors[self._preferred_node] = error
+                self._preferred_node = None
             else:
                 return
-        await self._search()
+        await self._search_for_leader()
 
-    async def _search(self) -> None:
+    async def _search_for_leader(self) -> None:
         """Query every candidate node that has no pending request, and apply the first valid response.
 
         Report the controller as unknown if access is denied or no node has responded for too long.
         """
-        for node in self._witnesses():
+        for node in self._next_candidates():
             if node not in self._pending:
-                self._pending[node] = asyncio.create_task(self._describe(node))
+                self._pending[node] = asyncio.create_task(self._describe_quorum(node))
         if self._pending:
-            await self._wait_for_one()
+            await self._wait_for_first_response()
         for node, task in list(self._pending.items()):
             if not task.done():
                 continue
             del self._pending[node]
             try:
-                self._take(task.result(), node)
+                self._apply_response(task.result(), node)
             except AdapterError as error:
-                self._refusals[node] = error
+                self._errors[node] = error
             else:
                 break
-        if self._favourite is None and self._pending:
-            await self._look_up()
-        if self._favourite is None and (self._is_denied() or self._has_waited()):
-            self._give_up()
+        if self._preferred_node is None and self._pending:
+            await self._look_up_controllers()
+        if self._preferred_node is None and (self._is_denied() or self._has_timed_out()):
+            self._report_unknown_controller()
 
-    async def _look_up(self) -> None:
+    async def _look_up_controllers(self) -> None:
         """Look up more controller addresses in a broker's configuration, if no response has listed any.
 
         Brokers hold the request while the leader that they know is hung. The lookup also helps if the user
@@ -223,39 +225,45 @@ class ControllerPoller(Poller):
         with suppress(AdapterError):
             found = await configured_controllers(self.state)
             self._configured = (*found.by_id.values(), *found.others)
-            self._answered_at = time.monotonic()  # Give the new controllers time to respond too.
+            self._responded_at = time.monotonic()  # Give the new controllers time to respond too.
 
-    async def _wait_for_one(self) -> None:
+    async def _wait_for_first_response(self) -> None:
         """Wait until one pending request succeeds, all of them fail, or `ROUND_S` passes."""
-        until = time.monotonic() + ROUND_S
+        deadline = time.monotonic() + ROUND_S
         waiting = set(self._pending.values())
-        while waiting and (left := until - time.monotonic()) > 0:
-            done, waiting = await asyncio.wait(waiting, timeout=left, return_when=asyncio.FIRST_COMPLETED)
+        while waiting and (remaining_s := deadline - time.monotonic()) > 0:
+            done, waiting = await asyncio.wait(
+                waiting, timeout=remaining_s, return_when=asyncio.FIRST_COMPLETED
+            )
             if any(task.exception() is None for task in done):
                 return
 
     def _is_denied(self) -> bool:
         """Return whether all requests have finished and at least one failed with a permanent error."""
-        return not self._pending and any(isinstance(each, _FINAL) for each in self._refusals.values())
+        return not self._pending and any(
+            isinstance(error, _PERMANENT_ERRORS) for error in self._errors.values()
+        )
 
-    def _has_waited(self) -> bool:
+    def _has_timed_out(self) -> bool:
         """Return whether no valid response has arrived for longer than `PATIENCE_S`."""
-        return time.monotonic() - self._answered_at > PATIENCE_S
+        return time.monotonic() - self._responded_at > PATIENCE_S
 
-    def _witnesses(self) -> list[ControllerNode]:
+    def _next_candidates(self) -> list[ControllerNode]:
         """Return the nodes to query: all known controllers, and a few brokers that rotate with each call."""
-        named = [each for each in self.state.target.bootstrap_controllers if each not in self.foreign]
+        named = [
+            address for address in self.state.target.bootstrap_controllers if address not in self.foreign
+        ]
         controllers = [*named, *self._endpoints.values(), *self._configured]
         up = self.state.up
         shift = self._rounds % len(up) if up else 0
         self._rounds += 1
         return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:WITNESSES]]
 
-    async def _describe(self, node: ControllerNode) -> QuorumResponse:
+    async def _describe_quorum(self, node: ControllerNode) -> QuorumResponse:
         """Send DescribeQuorum directly to a controller's address, or to a broker that forwards it."""
         if isinstance(node, Address):
             return await self._describe_directly(node)
-        timeout_s = QUICK_S if node == self._favourite else FORWARDED_S
+        timeout_s = QUICK_S if node == self._preferred_node else FORWARDED_S
         return await describe_quorum(self.state.pool.link(node, Lane.FORWARD, timeout_s=timeout_s))
 
     async def _describe_directly(self, address: Address) -> QuorumResponse:
@@ -265,7 +273,7 @@ class ControllerPoller(Poller):
         """
         link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
         try:
-            answer = await describe_quorum(link)
+            response = await describe_quorum(link)
         except ClusterMismatch as mismatch:
             self.state.failed(_ADDRESS_FAULT, str(address), mismatch.reason)
             raise
@@ -273,77 +281,83 @@ class ControllerPoller(Poller):
             self.state.works(_ADDRESS_FAULT, str(address))
             raise
         self.state.works(_ADDRESS_FAULT, str(address))
-        return answer
+        return response
 
-    def _take(self, answer: QuorumResponse, node: ControllerNode) -> None:
+    def _apply_response(self, response: QuorumResponse, node: ControllerNode) -> None:
         """Report the leader and quorum in a response, and prefer `node` for the next poll.
 
         Raises RequestError if the leader epoch is older than the last one seen.
         """
-        last = self._last if self._last_of == self.state.cluster_id else None
-        if last is not None and answer.quorum.leader_epoch < last.quorum.leader_epoch:
+        last = self._last if self._last_cluster_id == self.state.cluster_id else None
+        if last is not None and response.quorum.leader_epoch < last.quorum.leader_epoch:
             raise RequestError(74, "FENCED_LEADER_EPOCH", "reported an outdated leader epoch")
-        self._last, self._last_of, self._favourite = answer, self.state.cluster_id, node
+        self._last, self._last_cluster_id, self._preferred_node = response, self.state.cluster_id, node
         self.state.has_no_quorum = False
-        self._on_quorum(answer)
-        self._answered_at = time.monotonic()
-        self._refusals.clear()
+        self._on_quorum(response)
+        self._responded_at = time.monotonic()
+        self._errors.clear()
         self._cancel_pending()
-        told = {
-            node_id: next(iter(by_name.values())) for node_id, by_name in answer.listeners.items() if by_name
+        endpoints = {
+            node_id: next(iter(by_name.values()))
+            for node_id, by_name in response.listeners.items()
+            if by_name
         }
-        self._endpoints = told or self._endpoints
-        self._prefer_direct(answer)
-        leader = answer.quorum.leader_id
+        self._endpoints = endpoints or self._endpoints
+        self._prefer_direct(response)
+        leader = response.quorum.leader_id
         endpoint = self._endpoints.get(leader)
         self.state.forget(_ADDRESS_FAULT, [str(endpoint)])  # only the leader's address is tried again
         controller = Controller(
-            leader, answer.quorum.leader_epoch, "quorum", str(endpoint) if endpoint else None
+            leader, response.quorum.leader_epoch, "quorum", str(endpoint) if endpoint else None
         )
         stamp = self.state.stamp()
-        events = ControllerChanged(stamp, controller), QuorumObserved(stamp, answer.quorum)
+        events = ControllerChanged(stamp, controller), QuorumObserved(stamp, response.quorum)
         if isinstance(node, Address):
-            self._conclude(*events)  # A controller's response says nothing about brokers and partitions.
+            self._emit_without_refresh(
+                *events
+            )  # A controller's response says nothing about brokers and partitions.
         else:
-            self._tell(*events)
+            self._emit_from_broker(*events)
 
-    def _prefer_direct(self, answer: QuorumResponse) -> None:
+    def _prefer_direct(self, response: QuorumResponse) -> None:
         """Try to query the leader directly, so that no broker has to forward later requests if it is reachable."""
-        endpoint = self._endpoints.get(answer.quorum.leader_id)
-        if endpoint is None or endpoint == self._favourite:
+        endpoint = self._endpoints.get(response.quorum.leader_id)
+        if endpoint is None or endpoint == self._preferred_node:
             return
         now = time.monotonic()
         if now - self._direct_tried_at.get(endpoint, -DIRECT_AGAIN_S) >= DIRECT_AGAIN_S:
             self._direct_tried_at[endpoint] = now
-            task = self._pending[endpoint] = asyncio.create_task(self._describe(endpoint))
-            task.add_done_callback(lambda done: self._adopt(endpoint, done))
+            task = self._pending[endpoint] = asyncio.create_task(self._describe_quorum(endpoint))
+            task.add_done_callback(lambda done: self._finish_direct_attempt(endpoint, done))
 
-    def _adopt(self, endpoint: Address, task: asyncio.Task[QuorumResponse]) -> None:
+    def _finish_direct_attempt(self, endpoint: Address, task: asyncio.Task[QuorumResponse]) -> None:
         """Make `endpoint` the preferred node if the direct request to it succeeded."""
         if self._pending.get(endpoint) is task:
             del self._pending[endpoint]
         if task.cancelled():
             return
-        if task.exception() is None and self._favourite is not None:
-            self._favourite = endpoint
+        if task.exception() is None and self._preferred_node is not None:
+            self._preferred_node = endpoint
 
-    def _give_up(self) -> None:
+    def _report_unknown_controller(self) -> None:
         """Report that the controller and the quorum are unknown, with the reason."""
         stamp = self.state.stamp()
-        reason = self._reason()
+        reason = self._unknown_reason()
         is_absent = self.state.has_no_quorum = reason == NO_LEADER
         if reason in (NO_LEADER, NOBODY):
             self._on_quorum(None)
         if reason == NOBODY:
             self._last = None  # The cluster may come back recreated, with epochs starting at 1.
-        self._conclude(ControllerChanged(stamp, None, reason, is_absent), QuorumObserved(stamp, None))
+        self._emit_without_refresh(
+            ControllerChanged(stamp, None, reason, is_absent), QuorumObserved(stamp, None)
+        )
 
-    def _tell(self, *events: ClusterEvent) -> None:
+    def _emit_from_broker(self, *events: ClusterEvent) -> None:
         """Emit events from a broker's response, which marks the cluster state as fresh, and set `is_decided`."""
         self.state.tell(*events)
         self.is_decided.set()
 
-    def _conclude(self, *events: ClusterEvent) -> None:
+    def _emit_without_refresh(self, *events: ClusterEvent) -> None:
         """Emit events that did not come from a broker, and set `is_decided`.
 
         The state of brokers and partitions is not marked as fresh.
@@ -351,13 +365,13 @@ class ControllerPoller(Poller):
         self.state.sink(events)
         self.is_decided.set()
 
-    def _reason(self) -> str:
+    def _unknown_reason(self) -> str:
         """Return a message that explains why the controller is unknown."""
-        refusals = list(self._refusals.values())
-        denied = next((r for r in refusals if isinstance(r, _FINAL)), None)
+        errors = list(self._errors.values())
+        denied = next((error for error in errors if isinstance(error, _PERMANENT_ERRORS)), None)
         if denied is not None:
             return "needs Describe on Cluster" if isinstance(denied, AuthorizationError) else str(denied)
-        reached = [r for r in refusals if not isinstance(r, ConnectFailed)]
+        reached = [error for error in errors if not isinstance(error, ConnectFailed)]
         if reached or self._pending:
             return NO_LEADER
         return NOBODY

@@ -26,15 +26,15 @@ class DefaultsPoller(Poller):
 
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
-        self._are_told = False
+        self._is_settled = False
 
     def on_failure(self, error: AdapterError) -> None:
         """Report a failed poll. After an authorization error, retry only at the long interval."""
-        self._are_told = isinstance(error, AuthorizationError)
+        self._is_settled = isinstance(error, AuthorizationError)
         super().on_failure(error)
 
     def period_s(self) -> float:
-        return PERIOD_S if self._are_told else SEARCH_PERIOD_S
+        return PERIOD_S if self._is_settled else SEARCH_PERIOD_S
 
     async def ask(self) -> None:
         """Fetch and store the defaults from the first broker that responds. Raises AdapterError if none does."""
@@ -44,7 +44,7 @@ class DefaultsPoller(Poller):
             link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
             try:
                 self.state.log.defaults = await describe_broker_defaults(link, broker)
-                self._are_told = True
+                self._is_settled = True
             except AdapterError as failure:
                 error = failure
             else:

@@ -27,13 +27,13 @@ class DisksPoller(Poller):
 
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
-        await asyncio.gather(*map(self._ask_one, self.state.up))
+        await asyncio.gather(*map(self._poll_broker, self.state.up))
 
-    async def _ask_one(self, broker: int) -> None:
+    async def _poll_broker(self, broker: int) -> None:
         """Describe and report one broker's log directories, ignoring errors."""
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
         try:
-            told = await describe_log_dirs(link, {})
+            response = await describe_log_dirs(link, {})
         except AdapterError:
             return
-        self.state.tell(LogDirsObserved(self.state.stamp(), broker, told.directories, {}))
+        self.state.tell(LogDirsObserved(self.state.stamp(), broker, response.directories, {}))

@@ -48,10 +48,10 @@ class EachControllerPoller(Poller):
         super().__init__(state)
         self.is_troubled = False
         self._has_leader = True
-        self._is_wanted = asyncio.Event()
+        self._is_needed = asyncio.Event()
         self._voters: dict[int, Address | None] = {}
         """The voters' addresses by ID, as reported by the last leader."""
-        self._others: Sequence[Address] = ()
+        self._unidentified: Sequence[Address] = ()
         """The addresses of controllers whose ID is unknown."""
         self._looked_up_at = -LOOK_UP_AGAIN_S
         self._heard_at: dict[int | str | None, float] = {}
@@ -65,19 +65,19 @@ class EachControllerPoller(Poller):
     def learn(self, answer: QuorumResponse | None) -> None:
         """Update the voters from a DescribeQuorum response (None if there is no leader), and start polling if needed."""
         was_troubled, self._has_leader = self.is_troubled, answer is not None
-        self.is_troubled = answer is None or _lacks_somebody(answer.quorum)
+        self.is_troubled = answer is None or _has_lagging_voter(answer.quorum)
         if answer is not None:
-            self._take(answer)
+            self._update_voters(answer)
         if self.is_troubled:
-            self._is_wanted.set()
+            self._is_needed.set()
         if self.is_troubled is not was_troubled:
             self.hurry()
 
-    def _take(self, answer: QuorumResponse) -> None:
+    def _update_voters(self, response: QuorumResponse) -> None:
         """Store each voter's address, log end offset and last contact time from the leader's response."""
-        now, quorum = time.time(), answer.quorum
-        told = {voter.id: _address(answer, voter.id) for voter in quorum.voters}
-        self._voters = {voter: address or self._voters.get(voter) for voter, address in told.items()}
+        now, quorum = time.time(), response.quorum
+        addresses = {voter.id: _controller_address(response, voter.id) for voter in quorum.voters}
+        self._voters = {voter: address or self._voters.get(voter) for voter, address in addresses.items()}
         for voter in quorum.voters:
             if voter.log_end_offset is not None:
                 self._log_ends[voter.id] = voter.log_end_offset
@@ -88,19 +88,19 @@ class EachControllerPoller(Poller):
 
     async def ask(self) -> None:
         """Wait until the quorum is unhealthy, then query all controllers and report the results if they changed."""
-        await self._is_wanted.wait()
+        await self._is_needed.wait()
         if not self.is_troubled:
-            self._is_wanted.clear()
+            self._is_needed.clear()
         if None in self._voters.values() or not self._voters:
-            await self._look_up()
-        others = [] if self._voters else sorted(self._others, key=str)
-        asked = [*sorted(self._voters.items()), *((None, address) for address in others)]
-        told = tuple(await asyncio.gather(*(self._ask_one(*each) for each in asked)))
-        if told != self._told:
-            self._told = told
-            self.state.sink([ControllersAsked(self.state.stamp(), told)])
+            await self._look_up_addresses()
+        unidentified = [] if self._voters else sorted(self._unidentified, key=str)
+        targets = [*sorted(self._voters.items()), *((None, address) for address in unidentified)]
+        results = tuple(await asyncio.gather(*(self._query_controller(*target) for target in targets)))
+        if results != self._told:
+            self._told = results
+            self.state.sink([ControllersAsked(self.state.stamp(), results)])
 
-    async def _look_up(self) -> None:
+    async def _look_up_addresses(self) -> None:
         """Look up the controllers' addresses in a broker's configuration, falling back to those that the user named."""
         now = time.monotonic()
         if now - self._looked_up_at < LOOK_UP_AGAIN_S:
@@ -110,17 +110,17 @@ class EachControllerPoller(Poller):
         try:
             found = await configured_controllers(self.state)
         except AdapterError:
-            self._others = named
+            self._unidentified = named
         else:
             missing = self._voters or dict.fromkeys(found.by_id)
             self._voters = {voter: address or found.by_id.get(voter) for voter, address in missing.items()}
-            self._others = found.others or named
+            self._unidentified = found.others or named
         if not self._voters:
-            self._voters = dict(await self._registered())
+            self._voters = dict(await self._fetch_registered_controllers())
 
-    async def _registered(self) -> Mapping[int, Address]:
+    async def _fetch_registered_controllers(self) -> Mapping[int, Address]:
         """Return the registered controllers' addresses by ID, from the first controller that lists them."""
-        for address in self._others:
+        for address in self._unidentified:
             try:
                 if found := await controllers_by_id(self._link(address)):
                     return found
@@ -132,33 +132,42 @@ class EachControllerPoller(Poller):
         """Return a link to the controller at `address`."""
         return self.state.controllers.link(address, Lane.READ, timeout_s=ANSWER_S, is_urgent=True)
 
-    async def _ask_one(self, controller: int | None, address: Address | None) -> AskedController:
+    async def _query_controller(self, controller: int | None, address: Address | None) -> AskedController:
         """Query one controller for the leader that it knows, and return the result or the reason for the failure."""
         if address is None:
             return AskedController(controller, None, None, reason="its address is unknown")
-        place = str(address)
+        address_text = str(address)
         try:
             leader = await known_leader(self._link(address), cluster_id=self.state.expected_cluster_id)
         except AdapterError as error:
-            asked = AskedController(controller, place, is_there(error), reason=why(error))
+            result = AskedController(controller, address_text, is_there(error), reason=why(error))
         else:
-            asked = AskedController(controller, place, True, leader_id=leader.id, epoch=leader.epoch)
-        return self._remembered(asked)
+            result = AskedController(controller, address_text, True, leader_id=leader.id, epoch=leader.epoch)
+        return self._with_history(result)
 
-    def _remembered(self, asked: AskedController) -> AskedController:
+    def _with_history(self, result: AskedController) -> AskedController:
         """Return the result with the time since which it has held and the controller's last known log end offset."""
-        now, known = time.time(), asked.address if asked.id is None else asked.id
-        before = next((one for one in self._told if (one.id, one.address) == (asked.id, asked.address)), None)
-        if before is not None and before.answers is asked.answers:
+        now, key = time.time(), result.address if result.id is None else result.id
+        before = next(
+            (
+                previous
+                for previous in self._told
+                if (previous.id, previous.address) == (result.id, result.address)
+            ),
+            None,
+        )
+        if before is not None and before.answers is result.answers:
             since = before.since
-        elif asked.answers:
+        elif result.answers:
             since = None if before is None else now
         else:
-            since = self._heard_at.get(known)
-        if asked.answers:
-            self._heard_at[known] = now
-        is_told_by_leader = asked.answers and self._has_leader
-        return replace(asked, since=since, log_end=None if is_told_by_leader else self._log_ends.get(known))
+            since = self._heard_at.get(key)
+        if result.answers:
+            self._heard_at[key] = now
+        is_reported_by_leader = result.answers and self._has_leader
+        return replace(
+            result, since=since, log_end=None if is_reported_by_leader else self._log_ends.get(key)
+        )
 
 
 def is_there(error: AdapterError) -> bool | None:
@@ -182,11 +191,11 @@ def why(error: AdapterError) -> str:
     return SILENT if isinstance(error, NoResponseError) else str(error)
 
 
-def _lacks_somebody(quorum: Quorum) -> bool:
+def _has_lagging_voter(quorum: Quorum) -> bool:
     """Return whether any follower in the quorum is not caught up."""
     return any(voter.id != quorum.leader_id and not is_caught_up(voter) for voter in quorum.voters)
 
 
-def _address(answer: QuorumResponse, controller: int) -> Address | None:
+def _controller_address(response: QuorumResponse, controller: int) -> Address | None:
     """Return the address of a controller's first listener in the response, or None if it has none."""
-    return next(iter(answer.listeners.get(controller, {}).values()), None)
+    return next(iter(response.listeners.get(controller, {}).values()), None)

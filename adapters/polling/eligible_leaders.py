@@ -54,8 +54,8 @@ class EligibleLeadersPoller(Poller):
         affected = self._affected_topics()
         self._described = {name: last for name, last in self._described.items() if name in affected}
         known = {name: found for name, found in self._known.items() if name in affected}
-        if due := self._due(affected):
-            known |= await self._describe(due)
+        if due := self._due_topics(affected):
+            known |= await self._fetch_candidates(due)
         if known != self._known:
             self._known = known
             self.state.sink([EligibleLeadersObserved(self.state.stamp(), known)])
@@ -69,13 +69,13 @@ class EligibleLeadersPoller(Poller):
             self._scanned = topics, found
         return self._scanned[1]
 
-    def _due(self, affected: Mapping[str, Topic]) -> list[Topic]:
+    def _due_topics(self, affected: Mapping[str, Topic]) -> list[Topic]:
         """Return about one page of the affected topics that need describing, starting with the stalest."""
 
         def described_at(topic: Topic) -> float:
             """Return when a topic was last described, or -inf if it never was or has changed since."""
-            at, table = self._described.get(topic.name, (-inf, b""))
-            return at if table == topic.table else -inf
+            timestamp, table = self._described.get(topic.name, (-inf, b""))
+            return timestamp if table == topic.table else -inf
 
         due: list[Topic] = []
         partitions, now = 0, time.monotonic()
@@ -86,7 +86,7 @@ class EligibleLeadersPoller(Poller):
             due.append(topic)
         return due
 
-    async def _describe(self, topics: list[Topic]) -> CandidatesByTopic:
+    async def _fetch_candidates(self, topics: list[Topic]) -> CandidatesByTopic:
         """Describe the topics, and return their leader candidates by topic and partition."""
         link = self.state.any_broker(Lane.BULK, timeout_s=TIMEOUT_S)
         try:

@@ -41,21 +41,21 @@ async def head_start(target: ConnectionConfig) -> HeadStart | None:
     pool = verified_pool(target)
     link = pool.bootstrap_link(Lane.WHOLE, timeout_s=max(FIRST_WHOLE_S, target.timeout_s))
     is_connected = asyncio.Event()
-    topics = asyncio.create_task(_ask(link, is_connected))
+    topics = asyncio.create_task(_fetch_all_metadata(link, is_connected))
     waiting = asyncio.create_task(is_connected.wait())
     await asyncio.wait({topics, waiting}, timeout=PATIENCE_S, return_when=asyncio.FIRST_COMPLETED)
     waiting.cancel()
-    topics.add_done_callback(_look_at_failure)
+    topics.add_done_callback(_retrieve_exception)
     return HeadStart(pool, topics)
 
 
-def _look_at_failure(topics: asyncio.Task[RawMetadata]) -> None:
+def _retrieve_exception(topics: asyncio.Task[RawMetadata]) -> None:
     """Retrieve the task's exception, so that asyncio does not log it if the task is never awaited."""
     if not topics.cancelled():
         topics.exception()
 
 
-async def _ask(link: Link, is_connected: asyncio.Event) -> RawMetadata:
+async def _fetch_all_metadata(link: Link, is_connected: asyncio.Event) -> RawMetadata:
     """Connect, set `is_connected`, and return the raw Metadata response for all topics."""
     await link.versions()
     is_connected.set()  # The request is sent before any waiter resumes.

@@ -27,10 +27,10 @@ SMALL_BYTES: Final = 100_000
 LARGE_DISKS_S: Final = 10.0
 """The timeout for describing a large cluster's log directories when they are needed anyway."""
 NAMES_AT_ONCE: Final = 2_000
-_NO_TOPIC: Final = "__cluster_metadata"
+_METADATA_LOG_NAME: Final = "__cluster_metadata"
 """The metadata log has a directory, but Metadata never lists it as a topic."""
-_RIGHT: Final = "needs Describe on Topic"
-_MAYBE_MORE: Final = "needs Describe on Cluster to check for hidden topics"
+_NEEDS_DESCRIBE: Final = "needs Describe on Topic"
+_CANNOT_CHECK: Final = "needs Describe on Cluster to check for hidden topics"
 
 
 async def unlisted_names(on_disks: Iterable[Collection[str]], listed: Collection[str]) -> set[str]:
@@ -39,18 +39,18 @@ async def unlisted_names(on_disks: Iterable[Collection[str]], listed: Collection
     for on_disk in on_disks:
         names.update(name for name in on_disk if name not in listed)
         await asyncio.sleep(0)  # a large cluster has half a million such names
-    names.discard(_NO_TOPIC)
+    names.discard(_METADATA_LOG_NAME)
     return names
 
 
 async def sort_missing(link: Callable[[], Link], names: Collection[str]) -> MissingNames:
     """Request these topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
-    found, rest = MissingNames(), sorted(names)
-    for start in range(0, len(rest), NAMES_AT_ONCE):
-        piece = await missing_names(link(), rest[start : start + NAMES_AT_ONCE])
-        found.gone += piece.gone
-        found.hidden += piece.hidden
-    return found
+    result, ordered = MissingNames(), sorted(names)
+    for start in range(0, len(ordered), NAMES_AT_ONCE):
+        batch = await missing_names(link(), ordered[start : start + NAMES_AT_ONCE])
+        result.gone += batch.gone
+        result.hidden += batch.hidden
+    return result
 
 
 def hidden_count(hidden: int, *, is_any: bool) -> str:
@@ -60,7 +60,7 @@ def hidden_count(hidden: int, *, is_any: bool) -> str:
     """
     noun = "topic" if hidden == 1 else "topics"
     more = f"{hidden:,} more {noun}" if is_any else f"{hidden:,} hidden {noun}"
-    return f"{_RIGHT} for {more}"
+    return f"{_NEEDS_DESCRIBE} for {more}"
 
 
 class HiddenTopics:
@@ -73,9 +73,9 @@ class HiddenTopics:
         """Whether to describe the log directories once even on a large cluster, for commands that must miss no topic.
         """
         self._state = state
-        self._asks_disks = asks_disks
-        self._looked_at = -inf
-        self._was_any: bool | None = None
+        self._describes_log_dirs = asks_disks
+        self._checked_at = -inf
+        self._had_visible: bool | None = None
         self._failures: dict[int, AdapterError] = {}
         """The error of each broker that did not list its replicas in the current count."""
 
@@ -88,31 +88,33 @@ class HiddenTopics:
 
         `told` has the names of the visible topics, and `answer_bytes` is the size of the Metadata response.
         """
-        now, is_any = monotonic(), bool(told)
-        if is_any is self._was_any and now - self._looked_at < LOOK_S:
+        now, has_visible = monotonic(), bool(told)
+        if has_visible is self._had_visible and now - self._checked_at < LOOK_S:
             return
-        self._was_any, self._looked_at = is_any, now
+        self._had_visible, self._checked_at = has_visible, now
         with suppress(TimeoutError):  # Topics may arrive before the brokers are known.
             async with asyncio.timeout(QUICK_S):
                 await self._state.is_oriented.wait()
         is_large = answer_bytes >= SMALL_BYTES
-        may_ask = not is_any or (self._asks_disks and not is_large)
+        may_query = not has_visible or (self._describes_log_dirs and not is_large)
         self._failures = {}
         try:
             if is_large and self.counts_at_any_size:
-                await self._note_disks()
-            await self._find(told, may_ask=may_ask)
+                await self._cache_disk_listings()
+            await self._update_names(told, may_query=may_query)
         except AuthorizationError:
-            self._tell(is_any, None)
+            self._report_count(has_visible, None)
         except AdapterError:
             return  # Other pollers report unresponsive brokers.
         else:
-            if not self.names and (gap := self._gap()) is not None:
-                self._tell(is_any, None, gap)
+            if not self.names and (gap := self._incomplete_reason()) is not None:
+                self._report_count(has_visible, None, gap)
             else:
-                self._tell(is_any, len(self.names) if may_ask or self._state.may_see_disks else None)
+                self._report_count(
+                    has_visible, len(self.names) if may_query or self._state.may_see_disks else None
+                )
 
-    def _gap(self) -> str | None:
+    def _incomplete_reason(self) -> str | None:
         """Return why a count of zero hidden topics is inconclusive, or None if it can be trusted.
 
         Unless every topic matters, one broker's listing is enough: a silent broker is reported as a fault of
@@ -120,46 +122,51 @@ class HiddenTopics:
         """
         failures = self._failures
         if not self.counts_at_any_size:
-            failures = {broker: why for broker, why in failures.items() if not isinstance(why, NotSupported)}
+            failures = {
+                broker: error for broker, error in failures.items() if not isinstance(error, NotSupported)
+            }
             if len(failures) < len(self._state.up):
                 return None
         return next(
-            (f"broker {broker} did not list its replicas: {why}" for broker, why in failures.items()), None
+            (f"broker {broker} did not list its replicas: {error}" for broker, error in failures.items()),
+            None,
         )
 
     async def look_again(self, told: Collection[str], answer_bytes: int) -> None:
         """Repeat an earlier count now, because the log directories may have been described or denied since."""
-        if self._was_any is not None:
-            self._looked_at = -inf
+        if self._had_visible is not None:
+            self._checked_at = -inf
             await self.look(told, answer_bytes)
 
-    async def _find(self, told: Collection[str], *, may_ask: bool) -> None:
+    async def _update_names(self, visible: Collection[str], *, may_query: bool) -> None:
         """Update `names` with the topics that are on disk and confirmed to be hidden."""
-        untold = await unlisted_names(await self._names_on_disk(may_ask=may_ask), told)
-        self.names &= untold
-        self.names.update((await self.sort_out(untold - self.names)).hidden)
+        unlisted = await unlisted_names(await self._names_on_disk(may_query=may_query), visible)
+        self.names &= unlisted
+        self.names.update((await self.sort_out(unlisted - self.names)).hidden)
 
-    async def _note_disks(self) -> None:
+    async def _cache_disk_listings(self) -> None:
         """Fetch and cache the topic names on disk for the brokers that have none cached. Raises AuthorizationError."""
         unknown = [broker for broker in self._state.up if broker not in self._state.on_disk]
-        answers = await asyncio.gather(*(self._ask_disks(broker, LARGE_DISKS_S) for broker in unknown))
+        listings = await asyncio.gather(
+            *(self._fetch_disk_listing(broker, LARGE_DISKS_S) for broker in unknown)
+        )
         self._state.on_disk |= {
-            broker: names for broker, names in zip(unknown, answers, strict=True) if names
+            broker: names for broker, names in zip(unknown, listings, strict=True) if names
         }
 
-    async def _names_on_disk(self, *, may_ask: bool) -> list[Collection[str]]:
+    async def _names_on_disk(self, *, may_query: bool) -> list[Collection[str]]:
         """Return the topic names on each broker's disks from the cache, fetching missing ones if `may_query` is set.
 
         Raises AuthorizationError.
         """
         up, known = self._state.up, self._state.on_disk
-        if may_ask:
+        if may_query:
             unknown = [broker for broker in up if broker not in known]
-            answers = await asyncio.gather(*map(self._ask_disks, unknown))
-            known = {**known, **dict(zip(unknown, answers, strict=True))}
+            listings = await asyncio.gather(*map(self._fetch_disk_listing, unknown))
+            known = {**known, **dict(zip(unknown, listings, strict=True))}
         return [known.get(broker, ()) for broker in up]
 
-    async def _ask_disks(self, broker: int, timeout_s: float = QUICK_S) -> Collection[str]:
+    async def _fetch_disk_listing(self, broker: int, timeout_s: float = QUICK_S) -> Collection[str]:
         """Return the topic names in a broker's log directories, or record the error and return nothing.
 
         Raises AuthorizationError.
@@ -173,18 +180,20 @@ class HiddenTopics:
             self._failures[broker] = error
             return ()
 
-    def _tell(self, is_any: bool, hidden: int | None, gap: str | None = None) -> None:
+    def _report_count(self, has_visible: bool, hidden: int | None, gap: str | None = None) -> None:
         """Set or clear the fault about hidden topics.
 
         A count of None is unknown, either for the reason `gap` or for lack of a permission.
         """
-        where, other = (HIDDEN, NONE_TOLD) if is_any else (NONE_TOLD, HIDDEN)
-        self._state.works(*other)
+        fault, other_fault = (HIDDEN, NONE_TOLD) if has_visible else (NONE_TOLD, HIDDEN)
+        self._state.works(*other_fault)
         if hidden:
-            self._state.failed(*where, hidden_count(hidden, is_any=is_any))
+            self._state.failed(*fault, hidden_count(hidden, is_any=has_visible))
         elif gap is not None:
-            self._state.failed(*where, gap)
+            self._state.failed(*fault, gap)
         elif hidden is None:
-            self._state.failed(*where, _MAYBE_MORE if is_any else f"{_RIGHT}, if the cluster has any topics")
+            self._state.failed(
+                *fault, _CANNOT_CHECK if has_visible else f"{_NEEDS_DESCRIBE}, if the cluster has any topics"
+            )
         else:
-            self._state.works(*where)
+            self._state.works(*fault)

@@ -47,12 +47,12 @@ class TopicTeller:
             self.tell(changed)
             return
         size = -(-len(changed) // SLICES) or 1
-        for first in range(0, len(changed), size):
-            position, written_at = outcome.written[first]
+        for start in range(0, len(changed), size):
+            zxid, written_at = outcome.written[start]
             self._report.tell(
                 TopicsReplaced(
-                    stamp(written_at, position if position >= 0 else None),
-                    changed[first : first + size],
+                    stamp(written_at, zxid if zxid >= 0 else None),
+                    changed[start : start + size],
                     is_complete=True,
                 )
             )

@@ -70,22 +70,22 @@ class TopicsFollower:
         """
         self._report = report
         self.period_s = period_s
-        self._on_whole = on_whole
-        self._members_read = members_read
+        self._on_read_complete = on_whole
+        self._wait_for_members = members_read
         self.whole = asyncio.Event()
         """Set once all topics have been read."""
         self._store = TopicStore()
-        self._teller = TopicTeller(report)
+        self._reporter = TopicTeller(report)
         self._wake = asyncio.Event()
-        self._lists: set[str] = set()
+        self._stale_lists: set[str] = set()
         self._changed = ChangedTopics()
         self._changes_read_at = -math.inf
         self._is_behind = False
         """Whether more has changed than one batch can read. The next batch is then read without delay."""
-        self._is_told = False
+        self._has_tree_watch = False
         """Whether a recursive watch is set on the topics."""
         self._round: Iterator[NodesQuestion] | None = None
-        self._round_at = self._looked_at = -math.inf
+        self._round_at = self._priority_read_at = -math.inf
         self._hurry_until = 0.0
         self._is_first_round = True
         self._unsettled: dict[str, int] = {}
@@ -93,15 +93,15 @@ class TopicsFollower:
         """The visible topics, which are polled with priority."""
         self.cluster_id: str | None = None
         """The cluster ID, which is read before anything is reported, or None if it cannot be read."""
-        self._birth: tuple[int, bytes] | None = None
+        self._cluster_id_node: tuple[int, bytes] | None = None
         """The czxid and data of `/cluster/id`, which identify this incarnation of the cluster."""
 
     def path_changed(self, path: str) -> None:
         """Schedule a read if the watch that fired concerns topics, partition states or pending deletions."""
         if path in (TOPICS, DELETE_TOPICS):
-            self._lists.add(path)
+            self._stale_lists.add(path)
             self._wake.set()
-        elif self._is_told and self._changed.note(path):
+        elif self._has_tree_watch and self._changed.note(path):
             self._wake.set()
 
     def hurry(self) -> None:
@@ -109,7 +109,7 @@ class TopicsFollower:
 
         This does nothing if a recursive watch is set.
         """
-        if not self._is_told:
+        if not self._has_tree_watch:
             self._hurry_until = time.monotonic() + HURRY_S
             self.refresh()
 
@@ -118,214 +118,217 @@ class TopicsFollower:
         self._round_at = -math.inf
         self._round = None
         self._is_first_round = True
-        self._lists |= {TOPICS, DELETE_TOPICS}
+        self._stale_lists |= {TOPICS, DELETE_TOPICS}
         self._wake.set()
 
     async def follow(self, session: ZkSession) -> None:
         """Read all topics, then follow their changes. Raises NoResponseError when the connection breaks."""
         await self.read_cluster_id(session)
-        self._is_told = await session.watch_tree(TOPICS)
+        self._has_tree_watch = await session.watch_tree(TOPICS)
         self.refresh()
-        pipe = Pipe(session)
+        pipeline = Pipe(session)
         try:
             if len(self._store):
                 await asyncio.sleep(random.uniform(0, JITTER_S))
             else:
                 with kept(MANY):
-                    await self._read_lists(session, pipe)
+                    await self._read_lists(session, pipeline)
                 self._round_at = time.monotonic()
-                self._end_round()
+                self._finish_full_read()
             while True:
                 self._wake.clear()
-                await self._read_lists(session, pipe)
-                await self._read_changed(session, pipe)
-                await self._read_looked(pipe)
-                pause = await self._read_on(session, pipe)
+                await self._read_lists(session, pipeline)
+                await self._read_changed(session, pipeline)
+                await self._read_priority_topics(pipeline)
+                pause = await self._advance_full_read(session, pipeline)
                 # Changes that were signalled during a full read still have to be read.
                 if pause and not self._changed:
-                    await self._rest(pause)
+                    await self._sleep_until_woken(pause)
         finally:
-            await pipe.close()
+            await pipeline.close()
 
     async def read_cluster_id(self, session: ZkSession) -> None:
         """Update `cluster_id`. A new cluster at the same address numbers its transactions from the start."""
         with contextlib.suppress(AuthorizationError, UnreadableNode):
             node = await session.get(CLUSTER_ID)
-            if node is not None and self._birth not in (None, (node.czxid, node.data)):
+            if node is not None and self._cluster_id_node not in (None, (node.czxid, node.data)):
                 self._store.forget_versions()
-            self._birth = self._birth if node is None else (node.czxid, node.data)
+            self._cluster_id_node = self._cluster_id_node if node is None else (node.czxid, node.data)
             self.cluster_id = None if node is None else cluster_id_of(node.data)
 
     # -- topic lists ------------------------------------------------------------------------------------
 
-    async def _read_lists(self, session: ZkSession, pipe: Pipe) -> None:
+    async def _read_lists(self, session: ZkSession, pipeline: Pipe) -> None:
         """Read the topic list and the pending deletions if they are stale, and report the changes."""
-        if TOPICS in self._lists:
-            self._lists.discard(TOPICS)
-            names = await self._children(session, TOPICS, "topics", watch=not self._is_told)
+        if TOPICS in self._stale_lists:
+            self._stale_lists.discard(TOPICS)
+            names = await self._list_children(session, TOPICS, "topics", watch=not self._has_tree_watch)
             if names is not None:
                 new, gone = self._store.compare(names)
-                self._remove(gone)
-                await self._add(session, pipe, await in_order(list(new)))
-        if DELETE_TOPICS in self._lists:
-            self._lists.discard(DELETE_TOPICS)
-            deleting = await self._children(session, DELETE_TOPICS, "deletions", watch=True)
-            self._teller.tell(self._store.mark_deleting(deleting or ()))
+                self._remove_topics(gone)
+                await self._load_new_topics(session, pipeline, await in_order(list(new)))
+        if DELETE_TOPICS in self._stale_lists:
+            self._stale_lists.discard(DELETE_TOPICS)
+            deleting = await self._list_children(session, DELETE_TOPICS, "deletions", watch=True)
+            self._reporter.tell(self._store.mark_deleting(deleting or ()))
 
-    async def _children(self, session: ZkSession, path: str, what: str, *, watch: bool) -> list[str] | None:
+    async def _list_children(
+        self, session: ZkSession, path: str, fault_name: str, *, watch: bool
+    ) -> list[str] | None:
         """Return a znode's children, or None if it is missing or hidden, and set or clear the named fault."""
         try:
             names = await session.children(path, watch=watch)
         except AuthorizationError as error:
-            self._report.fault(what, str(error))
+            self._report.fault(fault_name, str(error))
             return None
-        is_wanted = names is None and path == TOPICS
+        is_missing = names is None and path == TOPICS
         self._report.fault(
-            what, f"{path} does not exist, so no Kafka cluster is registered here" if is_wanted else None
+            fault_name,
+            f"{path} does not exist, so no Kafka cluster is registered here" if is_missing else None,
         )
         return names
 
-    async def _add(self, session: ZkSession, pipe: Pipe, names: list[str]) -> None:
+    async def _load_new_topics(self, session: ZkSession, pipeline: Pipe, names: list[str]) -> None:
         """Read the znodes and partition states of new topics, and add them to the store."""
-        async with aclosing(own_nodes(session, names)) as pieces:
-            async for some, answer, is_last in pieces:
+        async with aclosing(own_nodes(session, names)) as batches:
+            async for batch, response, is_last in batches:
                 pause_at = time.monotonic() + STEP_S
-                for name, node in zip(some, nodes_of(answer), strict=True):
+                for name, node in zip(batch, nodes_of(response), strict=True):
                     self._store.add(name, node)
                     if time.monotonic() > pause_at:
                         await asyncio.sleep(0)
                         pause_at = time.monotonic() + STEP_S
-                for question in self._store.unread(with_last=is_last):
-                    await self._ask(pipe, question)
-        await self._take_all(pipe)
+                for request in self._store.unread(with_last=is_last):
+                    await self._send_request(pipeline, request)
+        await self._drain_pipeline(pipeline)
         if names:
-            self._lists.add(DELETE_TOPICS)
+            self._stale_lists.add(DELETE_TOPICS)
 
-    def _remove(self, names: Collection[str]) -> None:
+    def _remove_topics(self, names: Collection[str]) -> None:
         """Remove deleted topics from the store and report them."""
         self._store.remove(names)
-        self._teller.tell((), names)
+        self._reporter.tell((), names)
 
     # -- watch events -----------------------------------------------------------------------------------
 
-    async def _read_changed(self, session: ZkSession, pipe: Pipe) -> None:
+    async def _read_changed(self, session: ZkSession, pipeline: Pipe) -> None:
         """Read one batch of the topics and partition states that the watch reported as changed."""
         if self._is_first_round or not self._changed:
             return  # During an unpaced full read, most changes have been requested already.
         if not self._is_behind:
             await asyncio.sleep(max(BURST_S, self._changes_read_at + GATHER_S - time.monotonic()))
-        await self._members_read()
+        await self._wait_for_members()
         self._changes_read_at = time.monotonic()
         rows = self._changed.take(MOST * NODES_AT_ONCE)
-        for question in self._store.questions_of(rows):
-            await self._ask(pipe, question)
-        await self._take_all(pipe)
-        await self._add(session, pipe, [name for name in rows if name not in self._store])
-        self._tell_unreadable()
+        for request in self._store.questions_of(rows):
+            await self._send_request(pipeline, request)
+        await self._drain_pipeline(pipeline)
+        await self._load_new_topics(session, pipeline, [name for name in rows if name not in self._store])
+        self._report_unreadable()
         self._is_behind = bool(self._changed)
         if self._is_behind:
             self._wake.set()
 
     # -- partition states -------------------------------------------------------------------------------
 
-    async def _read_on(self, session: ZkSession, pipe: Pipe) -> float:
+    async def _advance_full_read(self, session: ZkSession, pipeline: Pipe) -> float:
         """Send the next request of the periodic full read, and return the seconds to pause before continuing."""
         now = time.monotonic()
-        period_s = SAFETY_S if self._is_told else self.period_s
+        period_s = SAFETY_S if self._has_tree_watch else self.period_s
         if self._round is None:
             if now < self._round_at + period_s:
                 return self._round_at + period_s - now
             self._round = self._store.questions()
             self._round_at = now
-            self._lists |= {TOPICS, DELETE_TOPICS} if self._is_told else set()
-        question = next(self._round, None)
-        if question is None:
-            await self._take_all(pipe)
-            self._end_round()
-            await self._add(
-                session, pipe, [name for name in self._store.unreadable if name not in self._store]
+            self._stale_lists |= {TOPICS, DELETE_TOPICS} if self._has_tree_watch else set()
+        request = next(self._round, None)
+        if request is None:
+            await self._drain_pipeline(pipeline)
+            self._finish_full_read()
+            await self._load_new_topics(
+                session, pipeline, [name for name in self._store.unreadable if name not in self._store]
             )
             return max(0.0, self._round_at + period_s - time.monotonic())
-        await self._ask(pipe, question)
+        await self._send_request(pipeline, request)
         if self._is_first_round:
             return 0.0
-        await self._take_all(pipe)
+        await self._drain_pipeline(pipeline)
         is_hurried = now < self._hurry_until
         return (time.monotonic() - now) * (HURRIED_REST if is_hurried else REST)
 
-    def _end_round(self) -> None:
+    def _finish_full_read(self) -> None:
         """Mark the full read as finished, report unreadable topics and notify the waiters."""
         self._round = None
         self._is_first_round = False
-        self._tell_unreadable()
+        self._report_unreadable()
         if self._report.reason("topics") is None:
-            self._teller.is_complete = True
+            self._reporter.is_complete = True
         self.whole.set()
-        self._on_whole()
+        self._on_read_complete()
 
-    def _tell_unreadable(self) -> None:
+    def _report_unreadable(self) -> None:
         """Set or clear the fault that lists unreadable topic znodes."""
         self._report.fault("topic nodes", listed(self._store.unreadable, "topic nodes"))
 
-    async def _read_looked(self, pipe: Pipe) -> None:
+    async def _read_priority_topics(self, pipeline: Pipe) -> None:
         """Read the visible topics and those being created, if due, between the requests of a long full read."""
         now = time.monotonic()
-        due = self._side_period_s()
-        if due is None or now < self._looked_at + due:
+        period_s = self._priority_period_s()
+        if period_s is None or now < self._priority_read_at + period_s:
             return
-        self._looked_at = now
-        young = [name for name, left in self._unsettled.items() if left > 0]
-        self._unsettled.update((name, self._unsettled[name] - 1) for name in young)
-        names = dict.fromkeys((*young, *self.looked))
-        for question in self._store.questions_for(names, LOOK_NODES):
-            await self._ask(pipe, question)
-        await self._take_all(pipe)
+        self._priority_read_at = now
+        unsettled = [name for name, reads_left in self._unsettled.items() if reads_left > 0]
+        self._unsettled.update((name, self._unsettled[name] - 1) for name in unsettled)
+        names = dict.fromkeys((*unsettled, *self.looked))
+        for request in self._store.questions_for(names, LOOK_NODES):
+            await self._send_request(pipeline, request)
+        await self._drain_pipeline(pipeline)
 
-    def _side_period_s(self) -> float | None:
+    def _priority_period_s(self) -> float | None:
         """Return the interval between extra reads of visible and new topics, or None if none are needed."""
-        if self._is_told:
+        if self._has_tree_watch:
             return None
-        if any(left > 0 for left in self._unsettled.values()):
+        if any(reads_left > 0 for reads_left in self._unsettled.values()):
             return UNSETTLED_S
         return self.period_s if self.looked and self._round is not None else None
 
-    async def _ask(self, pipe: Pipe, question: NodesQuestion) -> None:
+    async def _send_request(self, pipeline: Pipe, request: NodesQuestion) -> None:
         """Send a request through the pipeline, first applying the oldest response if the pipeline is full."""
-        if pipe.is_full:
-            self._take(*await pipe.answer())
-        for record, rows, with_node in question.spans:
+        if pipeline.is_full:
+            self._apply_response(*await pipeline.answer())
+        for record, rows, with_node in request.spans:
             if with_node:
                 self._changed.drop(record.name, rows)
-        await pipe.ask(question)
+        await pipeline.ask(request)
 
-    async def _take_all(self, pipe: Pipe) -> None:
+    async def _drain_pipeline(self, pipeline: Pipe) -> None:
         """Wait for all in-flight responses and apply them."""
-        while len(pipe):
-            self._take(*await pipe.answer())
+        while len(pipeline):
+            self._apply_response(*await pipeline.answer())
 
-    def _take(self, question: NodesQuestion, answer: bytes) -> None:
+    def _apply_response(self, request: NodesQuestion, response: bytes) -> None:
         """Apply a response to the store, report the changes and schedule any follow-up reads."""
-        outcome = self._store.take(question, answer)
-        for record, _, _ in question.spans:
+        outcome = self._store.take(request, response)
+        for record, _, _ in request.spans:
             if record.name in outcome.unsettled:
                 self._unsettled.setdefault(record.name, UNSETTLED_TIMES)
             else:
                 self._unsettled.pop(record.name, None)
-        self._teller.tell_of(outcome)
-        if self._is_told:
+        self._reporter.tell_of(outcome)
+        if self._has_tree_watch:
             for name, rows in outcome.missing.items():
                 self._changed.add(name, rows)
         if outcome.vanished:
-            if self._is_told:
-                self._remove(outcome.vanished)
+            if self._has_tree_watch:
+                self._remove_topics(outcome.vanished)
             else:
-                self._lists.add(TOPICS)
+                self._stale_lists.add(TOPICS)
 
-    async def _rest(self, pause: float) -> None:
+    async def _sleep_until_woken(self, pause: float) -> None:
         """Sleep for `pause` seconds, or until woken or until the priority topics are due."""
-        side_period_s = self._side_period_s()
+        priority_period_s = self._priority_period_s()
         try:
-            async with asyncio.timeout(pause if side_period_s is None else min(pause, side_period_s)):
+            async with asyncio.timeout(pause if priority_period_s is None else min(pause, priority_period_s)):
                 await self._wake.wait()
         except TimeoutError:
             pass
@@ -347,21 +350,23 @@ async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[
     Raises NoResponseError if the connection breaks.
     """
     starts = range(0, len(names), AT_ONCE)
-    pieces = [names[start : start + AT_ONCE] for start in starts]
-    ahead: asyncio.Task[bytes] | None = None
+    batches = [names[start : start + AT_ONCE] for start in starts]
+    prefetch: asyncio.Task[bytes] | None = None
     try:
-        for number, some in enumerate(pieces):
-            asked = ahead or asyncio.create_task(_read(session, some))
-            is_last = number + 1 == len(pieces)
-            ahead = None if is_last else asyncio.create_task(_read(session, pieces[number + 1]))
+        for number, batch in enumerate(batches):
+            current = prefetch or asyncio.create_task(_read_topic_nodes(session, batch))
+            is_last = number + 1 == len(batches)
+            prefetch = (
+                None if is_last else asyncio.create_task(_read_topic_nodes(session, batches[number + 1]))
+            )
             await asyncio.sleep(0)  # Send the prefetch before this batch is processed.
-            yield NodesPiece(some, await asked, is_last)
+            yield NodesPiece(batch, await current, is_last)
     finally:
-        if ahead is not None:
-            ahead.cancel()
-            await asyncio.gather(ahead, return_exceptions=True)
+        if prefetch is not None:
+            prefetch.cancel()
+            await asyncio.gather(prefetch, return_exceptions=True)
 
 
-async def _read(session: ZkSession, names: Sequence[str]) -> bytes:
+async def _read_topic_nodes(session: ZkSession, names: Sequence[str]) -> bytes:
     """Read the znodes of the named topics, and return the raw multiRead response."""
     return await session.read_many([f"{TOPICS}/{name}" for name in names])

@@ -116,7 +116,7 @@ async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
     question = ControllerPoller(room)
     voices.says = {1: answer(102, 7, tells_listeners=False)}
     await question.ask()
-    question._answered_at -= 2 * PATIENCE_S
+    question._responded_at -= 2 * PATIENCE_S
     voices.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
     await question.ask()
     assert controller(told) == (102, 7)
