@@ -15,12 +15,15 @@ from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 
 PERIOD_S: Final = 2.0
 RECHECK_S: Final = 600.0
-"""The settings change only with a restart."""
+"""The interval between checks. It is long because the settings change only with a restart."""
 RECHECK_FAULT_S: Final = 30.0
 
 
 class InternalTopicsPoller(Poller):
-    """Sends a request only when the missing internal topics or the brokers change, or the last result is old."""
+    """A poller that reports missing internal topics that need more brokers than the cluster has.
+
+    It sends a request only when the missing topics or the brokers change, or when the last result is old.
+    """
 
     what = "internal topic settings"
 
@@ -40,7 +43,10 @@ class InternalTopicsPoller(Poller):
             await self.check()
 
     async def check(self) -> None:
-        """Update the faults. A principal that may not read the brokers' settings gets none."""
+        """Update the faults for internal topics that cannot be created.
+
+        A principal that may not read the brokers' settings gets no faults.
+        """
         snapshot, up = self._snapshot(), self.state.up
         if not snapshot.is_loaded or not up:
             return
@@ -63,6 +69,7 @@ class InternalTopicsPoller(Poller):
         self.state.forget(INTERNAL_TOPIC, reasons)
 
     async def _reasons(self, missing: list[str], count: int) -> dict[str, str]:
+        """Return why each missing internal topic cannot be created with `count` brokers, by topic name."""
         silent = self.state.troubled(VERSIONS)
         broker = min(self.state.nearest_first(self.state.up), key=lambda one: f"broker {one}" in silent)
         link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S)

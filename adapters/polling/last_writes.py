@@ -1,4 +1,4 @@
-"""When the newest record came to some topics: one question to each of their leaders (Kafka 3.0 and later)."""
+"""Fetches the timestamp of the newest record in topics, with one request per leader (Kafka 3.0 and later)."""
 
 from __future__ import annotations
 
@@ -14,14 +14,17 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import NotSupported
 
 MOST: Final = 2_000
-"""How many partitions we ask for at once: a leader reads a segment of each."""
+"""The limit of partitions per batch, because the leader reads a segment of each."""
 MOST_TURNS: Final = 5
 
 
 async def fetch_last_writes(
     pool: LinkPool, topics: Iterable[Topic], *, timeout_s: float
 ) -> dict[str, int | None]:
-    """In milliseconds, by name. None: no record is kept. What is not known of every partition is missing."""
+    """Return each topic's newest record timestamp in milliseconds, or None for a topic without records.
+
+    A topic is omitted unless the result is known for all of its partitions.
+    """
     found: dict[str, int | None] = {}
     for some in islice(_in_turn(topics), MOST_TURNS):
         found |= await _fetch(KafkaClient(pool, timeout_s=timeout_s), some)
@@ -29,7 +32,10 @@ async def fetch_last_writes(
 
 
 def _in_turn(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:
-    """As many as may be asked for at once; small ones first, so that a large one hides no others."""
+    """Yield batches of topics with at most `MOST` partitions each, skipping topics that are larger than that.
+
+    Small topics come first, so that a large one does not crowd them out.
+    """
     some, left = list[Topic](), MOST
     for topic in sorted(topics, key=attrgetter("partition_count")):
         if topic.partition_count > MOST:
@@ -43,6 +49,7 @@ def _in_turn(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:
 
 
 async def _fetch(client: KafkaClient, topics: Sequence[Topic]) -> dict[str, int | None]:
+    """Return the newest record timestamp of each topic whose partitions all responded. Raises NotSupported."""
     leaders = LeaderMap(topics)
     online = {topic: leaders.online(topic.name) for topic in topics}
     wanted = {topic.name: keys for topic, keys in online.items() if 0 < len(keys) == topic.partition_count}

@@ -1,4 +1,4 @@
-"""How far the metadata log is: those who would ask brokers for the same look here first."""
+"""Tracks whether the metadata log is being followed, so that pollers can skip the data that it provides."""
 
 from __future__ import annotations
 
@@ -10,38 +10,39 @@ from typing import Final
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS
 
 HEAD_START_S: Final = 1.0
-"""Time for a controller to be found, before brokers are asked for everything."""
+"""The time allowed for finding a controller before brokers are polled for everything."""
 
 
 class LogState(StrEnum):
-    """How far we are with following the metadata log."""
+    """The progress of following the metadata log."""
 
     OFF = "off"
-    """Not wanted."""
+    """The metadata log is not used."""
     STARTING = "starting"
-    """No controller has answered yet."""
+    """No controller has responded yet."""
     LOADING = "loading"
     LIVE = "live"
     STALE = "stale"
-    """It was refused, or nobody answers: a fault says why."""
+    """Access was denied or no controller responds. A fault gives the reason."""
 
 
 class LogStanding:
-    """Written by the follower of the log, read by the questions of the source that polls; both on the feed's loop."""
+    """The state of the metadata log, which its follower writes and the pollers read, both on the feed's event loop."""
 
     def __init__(self, *, is_wanted: bool = False, on_change: Callable[[], None] = lambda: None) -> None:
         self.state = LogState.STARTING if is_wanted else LogState.OFF
         self._on_change = on_change
         self.defaults = UNKNOWN_SETTINGS
-        """What the brokers' files say of topics: it is not in the log."""
+        """The topic defaults in the brokers' config files, which the log does not contain."""
         self._started_at = time.monotonic()
 
     @property
     def is_wanted(self) -> bool:
+        """Return whether following the metadata log is enabled."""
         return self.state is not LogState.OFF
 
     def put(self, state: LogState) -> None:
-        """Tell how far it is."""
+        """Set the state, and call `on_change` if it changed."""
         if state is not self.state:
             self.state = state
             self._on_change()
@@ -52,12 +53,12 @@ class LogStanding:
 
     @property
     def is_pending(self) -> bool:
-        """Whether it may be live soon."""
+        """Return whether the log is still starting or loading."""
         return self.state in (LogState.STARTING, LogState.LOADING)
 
     @property
     def covers(self) -> bool:
-        """Whether topics, their settings and reassignments need not be asked of brokers."""
+        """Return whether the log provides topics, configs and reassignments, so that they need not be polled."""
         if self.state is LogState.STARTING:
             return time.monotonic() - self._started_at < HEAD_START_S
         return self.state in (LogState.LOADING, LogState.LIVE)

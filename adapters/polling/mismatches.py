@@ -16,7 +16,10 @@ LEAST_WAIT_S: Final = 0.2
 
 
 class MismatchPoller(Poller):
-    """Connects once to each bootstrap address, and after that only to addresses that led to another cluster."""
+    """A poller that reports addresses that lead to another cluster.
+
+    It connects once to each bootstrap address, and after that only to the mismatched addresses.
+    """
 
     what = CLUSTER_MISMATCH
     is_vital = True
@@ -29,6 +32,7 @@ class MismatchPoller(Poller):
         return RECHECK_PERIOD_S if self._has_mismatches else PERIOD_S
 
     async def ask(self) -> None:
+        """Recheck the mismatched addresses and update the faults. The first poll verifies all bootstrap addresses."""
         started = time.monotonic()
         await self.state.is_oriented.wait()
         pool, reported = self.state.pool, self.state.troubled(self.what)

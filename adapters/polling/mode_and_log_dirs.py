@@ -1,4 +1,4 @@
-"""What changes seldom or costs more: reassignments, releases of the brokers, log directories."""
+"""Pollers for data that changes rarely or is costly to fetch: reassignments, broker versions and log directories."""
 
 from __future__ import annotations
 
@@ -27,26 +27,26 @@ KIND_PERIOD_S: Final = 30.0
 SEARCH_PERIOD_S: Final = 1.0
 LOG_DIRS_PERIOD_S: Final = 30.0
 LOG_DIRS_BYTES_PER_S: Final = 10_000
-"""What answers add up to at most, as long as that delays nothing more than this."""
+"""The target rate for log directory responses, as long as the interval stays within `LOG_DIRS_LATEST_S`."""
 LOG_DIRS_LATEST_S: Final = 120.0
 LOG_DIRS_S: Final = 10.0
 SILENT_AGAIN_S: Final = 5.0
 LATE_S: Final = 0.5
-"""A broker that has not answered by then is not known to be well."""
+"""The time after which a broker that has never responded is reported, instead of being assumed healthy."""
 AT_ONCE: Final = 8
-"""How many brokers we ask at the same time."""
+"""The number of brokers that are queried at the same time."""
 
 OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None]]
-"""Is called with a broker, the bytes of its replicas by topic and partition index, and `time.monotonic()` of them."""
+"""A callback that takes a broker ID, its replica sizes by topic and partition, and their `time.monotonic()`."""
 
 
 class MovesPoller(Poller):
-    """Which partitions are being reassigned: the controller knows."""
+    """A poller that queries the controller for the partitions being reassigned."""
 
     what = REASSIGNMENTS
 
     def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot) -> None:
-        """`snapshot` has what a better source told."""
+        """Create the poller. `snapshot` returns the cluster state, which is used while the metadata log is live."""
         super().__init__(state)
         self._snapshot = snapshot
 
@@ -58,6 +58,7 @@ class MovesPoller(Poller):
         return self.state.log.covers
 
     def on_covered(self) -> None:
+        """Update `state.is_moving` from the snapshot instead of polling, if the metadata log is live."""
         super().on_covered()
         if self.state.log.is_live:
             self.state.is_moving = bool(self._snapshot().topics.health.moving)
@@ -73,7 +74,10 @@ class MovesPoller(Poller):
         self.state.tell(MovingChanged(self.state.stamp(), told))
 
     async def _link_to_controller(self) -> Link:
-        """KRaft brokers forward the question; a ZooKeeper-mode broker answers it only as the controller."""
+        """Return a link on which the controller can be queried. Raises NoResponseError if there is no controller.
+
+        KRaft brokers forward the request. In ZooKeeper mode, only the controller itself serves it.
+        """
         await self.state.is_oriented.wait()
         # Named controllers mean a migration, in which ZooKeeper-mode brokers forward the request too.
         if self.state.mode is not Mode.ZOOKEEPER or self.state.target.bootstrap_controllers:
@@ -85,7 +89,7 @@ class MovesPoller(Poller):
 
 
 class EachBrokerPoller(Poller):
-    """Asks every broker that is up; it asks silent ones again soon, and the others when they are due."""
+    """A base class for pollers that query every broker that is up, and retry unresponsive brokers sooner."""
 
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
@@ -96,20 +100,23 @@ class EachBrokerPoller(Poller):
 
     @abstractmethod
     def whole_period_s(self) -> float:
-        """Seconds from one time that all are asked to the next."""
+        """Return the interval in seconds between polls of all brokers."""
 
     @abstractmethod
     async def ask_one(self, broker: int) -> None:
-        """AdapterError becomes a fault of that broker."""
+        """Poll one broker. An AdapterError becomes a fault of that broker."""
 
     def period_s(self) -> float:
+        """Return the polling interval, which is shorter while some broker is unresponsive."""
         return min(self._silent_again_s, self.whole_period_s()) if self._silent else self.whole_period_s()
 
     def hurry(self) -> None:
+        """Poll all brokers again now."""
         self._is_hurried = True
         super().hurry()
 
     async def ask_each(self) -> None:
+        """Poll all brokers that are up, or only the unresponsive ones if a full poll is not due yet."""
         up, now = self.state.up, monotonic()
         is_whole = now - self._all_asked_at >= self.whole_period_s() * self.state.pace
         due = up if is_whole or self._is_hurried or not self._silent else [b for b in up if b in self._silent]
@@ -122,6 +129,7 @@ class EachBrokerPoller(Poller):
         self.state.forget(self.what, [f"broker {broker}" for broker in up])
 
     async def _ask_gated(self, broker: int, gate: asyncio.Semaphore) -> None:
+        """Poll one broker under the concurrency limit, and update its fault and whether it is unresponsive."""
         where = f"broker {broker}"
         async with gate:
             try:
@@ -140,7 +148,7 @@ class EachBrokerPoller(Poller):
 
 
 class ModePoller(EachBrokerPoller):
-    """What kind of cluster it is, and the releases of its brokers, by what each broker says it can do."""
+    """A poller that infers the cluster's mode (KRaft or ZooKeeper) and each broker's release from ApiVersions."""
 
     what = VERSIONS
 
@@ -164,7 +172,8 @@ class ModePoller(EachBrokerPoller):
         self._modes = {broker: mode for broker, mode in self._modes.items() if broker in brokers}
         await self.ask_each()
         self._on_releases(self._releases.values())
-        if self._releases:  # also of brokers that said nothing now, so nobody need have been heard
+        # This includes brokers that did not respond, so it does not count as hearing from the cluster.
+        if self._releases:
             self.state.sink([VersionsInferred(self.state.stamp(), dict(self._releases))])
 
     @property
@@ -174,7 +183,10 @@ class ModePoller(EachBrokerPoller):
         return any(broker in self._modes and f"broker {broker}" not in failed for broker in self.state.up)
 
     async def refusing(self) -> frozenset[int]:
-        """Brokers that are called up and refuse connections, while others answer: their cluster misses them later."""
+        """Return the brokers that are listed as up but refuse connections, provided that some broker responds.
+
+        The cluster itself notices their absence only later.
+        """
         up = self.state.up
         suspects = [broker for broker in up if broker in self._refusing]
         await asyncio.gather(*(self._try_again(broker) for broker in suspects))
@@ -182,10 +194,12 @@ class ModePoller(EachBrokerPoller):
         return frozenset(self._refusing.intersection(suspects)) if is_any_heard else frozenset()
 
     async def _try_again(self, broker: int) -> None:
+        """Query a broker's API versions again to see whether it still refuses connections, ignoring errors."""
         with suppress(AdapterError):
             await self._versions(broker)
 
     async def _versions(self, broker: int) -> ApiVersions:
+        """Return a broker's API versions, and record whether it refused the connection."""
         try:
             versions = await api_versions(self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S))
         except ConnectFailed as error:
@@ -196,6 +210,7 @@ class ModePoller(EachBrokerPoller):
         return versions
 
     async def ask_one(self, broker: int) -> None:
+        """Fetch a broker's API versions, record its release and report the cluster's mode."""
         told_late = asyncio.get_running_loop().call_later(LATE_S, self._tell_late, broker)
         try:
             versions = await self._versions(broker)
@@ -207,11 +222,12 @@ class ModePoller(EachBrokerPoller):
         self._tell_mode(versions, broker)
 
     def _tell_late(self, broker: int) -> None:
-        """Report a broker that never answered: it would count as well until its time-out."""
+        """Report a fault for a broker that has never responded, so that it does not look healthy until its timeout."""
         if broker not in self._modes:
             self.state.failed(self.what, f"broker {broker}", "no response yet")
 
     def _tell_mode(self, versions: ApiVersions, broker: int | None) -> None:
+        """Update and report the cluster's mode and metadata version from one broker's API versions."""
         mode = mode_of(versions)
         if broker is not None:
             self._modes[broker] = mode
@@ -227,7 +243,7 @@ class ModePoller(EachBrokerPoller):
 
 
 class LogDirsPoller(EachBrokerPoller):
-    """Sizes on disk and failed directories, from every broker for itself."""
+    """A poller for the replica sizes and failed log directories of every broker."""
 
     what = "log dirs"
 
@@ -235,9 +251,10 @@ class LogDirsPoller(EachBrokerPoller):
         super().__init__(state)
         self._on_sizes = on_sizes
         self._bytes: dict[int, int] = {}
-        """The size of each broker's last answer."""
+        """The size of each broker's last response."""
 
     def whole_period_s(self) -> float:
+        """Return the interval between polls of all brokers, which grows with the size of their responses."""
         gentle_s = sum(self._bytes.values()) / LOG_DIRS_BYTES_PER_S
         return min(max(LOG_DIRS_PERIOD_S, gentle_s), LOG_DIRS_LATEST_S)
 
@@ -248,6 +265,7 @@ class LogDirsPoller(EachBrokerPoller):
         await self.ask_each()
 
     async def ask_one(self, broker: int) -> None:
+        """Describe one broker's log directories, and report them with the replica sizes."""
         try:
             with timed() as timing:
                 answer = await describe_log_dirs(

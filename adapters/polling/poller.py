@@ -1,4 +1,4 @@
-"""The frame of every question that is asked again and again: when, how its failure is told, how it is hurried."""
+"""The base class of all pollers, which handles scheduling and failures, and the state that they share."""
 
 from __future__ import annotations
 
@@ -26,56 +26,57 @@ from ktui.adapters.polling.log_coverage import LogStanding
 log = logging.getLogger(__name__)
 
 POLLED: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.OFFSETS})
-"""The lanes of questions that are asked again and again."""
+"""The lanes that polling uses."""
 
 BEAT_S: Final = 1.0
-"""Questions that are due in the same second go together: one wake-up, and one picture of all answers."""
+"""The tick to which polls are aligned, so that those due in the same second share a wake-up and a state update."""
 LATE_S: Final = 0.1
-"""How late a busy loop may begin."""
+"""The tolerance for a poll that starts late on a busy event loop."""
 QUICK_S: Final = 2.0
-"""Time for an answer that a node gives from memory."""
+"""The timeout for a request that a node serves from memory."""
 SAVED_S: Final = 5.0
-"""How long unspent budget is kept."""
+"""The number of seconds of unspent traffic budget that can accumulate."""
 
 
 @dataclass(slots=True)
 class PollState:
-    """What the questions of one source share: connections, what is known so far, and where answers go."""
+    """The state that the pollers of one source share: connections, facts learned so far and the event sink."""
 
     target: ConnectionConfig
     pool: BrokerPool
     controllers: BrokerPool
-    """Connections to controllers, which may need other credentials."""
+    """The connections to controllers, which may need different credentials."""
     sink: Sink
     mode: Mode = Mode.UNKNOWN
     is_oriented: asyncio.Event = field(default_factory=asyncio.Event)
-    """Set once a broker told what it can do, and which brokers there are."""
+    """Set once both the API versions of a broker and the broker list are known."""
     is_kind_told: bool = False
+    """Whether a broker has reported its API versions, from which the mode is inferred."""
     brokers: Mapping[int, Broker] = field(default_factory=dict)
     controller_id: int | None = None
-    """ZooKeeper mode: the broker that is the controller."""
+    """The ID of the controller broker in ZooKeeper mode."""
     is_controller_told: asyncio.Event = field(default_factory=asyncio.Event)
     has_no_quorum: bool = False
-    """KRaft: the quorum has no leader, so nobody fences a broker that dies."""
+    """Whether the KRaft quorum has no leader, in which case dead brokers are not fenced."""
     is_moving: bool = True
-    """Whether partitions are being reassigned, or that is not known."""
+    """Whether partitions are being reassigned. It is also True while that is unknown."""
     pace: float = 1.0
     heard_at: float | None = None
     watched: frozenset[str] = frozenset()
-    """Topics on screen."""
+    """The names of the visible topics."""
     cluster_id: str | None = None
     metadata_version: str | None = None
-    """As brokers tell it, in Kafka's words."""
+    """The metadata version that brokers report, in Kafka's notation."""
     on_disk: dict[int, Collection[str]] = field(default_factory=dict)
-    """Names of topics by broker, as its log directories have them, where somebody asks for those."""
+    """The topic names in each broker's log directories, if those have been described."""
     may_see_disks: bool = True
-    """Whether this login may see log directories, as far as we have tried."""
+    """Whether the principal may describe log directories, judging by the last attempt."""
     log: LogStanding = field(default_factory=LogStanding)
-    """How far the metadata log is, which is the better source of what it holds."""
+    """The state of the metadata log, which is preferred over polling for the data that it holds."""
     follows_replacement: bool = False
     """Whether to switch to another cluster that has taken over the bootstrap address."""
     allowance: Allowance | None = None
-    """None: what is asked is limited by its pace only."""
+    """The traffic limiter, or None if only the polling intervals limit traffic."""
     _told: dict[tuple[str, str], tuple[str, bool]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -83,12 +84,12 @@ class PollState:
             self.allowance = Allowance(self.target.traffic_bytes_per_s)
 
     def traffic(self) -> Sequence[tuple[Lane, LaneTraffic]]:
-        """The bytes exchanged so far with brokers and controllers."""
+        """Return the bytes exchanged so far with brokers and controllers, as (lane, traffic) pairs."""
         pools = {id(pool): pool for pool in (self.pool, self.controllers)}
         return [pair for pool in pools.values() for pair in pool.traffic().items()]
 
     def must_wait_s(self) -> float:
-        """How long we must pause to stay within the user's limit."""
+        """Return the seconds to pause in order to stay within the user's traffic limit."""
         if self.allowance is None:
             return 0.0
         return self.allowance.wait_s(
@@ -97,36 +98,36 @@ class PollState:
 
     @property
     def expected_cluster_id(self) -> str | None:
-        """The id that the user expects, else the one that brokers told."""
+        """Return the cluster ID that the user expects, or else the one that brokers reported."""
         return self.target.expect_cluster_id or self.cluster_id
 
     def nearest_first(self, brokers: Collection[int]) -> list[int]:
-        """These brokers, the one that answers us now before the others."""
+        """Return the broker IDs with the broker of the current bootstrap connection first."""
         address = self.pool.bootstrap_link(Lane.READ, timeout_s=QUICK_S).address
         near = [broker for broker in brokers if self.pool.address_of(broker) == address]
         return [*near, *(broker for broker in brokers if broker not in near)]
 
     def orient(self) -> None:
-        """Note whether enough is known to ask for the rest."""
+        """Set `is_oriented` if both the API versions and the broker list are known."""
         if self.is_kind_told and self.brokers:
             self.is_oriented.set()
 
     def stamp(self) -> Stamp:
-        """Now, by this source."""
+        """Return an event stamp with the current time and polling as the source."""
         return Stamp(SourceName.POLL, time.time())
 
     def tell(self, *events: ClusterEvent) -> None:
-        """Hand on what an answer said."""
+        """Record that a response has just arrived, and send its events to the sink."""
         self.heard_at = time.monotonic()
         self.sink(events)
 
     @property
     def up(self) -> list[int]:
-        """The ids of the brokers that are up."""
+        """Return the IDs of the brokers that are up."""
         return [broker.id for broker in self.brokers.values() if broker.state is BrokerState.UP]
 
     def works(self, what: str, where: str) -> None:
-        """A part works again: end its fault."""
+        """Clear the fault about `what` at the location `where`, if there is one."""
         if self._told.pop((what, where), None) is not None:
             self.sink([SourceState(self.stamp(), what, where, None)])
 
@@ -140,23 +141,23 @@ class PollState:
         until: float | None = None,
         is_urgent: bool = False,
     ) -> None:
-        """A part failed, or will; the same words are told once."""
+        """Report a current or upcoming failure of `what` at the location `where`, unless it is already reported."""
         if self._told.get((what, where)) != (reason, is_urgent):
             self._told[what, where] = reason, is_urgent
             self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent)])
 
     def troubled(self, what: str) -> list[str]:
-        """The places that have a fault about `what`."""
+        """Return the locations that have a fault about `what`."""
         return [where for known, where in self._told if known == what]
 
     def forget(self, what: str, wheres: Collection[str]) -> None:
-        """End the faults of a question about places that are not there any more."""
+        """Clear all faults about `what`, except those at the locations `wheres`."""
         for known, where in list(self._told):
             if known == what and where not in wheres:
                 self.works(what, where)
 
     def any_broker(self, lane: Lane = Lane.READ, *, timeout_s: float = QUICK_S) -> Link:
-        """A broker that answers; the first connection gets the time that the user gave."""
+        """Return a link to any responsive broker. Until the first response, at least the user's timeout applies."""
         is_first = self.heard_at is None
         return self.pool.bootstrap_link(
             lane, timeout_s=max(timeout_s, self.target.timeout_s if is_first else 0)
@@ -164,12 +165,13 @@ class PollState:
 
 
 class Poller(ABC):
-    """One thing that is asked again and again."""
+    """The base class for a periodic request whose failures are reported as faults."""
 
     what: str
+    """The name of the polled data in faults."""
     where: str = "cluster"
     is_vital: bool = False
-    """Whether it is asked on time even when the user's limit of traffic is spent: small, and what all else hangs on."""
+    """Whether the poll ignores the user's traffic limit, because it is small and everything else depends on it."""
 
     def __init__(self, state: PollState) -> None:
         self.state = state
@@ -178,33 +180,33 @@ class Poller(ABC):
 
     @abstractmethod
     def period_s(self) -> float:
-        """Seconds from the beginning of one round to the beginning of the next."""
+        """Return the seconds from the start of one poll to the start of the next."""
 
     @abstractmethod
     async def ask(self) -> None:
-        """One round; AdapterError becomes a fault."""
+        """Poll once. An AdapterError becomes a fault."""
 
     @property
     def is_covered(self) -> bool:
-        """Whether a better source tells of this now, so that nobody need be asked."""
+        """Return whether a better source currently provides this data, so that polling can be skipped."""
         return False
 
     def on_covered(self) -> None:
-        """Runs instead of a round while a better source covers this question."""
+        """Clear this poller's faults. This runs instead of a poll while a better source provides the data."""
         self.state.forget(self.what, ())
         if self.state.log.is_live:
             self.first_round.set()
 
     def hurry(self) -> None:
-        """Ask again at once."""
+        """Poll again now instead of waiting for the interval."""
         self._hurry.set()
 
     def on_failure(self, error: AdapterError) -> None:
-        """Tell the failure of a round."""
+        """Report a failed poll as a fault."""
         self.state.failed(self.what, self.where, str(error))
 
     async def keep_asking(self) -> None:
-        """Round after round, until cancelled. Somebody else is asked at once when the one asked does not answer."""
+        """Poll repeatedly until cancelled. The first poll that gets no response is retried at once, on another node."""
         has_failed = False
         while True:
             started = time.monotonic()
@@ -229,6 +231,7 @@ class Poller(ABC):
             await self._rest(next_beat(started, self.period_s() * self.state.pace) - time.monotonic())
 
     async def _rest(self, seconds: float) -> None:
+        """Sleep for `seconds` (at least 20 ms), or until `hurry` is called."""
         try:
             async with asyncio.timeout(max(seconds, 0.02)):
                 await self._hurry.wait()
@@ -237,7 +240,11 @@ class Poller(ABC):
 
 
 def next_beat(started: float, period_s: float) -> float:
-    """When to ask again, by the same clock: together with the others, and what may cost much not too soon."""
+    """Return the time of the next poll, on the same clock as `started`.
+
+    Periods of a second or more are aligned to a shared tick, so that polls run together. Longer periods are
+    rounded up, so that costly polls do not run early.
+    """
     due_at = started + period_s
     if period_s < BEAT_S:
         return due_at
@@ -246,9 +253,8 @@ def next_beat(started: float, period_s: float) -> float:
     return (due_at + LATE_S) // BEAT_S * BEAT_S
 
 
-# What asking again and again may move, where the user has set a limit.
 class Allowance:
-    """A limit on the mean bytes a second in both directions: after spending more, we wait before we ask again."""
+    """A token bucket that limits polling traffic to an average number of bytes per second, sent plus received."""
 
     def __init__(self, bytes_per_s: float, *, clock: Callable[[], float] = monotonic) -> None:
         self._bytes_per_s = bytes_per_s
@@ -258,7 +264,7 @@ class Allowance:
         self._moved = 0
 
     def wait_s(self, moved: int) -> float:
-        """How long we must pause, given the bytes exchanged so far."""
+        """Return the seconds to pause before the next request, given the total bytes `moved` so far."""
         now = self._clock()
         earned = self._left + (now - self._at) * self._bytes_per_s
         self._left = min(earned, self._bytes_per_s * SAVED_S) - (moved - self._moved)

@@ -1,7 +1,7 @@
-"""Which Kafka release a node runs, as far as its answers tell; nodes do not say it outright.
+"""Infers a node's Kafka release from its API versions, since nodes do not report the release itself.
 
-Each release raised some request's highest version. Source: the message schemas in kafka-clients 2.4.1 to 4.4.0,
-versions that were marked unstable left out.
+Each release raised the highest version of some request. Source: the message schemas in kafka-clients 2.4.1 to
+4.4.0, excluding versions marked as unstable.
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
 
 _VOTE: Final = 52
-"""Only controllers serve it."""
+"""The API key of Vote, which only controllers serve."""
 
 
 class Mark(NamedTuple):
-    """The first release in which the highest version of a request is at least this one."""
+    """The first Kafka release that supports version `highest` of an API."""
 
     release: str
     api_key: int
@@ -64,7 +64,7 @@ _CONTROLLER_MARKS: Final = (
     Mark("4.4", 18, 5),
 )
 _UNMARKED: Final[Mapping[str, str]] = {"3.3": "3.3-3.4"}
-"""KRaft brokers of these releases answer alike."""
+"""The releases whose KRaft brokers report identical API versions."""
 _UNMARKED_CONTROLLERS: Final[Mapping[str, str]] = {"3.7": "3.7-3.8"}
 _ZOOKEEPER_3_4: Final = Mark("3.4", ApiKey.LEADER_AND_ISR, 7)
 _NEWEST: Final[Mapping[int, int]] = {
@@ -80,12 +80,16 @@ _NEWEST: Final[Mapping[int, int]] = {
     55: 2,
     60: 2,
 }
-"""Highest versions in the newest release of the table, of requests that change often."""
+"""The highest versions of frequently changing APIs in the newest known release."""
 _NEWEST_KEY: Final = 94
 
 
 def release_of(ranges: Mapping[int, VersionRange]) -> str | None:
-    """ "4.4", "3.3-3.4" where two cannot be told apart, "before 2.4", "newer than 4.4"; None without any range."""
+    """Return the Kafka release that matches the API version ranges, or None if there are no ranges.
+
+    The result looks like "4.4", "before 2.4" or "newer than 4.4", or "3.3-3.4" if two releases are
+    indistinguishable.
+    """
     if not ranges:
         return None
     is_controller = _VOTE in ranges and ApiKey.METADATA not in ranges
@@ -103,15 +107,18 @@ def release_of(ranges: Mapping[int, VersionRange]) -> str | None:
 
 
 def _last_met(marks: Sequence[Mark], ranges: Mapping[int, VersionRange]) -> str | None:
+    """Return the newest release whose marker the API versions satisfy, or None if they satisfy none."""
     return next((mark.release for mark in reversed(marks) if _is_met(mark, ranges)), None)
 
 
 def _is_met(mark: Mark, ranges: Mapping[int, VersionRange]) -> bool:
+    """Return whether the node supports at least the API version that the marker requires."""
     offered = ranges.get(mark.api_key)
     return offered is not None and offered.highest >= mark.highest
 
 
 def _is_newer(ranges: Mapping[int, VersionRange]) -> bool:
+    """Return whether the node supports an API or a version that the newest known release lacks."""
     return any(
         offered.highest > _NEWEST.get(key, offered.highest) or _NEWEST_KEY < key < _FIRST_FOREIGN_KEY
         for key, offered in ranges.items()
@@ -119,7 +126,7 @@ def _is_newer(ranges: Mapping[int, VersionRange]) -> bool:
 
 
 _FIRST_FOREIGN_KEY: Final = 1000
-"""Vendors add requests of their own from here on."""
+"""The first API key that vendors use for their own requests."""
 
 _LEVELS: Final = (
     *("3.0-IV1", "3.1-IV0", "3.2-IV0", "3.3-IV0", "3.3-IV1", "3.3-IV2", "3.3-IV3", "3.4-IV0"),
@@ -128,11 +135,11 @@ _LEVELS: Final = (
     *("4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1"),
     *("4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2"),
 )
-"""Names of the levels of the feature metadata.version, from 1 (`MetadataVersion.java`)."""
+"""The names of the metadata.version feature levels, starting at level 1 (`MetadataVersion.java`)."""
 
 
 def metadata_version_text(level: int) -> str:
-    """A level of metadata.version in Kafka's words: 33 is "4.4-IV2"; "level 40" for one that is newer than our list."""
+    """Return Kafka's name for a metadata.version level, such as "4.4-IV2" for 33, or "level 40" if it is unknown."""
     return _LEVELS[level - 1] if 1 <= level <= len(_LEVELS) else f"level {level}"
 
 

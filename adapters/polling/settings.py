@@ -1,6 +1,7 @@
-"""Effective settings of topics (min.insync.replicas first of all): asked once for each topic, cached long.
+"""Polls the effective configs of topics, above all min.insync.replicas, and caches them for a long time.
 
-What is wrong and what is on screen is asked first and again sooner; the broker's defaults are part of the answer.
+Unhealthy and visible topics are fetched first and refreshed sooner. The responses include the broker's
+defaults.
 """
 
 from __future__ import annotations
@@ -31,28 +32,30 @@ AGAIN_S: Final = 600.0
 SOON_AGAIN_S: Final = 15.0
 SOON_AGAIN_MOST: Final = 500
 BATCH: Final = 1000
-"""Topics per request: an answer is read in one go, and no step may hold the loop for long."""
+"""The number of topics per request. A response is decoded in one step, which must not block the loop for long."""
 BRIEF_BATCH: Final = 10_000
-"""The same where only min.insync.replicas is asked for, and no screen waits."""
+"""The number of topics per request when only min.insync.replicas is fetched and no screen is waiting."""
 ZOOKEEPER_BATCH: Final = 500
 """A ZooKeeper-mode broker reads each topic from ZooKeeper. Other processes, and our own exit, wait for the response."""
 BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
-"""Such questions go over two connections, as a broker works on one question of each at a time."""
+"""The two lanes for such requests, because a broker handles one request per connection at a time."""
 AT_ONCE: Final = 3
-"""Questions under way: a broker begins with the next one while we take in what it said."""
+"""The limit of concurrent requests. The broker starts on the next one while ktui decodes a response."""
 ANSWER_S: Final = 10.0
 _NOT_REPORTED: Final = RequestError(0, "NOT_REPORTED", NOT_REPORTED)
 
 
 class SettingsPoller(Poller):
-    """Keeps a list of names to ask for; what is on screen and the ones with a short ISR go first."""
+    """A poller that fetches topic configs from a queue, starting with visible topics and those with a short ISR."""
 
     what = MIN_ISR
 
     def __init__(self, state: PollState, *, is_thorough: bool = True) -> None:
-        """Not thorough: only min.insync.replicas, and only where it says how bad a problem is.
+        """Create the poller.
 
-        Before Kafka 3.7 that is everywhere: it may be one by itself.
+        If `is_thorough` is False, it fetches only min.insync.replicas, and only for topics where that decides
+        the severity of a problem. Before Kafka 3.7 that means all topics, because the setting can be a problem
+        by itself.
         """
         super().__init__(state)
         self._is_thorough = is_thorough
@@ -60,15 +63,15 @@ class SettingsPoller(Poller):
         self._due: dict[str, None] = {}
         self._known: dict[str, None] = {}
         self._passed_over: dict[str, None] = {}
-        """Topics that are well as long as no broker is strict about min.insync.replicas."""
+        """The topics that are healthy as long as no broker is strict about min.insync.replicas."""
         self._is_strict = False
         self._is_withheld = False
         """Whether a request of this round was withheld. The remaining batches then wait for the next round."""
         self._not_heard_of: dict[str, None] = {}
-        """Topics that are so new that the broker that was asked did not know them: they are due in the next round."""
+        """The topics that were too new for the queried broker to know. They are due again in the next poll."""
         self._refused: dict[str, RequestError] = {}
         self._asked: set[str] = set()
-        """Topics of questions that are under way, without those that were deleted or made anew meanwhile."""
+        """The topics in pending requests, except those that have been deleted or recreated since."""
         self._urgent: frozenset[str] = frozenset()
         self._all_asked_at = time.monotonic()
         self._soon_asked_at = time.monotonic()
@@ -80,12 +83,12 @@ class SettingsPoller(Poller):
 
     @property
     def left(self) -> int:
-        """Topics that are still to be asked for."""
+        """Return the number of topics whose configs are still to be fetched."""
         return len(self._due)
 
     @property
     def has_more_to_ask(self) -> bool:
-        """Whether topics are due that no question under way asks for."""
+        """Return whether the poller is active and has due topics that no pending request covers."""
         return len(self._due) > len(self._asked) and not (self.has_failed or self.is_covered)
 
     @property
@@ -93,6 +96,7 @@ class SettingsPoller(Poller):
         return self.state.log.covers
 
     def on_covered(self) -> None:
+        """Clear the queue and the faults, because the metadata log provides the configs."""
         super().on_covered()
         for names in (self._due, self._known, self._passed_over, self._not_heard_of, self._refused):
             names.clear()
@@ -100,7 +104,10 @@ class SettingsPoller(Poller):
             self.all_asked.set()
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
-        """Topics are new, or are gone; `short` are those with a short ISR or without a leader."""
+        """Queue the new topics (`fresh`) and drop the `removed` ones.
+
+        `short` names the topics with a short ISR or no leader, which have priority.
+        """
         for name in removed:
             for names in (self._due, self._known, self._passed_over, self._not_heard_of, self._refused):
                 names.pop(name, None)
@@ -112,32 +119,38 @@ class SettingsPoller(Poller):
         self._add(fresh)
 
     def on_releases(self, releases: Iterable[str]) -> None:
-        """Old brokers refuse writes even where every replica is in sync (`min_isr.py`)."""
+        """Queue the skipped topics if any broker's release is strict about min.insync.replicas.
+
+        Old brokers can reject writes even when every replica is in sync (see `min_isr.py`).
+        """
         if not self._is_strict and any_strict(releases):
             self._is_strict = True
             self._add(self._passed_over.keys() - self._known.keys())
             self._passed_over.clear()
 
     def _add(self, names: Collection[str]) -> None:
+        """Queue topics and trigger an immediate poll."""
         self._due.update(dict.fromkeys(names))
         if names:
             self.all_asked.clear()
             self.hurry()
 
     def ask_all(self) -> None:
-        """Ask for everything again."""
+        """Queue all known topics and trigger an immediate poll."""
         self._due.update(self._known)
         self._all_asked_at = time.monotonic()
         self.hurry()
 
     async def ask(self) -> None:
+        """Fetch the configs of the topics that are due, and set `all_asked` if none remain."""
         self.has_failed = False
         self._add_what_is_old()
         if self._due:
             await self._ask_due()
         elif not self._is_thorough and not self._known:
             with suppress(AdapterError):
-                await self._link(Lane.BULK).versions()  # connected when the first problem is seen
+                # Connect now, to be ready when the first problem appears.
+                await self._link(Lane.BULK).versions()
         if not self._due:
             self.all_asked.set()
 
@@ -147,6 +160,7 @@ class SettingsPoller(Poller):
         self.all_asked.set()
 
     async def _ask_due(self) -> None:
+        """Fetch the configs of the next due topics in concurrent batches. Raises the first batch's error, if any."""
         is_zookeeper_mode = len(self._due) > ZOOKEEPER_BATCH and await self._is_zookeeper_mode()
         names = self._next_ones()
         lanes: tuple[Lane, ...] = (Lane.BULK,)
@@ -167,11 +181,13 @@ class SettingsPoller(Poller):
         self._tell_refusals()
 
     async def _is_zookeeper_mode(self) -> bool:
+        """Return whether the cluster still uses ZooKeeper, querying a broker if the mode is unknown."""
         if self.state.mode is Mode.UNKNOWN:
             return is_zookeeper_broker(await self._link(Lane.BULK).versions())
         return self.state.mode is not Mode.KRAFT
 
     async def _ask_batch(self, names: list[str], lane: Lane) -> None:
+        """Fetch and report the configs of one batch of topics, and record the per-topic errors."""
         async with self._turns:
             if self._is_withheld:
                 return
@@ -196,13 +212,16 @@ class SettingsPoller(Poller):
             self.state.tell(SettingsChanged(self.state.stamp(), told))
 
     def _link(self, lane: Lane) -> Link:
+        """Return a link to any broker on the given lane."""
         return self.state.any_broker(lane, timeout_s=ANSWER_S)
 
     @property
     def _keys(self) -> tuple[str, ...]:
+        """Return the names of the configs to fetch."""
         return TOPIC_NAMES if self._is_thorough else (self.what,)
 
     def _add_what_is_old(self) -> None:
+        """Queue the topics whose configs are due for a refresh, and those that the broker did not know yet."""
         self._due.update(self._not_heard_of)
         self._not_heard_of.clear()
         now = time.monotonic()
@@ -213,12 +232,14 @@ class SettingsPoller(Poller):
             self._due.update(dict.fromkeys(name for name in self._soon() if name in self._known))
 
     def _soon(self) -> Iterable[str]:
+        """Return the topics to refresh more often: the visible ones and a limited number of unhealthy ones."""
         return chain(self.state.watched, islice(self._urgent, SOON_AGAIN_MOST))
 
     def _next_ones(self) -> list[str]:
-        """Of those that are due, the most important first; all where nobody looks at a part of them.
+        """Return the due topics to fetch in this poll, with visible and unhealthy topics first.
 
-        All are in the order of their names: what is told of neighbours is taken in together.
+        If the poller is not thorough, return all of them sorted by name, so that neighbouring topics are
+        applied together.
         """
         if not self._is_thorough:
             return sorted(self._due)
@@ -226,6 +247,7 @@ class SettingsPoller(Poller):
         return list(islice(dict.fromkeys(chain(first, self._due)), AT_ONCE * BATCH))
 
     def _tell_refusals(self) -> None:
+        """Set or clear the fault for topics whose configs could not be read."""
         if not self._refused:
             self.state.works(self.what, "topics")
             return

@@ -1,6 +1,6 @@
-"""Brokers that hold back copies of replicas though nothing is being moved: some move left that behind.
+"""Detects replication throttles that a finished reassignment has left behind.
 
-A rate alone slows nothing: topics say which of their replicas it is for.
+A broker's throttle rate has no effect unless a topic lists throttled replicas.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ RATES: Final = {
     f"{side}.replication.throttled.rate": f"{side}.replication.throttled.replicas"
     for side in ("leader", "follower")
 }
-"""Of a broker, and which list of a topic each of them is for."""
+"""The topic config that lists the throttled replicas, by the broker config that sets their rate."""
 ANSWER_S: Final = 10.0
-"""What is asked of disks at the same time may take a busy broker seconds."""
+"""The request timeout. A concurrent request for log directories can occupy a busy broker for seconds."""
 LEFT: Final = (
     "recovering replicas will catch up slowly: a replication throttle is set, but no reassignment is in "
     "progress; remove it with ktui partition reassignments --clear-throttle"
@@ -33,32 +33,40 @@ LEFT: Final = (
 
 
 class ThrottlesPoller(Poller):
-    """Reports throttles only to a user who may read the brokers' settings; others get no fault."""
+    """A poller that reports brokers with a replication throttle while no reassignment is in progress.
+
+    A user who may not read the brokers' configs gets no fault.
+    """
 
     what = "throttles"
 
     def __init__(
         self, state: PollState, before: Sequence[Poller], names: Callable[[], Collection[str]]
     ) -> None:
-        """`before` find out what is being moved, and which topics there are: `names`."""
+        """Create the poller.
+
+        It waits for the pollers in `before`, which fetch the reassignments and the topics. `names` returns all
+        topic names.
+        """
         super().__init__(state)
         self._before = before
         self._names = names
         self._silent: list[str] = []
-        """Brokers that did not answer: their last values stand until they do."""
+        """The brokers that did not respond. They keep their last result until they do."""
         self._silent_again_s = SOON_AGAIN_S
 
     def period_s(self) -> float:
         return min(self._silent_again_s, PERIOD_S) if self._silent else PERIOD_S
 
     async def ask(self) -> None:
+        """Check every broker for a leftover replication throttle, and update the faults."""
         await self.state.is_oriented.wait()
         await asyncio.gather(*(question.first_round.wait() for question in self._before))
         up = self.state.up
         limited = dict(zip(up, await asyncio.gather(*map(self._lists_of, up)), strict=True))
         before = self._silent
         self._silent = [f"broker {broker}" for broker, named in limited.items() if named is None]
-        # One that is out of reach from here may stay so, and all others are asked as often.
+        # Back off, because an unreachable broker may stay unreachable, and each retry queries all brokers.
         self._silent_again_s = 2 * self._silent_again_s if self._silent == before else SOON_AGAIN_S
         lists = sorted(frozenset().union(*filter(None, limited.values())))
         in_use = await self._in_use(lists) if lists and not self.state.is_moving else frozenset()
@@ -68,7 +76,9 @@ class ThrottlesPoller(Poller):
         self.state.forget(THROTTLE, [*left, *self._silent])
 
     async def _lists_of(self, broker: int) -> frozenset[str] | None:
-        """The lists of topics to which this broker's limits apply; None: it does not answer."""
+        """Return the `*.throttled.replicas` config names for which a broker has a rate, or None if it does not
+        respond.
+        """
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=ANSWER_S)
         try:
             told = await describe_broker_configs(link, broker, keys=tuple(RATES))
@@ -83,7 +93,7 @@ class ThrottlesPoller(Poller):
         )
 
     async def _in_use(self, lists: Sequence[str]) -> frozenset[str]:
-        """Those that any topic has; the first topics that have one are enough."""
+        """Return the config keys that are set on some topic, stopping at the first batch of topics that sets any."""
         names, link = sorted(self._names()), self.state.any_broker(Lane.BULK, timeout_s=ANSWER_S)
         for start in range(0, len(names), BATCH):
             told = await describe_topic_configs(link, names[start : start + BATCH], lists)

@@ -1,4 +1,4 @@
-"""What is asked about a topic only when somebody looks at it: offsets, eligible leaders, configuration."""
+"""Fetches a topic's offsets, eligible leaders and configs on demand."""
 
 from __future__ import annotations
 
@@ -23,26 +23,29 @@ from ktui.frozen import frozen
 
 @frozen
 class TopicDetails:
-    """Beside the partitions of a snapshot. What is absent or None is not known, and a fault says why."""
+    """The details of a topic that a snapshot lacks. A missing or None value is unknown, and a fault gives the reason."""
 
     earliest: Mapping[int, int] = field(default_factory=dict)
-    """First offset by partition index."""
+    """The first offset by partition index."""
     latest: Mapping[int, int] = field(default_factory=dict)
-    """End offset (that of the next record) by partition index."""
+    """The end offset (that of the next record) by partition index."""
     eligible_leaders: Mapping[int, tuple[int, ...]] | None = None
-    """Eligible leader replicas by partition index; None: the cluster does not tell of them."""
+    """The eligible leader replicas by partition index, or None if the cluster does not report them."""
     configs: tuple[ConfigValue, ...] | None = None
-    """By name."""
+    """The topic's configs, sorted by name."""
     faults: tuple[Fault, ...] = ()
 
     @property
     def overrides(self) -> tuple[ConfigValue, ...]:
-        """Configuration set on the topic itself."""
+        """Return the configs that are set on the topic itself."""
         return tuple(value for value in self.configs or () if value.source is ConfigSource.TOPIC)
 
 
 async def fetch_topic_details(pool: LinkPool, topic: Topic, *, timeout_s: float) -> TopicDetails:
-    """Ask everybody concerned at once; one broker that does not answer costs only its own partitions."""
+    """Fetch a topic's offsets, eligible leaders and configs concurrently.
+
+    An unresponsive broker affects only its own partitions.
+    """
     client = KafkaClient(pool, timeout_s=timeout_s)
     (ranges, faults), eligible, configs = await asyncio.gather(
         _offsets(client, topic), _eligible(client, topic.name), _configs(client, topic.name)
@@ -68,6 +71,7 @@ async def _offsets(
 
 
 async def _eligible(client: KafkaClient, name: str) -> Mapping[int, tuple[int, ...]] | Fault | None:
+    """Return a topic's eligible leader replicas by partition, a fault on error, or None if they are unsupported."""
     try:
         told = await client.on_any_broker(
             ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_topic_partitions(link, name)
@@ -80,6 +84,7 @@ async def _eligible(client: KafkaClient, name: str) -> Mapping[int, tuple[int, .
 
 
 async def _configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | Fault:
+    """Return all configs of a topic sorted by name, or a fault on error."""
     try:
         told = await client.on_any_broker(
             ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, name)
@@ -90,6 +95,7 @@ async def _configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | 
 
 
 def _fault(what: str, where: str, error: AdapterError) -> Fault:
+    """Return a fault for an error, stamped with the current time."""
     return Fault(what, where, str(error), time.time())
 
 

@@ -1,7 +1,7 @@
-"""Who writes to a topic: asked of the leader of each partition, and of the coordinators of transactions.
+"""Fetches a topic's producers from its partition leaders and the transaction coordinators.
 
-Leaders remember producers with an id: idempotent and transactional ones, for a day after their last batch unless
-`producer.id.expiration.ms` says otherwise.
+Leaders remember only idempotent and transactional producers, for a day after their last batch unless
+`producer.id.expiration.ms` is set.
 """
 
 from __future__ import annotations
@@ -34,30 +34,33 @@ _MOST_SERIOUS_FIRST: Final = (
 
 @frozen
 class TopicProducer:
-    """One producer id, with what each partition knows of it."""
+    """A producer of a topic, with its state on each partition."""
 
     id: int
     on: Mapping[int, ActiveProducer]
+    """The producer's state by partition index."""
     transaction: Transaction | None = None
-    """None: it has no transactional id, or that is not told."""
+    """The producer's transaction, or None if it has no transactional ID or none was reported."""
     verdicts: Mapping[int, TransactionVerdict] = field(default_factory=dict)
-    """By partition, for those on which it has an open transaction."""
+    """The verdict for each partition on which the producer has an open transaction."""
 
     def verdict(self, partition: int) -> TransactionVerdict:
-        """Return the verdict on its open transaction on this partition."""
+        """Return the verdict on the producer's open transaction on a partition."""
         return self.verdicts.get(partition, NO_VERDICT)
 
     @property
     def epoch(self) -> int:
+        """Return the producer's highest epoch on any partition."""
         return max(one.epoch for one in self.on.values())
 
     @property
     def last_write_ms(self) -> int:
+        """Return the timestamp of the producer's latest write to any partition."""
         return max(one.last_write_ms for one in self.on.values())
 
     @property
     def open_since(self) -> dict[int, int]:
-        """The first offset of its open transaction by partition."""
+        """Return the first offset of the producer's open transaction, by partition."""
         return {
             index: one.open_since_offset
             for index, one in sorted(self.on.items())
@@ -66,7 +69,7 @@ class TopicProducer:
 
     @property
     def open_by_status(self) -> dict[TransactionStatus, dict[int, int]]:
-        """`open_since` grouped by verdict, the most serious first."""
+        """Return `open_since` grouped by transaction status, with the most serious status first."""
         found: dict[TransactionStatus, dict[int, int]] = {status: {} for status in _MOST_SERIOUS_FIRST}
         for index, offset in self.open_since.items():
             found[self.verdict(index).status][index] = offset
@@ -75,7 +78,7 @@ class TopicProducer:
 
 @frozen
 class TopicProducers:
-    """Those with an open transaction first, then by their last write."""
+    """The producers of a topic, and any faults. Those with an open transaction come first, then the latest writers."""
 
     producers: tuple[TopicProducer, ...] = ()
     faults: tuple[Fault, ...] = field(default=())
@@ -84,7 +87,10 @@ class TopicProducers:
 async def fetch_topic_producers(
     pool: LinkPool, topic: Topic, brokers: Collection[int], *, timeout_s: float
 ) -> TopicProducers:
-    """`brokers`: all that may coordinate transactions. AdapterError when no leader tells anything."""
+    """Fetch a topic's active producers, and diagnose their open transactions.
+
+    `brokers` lists all brokers that may coordinate transactions. Raises AdapterError if every leader fails.
+    """
     client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap([topic])
     results = await client.on_leaders(
         ApiKey.DESCRIBE_PRODUCERS, leaders.online(topic.name), _describe, leaders
@@ -114,6 +120,7 @@ async def fetch_topic_producers(
 
 
 def _by_id(active: Sequence[PartitionProducer], diagnosis: Diagnosis) -> Iterator[TopicProducer]:
+    """Yield one `TopicProducer` per producer ID, combining its per-partition states with the diagnosis."""
     found: dict[int, dict[int, ActiveProducer]] = {}
     verdicts: dict[int, dict[int, TransactionVerdict]] = {}
     for one in active:

@@ -1,4 +1,4 @@
-"""Topics and partitions: full Metadata at a pace that brokers do not feel, the topics on screen every second."""
+"""Polls Metadata for all topics at a rate that does not burden brokers, and for visible topics every second."""
 
 from __future__ import annotations
 
@@ -31,31 +31,31 @@ from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 BYTES_PER_S: Final = 1_000_000
-"""The budget for full answers."""
+"""The traffic budget for full Metadata responses."""
 GENTLE_BYTES_PER_S: Final = 100_000
 GENTLE_S: Final = 5.0
-"""They add up to less as long as that delays nothing more than this."""
+"""The longest interval for which the lower budget, `GENTLE_BYTES_PER_S`, applies."""
 HURRIED_BYTES_PER_S: Final = 4_000_000
-"""The same when brokers or the controller changed a moment ago."""
+"""The traffic budget just after the brokers or the controller changed."""
 SLOWER: Final = 4
-"""A full answer may take this many times longer than the one before, until another broker is asked."""
+"""How many times longer than the previous one a full response may take before another broker is tried."""
 VISIBLE_MOST: Final = 200
 SOME: Final = "some topics"
-"""The fault for topics that a broker answers with an error."""
+"""The name of the fault for topics that a broker returns with an error."""
 NOTED_AT_ONCE: Final = 5_000
-"""After this many new or changed topics the loop serves others."""
+"""The number of new or changed topics that are processed before yielding to the event loop."""
 ABSENT: Final = 3
 PASSING: Final = (3, 5)
-"""Codes of a topic that is just being created or deleted."""
+"""The error codes of a topic that is being created or deleted."""
 _NO_LEADER: Final = array("i", (NO_LEADER,)).tobytes()
 
 
 OnNames = Callable[[Collection[str], Collection[str], Collection[str]], None]
-"""Is called with the names of new topics, of those that are gone, and of all with a short ISR or without a leader."""
+"""A callback that takes the names of new topics, deleted topics, and all topics with a short ISR or no leader."""
 
 
 class TopicsPoller(Poller):
-    """All topics."""
+    """A poller for the metadata of all topics, whose interval grows with the size of the response."""
 
     what = "topics"
 
@@ -68,20 +68,22 @@ class TopicsPoller(Poller):
         names_come_first: bool = False,
         counts_hidden: bool = False,
     ) -> None:
-        """`asked`: the first answer is on its way. `names_come_first`: before an answer was read to its end.
+        """Create the poller.
 
-        `counts_hidden`: brokers' disks are asked for topics that may not be described, if nobody else asks them.
+        `asked` is a first request that is already in flight. With `names_come_first`, `on_names` is called
+        before a response is fully decoded. With `counts_hidden`, the poller describes log directories to count
+        hidden topics, for use when no other poller does.
         """
         super().__init__(state)
         self.hidden = HiddenTopics(state, asks_disks=counts_hidden)
         self._missing: set[str] = set()
-        """Names that answers leave out, and of which nobody has said that they are gone."""
+        """The topics that responses omit but that are not yet confirmed as deleted."""
         self._on_part = self._note if names_come_first else None
         self._asked = asked
         self.decoder = MetadataDecoder()
         self.bytes = 0
         self.news = 0
-        """How many answers told of a change."""
+        """The number of responses that contained a change."""
         self._on_names = on_names
         self._asked_at = 0.0
         self._took_s: float | None = None
@@ -89,17 +91,18 @@ class TopicsPoller(Poller):
         self._ids: dict[str, bytes | None] = {}
 
     def period_s(self) -> float:
+        """Return the polling interval that keeps responses within the traffic budget."""
         gentle_s = min(self.bytes / GENTLE_BYTES_PER_S, GENTLE_S)
         return max(PERIOD_S, gentle_s, self.bytes / BYTES_PER_S)
 
     @property
     def names(self) -> Collection[str]:
-        """The names of all topics that brokers have reported."""
+        """Return the names of all topics that brokers have reported."""
         return self._ids.keys()
 
     @property
     def is_paced(self) -> bool:
-        """Whether we ask for all topics less than once a second."""
+        """Return whether all topics are polled less than once a second."""
         return self.period_s() * self.state.pace > PERIOD_S
 
     @property
@@ -113,18 +116,23 @@ class TopicsPoller(Poller):
         self.state.works(SOME, self.where)
 
     def forget(self) -> None:
-        """A better source tells of everything, and what was told here is not kept: the next answer tells all of it."""
+        """Discard the cached metadata, so that the next response reports every topic.
+
+        Use this when a better source has taken over and the polled state was dropped.
+        """
         self.decoder, self.bytes = MetadataDecoder(), 0
         self._ids.clear()
         self._short.clear()
         self._missing.clear()
 
     def hurry(self) -> None:
+        """Poll again now, unless that would exceed `HURRIED_BYTES_PER_S`."""
         least = self.bytes / HURRIED_BYTES_PER_S
         if time.monotonic() - self._asked_at >= least:
             super().hurry()
 
     async def ask(self) -> None:
+        """Fetch the metadata of all topics, report the changes and count the hidden topics."""
         self._asked_at = time.monotonic()
         raw = await self._answer()
         self._took_s = time.monotonic() - self._asked_at
@@ -157,14 +165,17 @@ class TopicsPoller(Poller):
         await self.hidden.look(self._ids.keys(), self.bytes)
 
     async def _left_out(self, answer: WholeMetadata) -> MissingNames:
-        """What became of topics that are not in the answer: a missing right looks there like a deletion."""
+        """Return which topics missing from the response are deleted and which are hidden.
+
+        In a full response, a revoked permission looks like a deletion.
+        """
         self._missing.update(answer.removed)
         self._missing -= _among(self._missing, answer.changed)
         if not self._missing:
             return MissingNames()
         try:
             left = await self.hidden.sort_out(self._missing)
-        except NotSupported:  # before Kafka 0.11 a question by name may create the topic
+        except NotSupported:  # Before Kafka 0.11, a request by name may create the topic.
             left = MissingNames(list(self._missing))
         except AdapterError:
             return MissingNames()
@@ -172,17 +183,19 @@ class TopicsPoller(Poller):
         return left
 
     async def _answer(self) -> RawMetadata:
+        """Return the raw Metadata response for all topics, using the prefetched request if there is one."""
         if self._asked is not None:
             asked, self._asked = self._asked, None
             return await asked
         return await fetch_metadata(self.state.any_broker(Lane.WHOLE, timeout_s=self._patience_s()), None)
 
     def _note(self, changed: Collection[TopicState], removed: Collection[str] = ()) -> None:
+        """Update the known and unhealthy topic names, and pass them to `on_names`."""
         self._note_short(changed, removed)
         self._on_names(self._new_ones(changed, removed), removed, self._short)
 
     def _new_ones(self, changed: Collection[TopicState], removed: Collection[str]) -> list[str]:
-        """Names that are new, or belong to another topic than before."""
+        """Update the stored topic IDs, and return the names of the topics that are new or were recreated."""
         for name in removed:
             self._ids.pop(name, None)
         fresh = [state.name for state in changed if self._ids.get(state.name, b"") != state.id]
@@ -190,21 +203,24 @@ class TopicsPoller(Poller):
         return fresh
 
     def _patience_s(self) -> float:
+        """Return the timeout for a full Metadata request, based on the duration of the last one."""
         return FIRST_WHOLE_S if self._took_s is None else QUICK_S + SLOWER * self._took_s
 
     def on_failure(self, error: AdapterError) -> None:
+        """Report a failed poll, and lengthen the timeout if there was no response."""
         if isinstance(error, NoResponseError) and self._took_s is not None:
             self._took_s = min(2 * self._took_s + QUICK_S, FIRST_WHOLE_S)
         super().on_failure(error)
 
     def _note_short(self, changed: Collection[TopicState], removed: Collection[str]) -> None:
+        """Update the set of topics that have a short ISR or a partition without a leader."""
         self._short.difference_update(removed)
         for state in changed:
             note = self._short.add if _is_short(state) else self._short.discard
             note(state.name)
 
     def _tell_errors(self, codes: Mapping[str, int]) -> None:
-        """Errors of single topics; one that is being created has no leader for a moment."""
+        """Set or clear the fault for per-topic errors, ignoring the transient errors of topic creation and deletion."""
         standing = {name: code for name, code in codes.items() if code not in PASSING}
         if standing:
             name, code = next(iter(standing.items()))
@@ -215,12 +231,12 @@ class TopicsPoller(Poller):
 
 
 def _among(names: set[str], states: Iterable[TopicState]) -> set[str]:
-    """Which of these names the topics have; mostly there are none."""
+    """Return the `names` that occur in `states`, without iterating in the usual case that `names` is empty."""
     return names.intersection(state.name for state in states) if names else set()
 
 
 def _is_short(state: TopicState) -> bool:
-    """Whether a partition has a short ISR or no leader."""
+    """Return whether any partition of the topic has an incomplete ISR or no leader."""
     if state.standing is not None:
         return state.standing is Standing.SHORT
     table = state.table
@@ -233,11 +249,12 @@ def _is_short(state: TopicState) -> bool:
 
 @lru_cache(maxsize=65536)
 def _is_shorter(isr: int, replicas: int) -> bool:
+    """Return whether the ISR has fewer brokers than the replica set. Both arguments are replica set IDs."""
     return len(replicas_of(isr)) < len(replicas_of(replicas))
 
 
 class VisibleTopicsPoller(Poller):
-    """The topics on screen, while the whole is asked for less than once a second."""
+    """A poller that refreshes the visible topics every second while all topics are polled less often."""
 
     what = "visible topics"
 
@@ -246,9 +263,9 @@ class VisibleTopicsPoller(Poller):
         self._whole = whole
         self._decoder = MetadataDecoder()
         self._told: tuple[list[str], bytes, int] | None = None
-        """The last names, their answer, and the news of the whole until then: the same again tells nothing."""
+        """The last names, their response and the full poller's change count. An identical poll reports nothing."""
         self._corrected: set[str] = set()
-        """Topics of which something was told here that the whole does not know of."""
+        """The topics for which this poller reported a state that the full poller has not seen."""
 
     @property
     def is_covered(self) -> bool:
@@ -259,7 +276,7 @@ class VisibleTopicsPoller(Poller):
         self.forget()
 
     def forget(self) -> None:
-        """The next answer tells all of it."""
+        """Discard the cached response, so that the next one is reported in full."""
         self._told = None
         self._corrected.clear()
 
@@ -267,6 +284,7 @@ class VisibleTopicsPoller(Poller):
         return PERIOD_S
 
     async def ask(self) -> None:
+        """Fetch the metadata of the visible topics, and report it if it changed."""
         names = sorted(self.state.watched)[:VISIBLE_MOST]
         self._whole.decoder.doubt(self._corrected.difference(names))
         self._corrected.intersection_update(names)
