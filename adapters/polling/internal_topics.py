@@ -57,7 +57,7 @@ class InternalTopicsPoller(Poller):
             return
         self._checked = missing, up, count
         try:
-            reasons = await self._reasons(missing, count) if missing else {}
+            reasons = await self._fetch_reasons(missing, count) if missing else {}
         except (ConnectFailed, NoResponseError):
             self._due_at = monotonic() + RECHECK_FAULT_S
             return
@@ -68,9 +68,11 @@ class InternalTopicsPoller(Poller):
             self.state.failed(INTERNAL_TOPIC, topic, reason)
         self.state.forget(INTERNAL_TOPIC, reasons)
 
-    async def _reasons(self, missing: list[str], count: int) -> dict[str, str]:
+    async def _fetch_reasons(self, missing: list[str], count: int) -> dict[str, str]:
         """Return why each missing internal topic cannot be created with `count` brokers, by topic name."""
         silent = self.state.troubled(VERSIONS)
-        broker = min(self.state.nearest_first(self.state.up), key=lambda one: f"broker {one}" in silent)
+        broker = min(
+            self.state.nearest_first(self.state.up), key=lambda broker_id: f"broker {broker_id}" in silent
+        )
         link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S)
         return await uncreatable_topics(link, broker, count, missing)

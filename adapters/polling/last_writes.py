@@ -25,30 +25,30 @@ async def fetch_last_writes(
 
     A topic is omitted unless the result is known for all of its partitions.
     """
-    found: dict[str, int | None] = {}
-    for some in islice(_in_turn(topics), MOST_TURNS):
-        found |= await _fetch(KafkaClient(pool, timeout_s=timeout_s), some)
-    return found
+    timestamps: dict[str, int | None] = {}
+    for batch in islice(_batch_topics(topics), MOST_TURNS):
+        timestamps |= await _fetch_batch(KafkaClient(pool, timeout_s=timeout_s), batch)
+    return timestamps
 
 
-def _in_turn(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:
+def _batch_topics(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:
     """Yield batches of topics with at most `MOST` partitions each, skipping topics that are larger than that.
 
     Small topics come first, so that a large one does not crowd them out.
     """
-    some, left = list[Topic](), MOST
+    batch, remaining = list[Topic](), MOST
     for topic in sorted(topics, key=attrgetter("partition_count")):
         if topic.partition_count > MOST:
             break
-        if topic.partition_count > left:
-            yield some
-            some, left = [], MOST
-        some.append(topic)
-        left -= topic.partition_count
-    yield some
+        if topic.partition_count > remaining:
+            yield batch
+            batch, remaining = [], MOST
+        batch.append(topic)
+        remaining -= topic.partition_count
+    yield batch
 
 
-async def _fetch(client: KafkaClient, topics: Sequence[Topic]) -> dict[str, int | None]:
+async def _fetch_batch(client: KafkaClient, topics: Sequence[Topic]) -> dict[str, int | None]:
     """Return the newest record timestamp of each topic whose partitions all responded. Raises NotSupported."""
     leaders = LeaderMap(topics)
     online = {topic: leaders.online(topic.name) for topic in topics}
@@ -59,7 +59,7 @@ async def _fetch(client: KafkaClient, topics: Sequence[Topic]) -> dict[str, int 
             raise result
     known = known_values(results)
     return {
-        name: max((at for key in keys if (at := known[key]) is not None), default=None)
+        name: max((timestamp for key in keys if (timestamp := known[key]) is not None), default=None)
         for name, keys in wanted.items()
         if all(key in known for key in keys)
     }

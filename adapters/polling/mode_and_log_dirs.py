@@ -69,9 +69,9 @@ class MovesPoller(Poller):
         except AdapterError:
             self.state.is_moving = True  # Unknown, so no throttle may be reported as left over.
             raise
-        told = {topic: tuple(sorted(by_index)) for topic, by_index in moving.items()}
-        self.state.is_moving = bool(told)
-        self.state.tell(MovingChanged(self.state.stamp(), told))
+        partitions = {topic: tuple(sorted(by_index)) for topic, by_index in moving.items()}
+        self.state.is_moving = bool(partitions)
+        self.state.tell(MovingChanged(self.state.stamp(), partitions))
 
     async def _link_to_controller(self) -> Link:
         """Return a link on which the controller can be queried. Raises NoResponseError if there is no controller.
@@ -94,8 +94,8 @@ class EachBrokerPoller(Poller):
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
         self._silent: set[int] = set()
-        self._silent_again_s = SILENT_AGAIN_S
-        self._all_asked_at = -inf
+        self._retry_interval_s = SILENT_AGAIN_S
+        self._all_polled_at = -inf
         self._is_hurried = False
 
     @abstractmethod
@@ -108,7 +108,7 @@ class EachBrokerPoller(Poller):
 
     def period_s(self) -> float:
         """Return the polling interval, which is shorter while some broker is unresponsive."""
-        return min(self._silent_again_s, self.whole_period_s()) if self._silent else self.whole_period_s()
+        return min(self._retry_interval_s, self.whole_period_s()) if self._silent else self.whole_period_s()
 
     def hurry(self) -> None:
         """Poll all brokers again now."""
@@ -118,33 +118,37 @@ class EachBrokerPoller(Poller):
     async def ask_each(self) -> None:
         """Poll all brokers that are up, or only the unresponsive ones if a full poll is not due yet."""
         up, now = self.state.up, monotonic()
-        is_whole = now - self._all_asked_at >= self.whole_period_s() * self.state.pace
-        due = up if is_whole or self._is_hurried or not self._silent else [b for b in up if b in self._silent]
+        is_full_poll = now - self._all_polled_at >= self.whole_period_s() * self.state.pace
+        due = (
+            up
+            if is_full_poll or self._is_hurried or not self._silent
+            else [broker for broker in up if broker in self._silent]
+        )
         if due is up:
-            self._all_asked_at, self._is_hurried = now, False
-        gate, before = asyncio.Semaphore(AT_ONCE), set(self._silent)
-        await asyncio.gather(*(self._ask_gated(broker, gate) for broker in due))
+            self._all_polled_at, self._is_hurried = now, False
+        semaphore, before = asyncio.Semaphore(AT_ONCE), set(self._silent)
+        await asyncio.gather(*(self._poll_and_record(broker, semaphore) for broker in due))
         self._silent.intersection_update(up)
-        self._silent_again_s = 2 * self._silent_again_s if self._silent == before else SILENT_AGAIN_S
+        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else SILENT_AGAIN_S
         self.state.forget(self.what, [f"broker {broker}" for broker in up])
 
-    async def _ask_gated(self, broker: int, gate: asyncio.Semaphore) -> None:
+    async def _poll_and_record(self, broker: int, semaphore: asyncio.Semaphore) -> None:
         """Poll one broker under the concurrency limit, and update its fault and whether it is unresponsive."""
-        where = f"broker {broker}"
-        async with gate:
+        location = f"broker {broker}"
+        async with semaphore:
             try:
                 await self.ask_one(broker)
             except AdapterError as error:
-                note = (
+                update = (
                     self._silent.add
                     if isinstance(error, ConnectFailed | NoResponseError)
                     else self._silent.discard
                 )
-                note(broker)
-                self.state.failed(self.what, where, str(error))
+                update(broker)
+                self.state.failed(self.what, location, str(error))
             else:
                 self._silent.discard(broker)
-                self.state.works(self.what, where)
+                self.state.works(self.what, location)
 
 
 class ModePoller(EachBrokerPoller):
@@ -166,7 +170,7 @@ class ModePoller(EachBrokerPoller):
 
     async def ask(self) -> None:
         if self.state.mode is Mode.UNKNOWN:
-            self._tell_mode(await api_versions(self.state.any_broker()), None)
+            self._report_mode(await api_versions(self.state.any_broker()), None)
             await self.state.is_oriented.wait()
         brokers = self.state.up
         self._modes = {broker: mode for broker, mode in self._modes.items() if broker in brokers}
@@ -189,50 +193,50 @@ class ModePoller(EachBrokerPoller):
         """
         up = self.state.up
         suspects = [broker for broker in up if broker in self._refusing]
-        await asyncio.gather(*(self._try_again(broker) for broker in suspects))
-        is_any_heard = any(broker not in self._silent for broker in up)
-        return frozenset(self._refusing.intersection(suspects)) if is_any_heard else frozenset()
+        await asyncio.gather(*(self._retry_broker(broker) for broker in suspects))
+        any_responded = any(broker not in self._silent for broker in up)
+        return frozenset(self._refusing.intersection(suspects)) if any_responded else frozenset()
 
-    async def _try_again(self, broker: int) -> None:
+    async def _retry_broker(self, broker: int) -> None:
         """Query a broker's API versions again to see whether it still refuses connections, ignoring errors."""
         with suppress(AdapterError):
-            await self._versions(broker)
+            await self._fetch_versions(broker)
 
-    async def _versions(self, broker: int) -> ApiVersions:
+    async def _fetch_versions(self, broker: int) -> ApiVersions:
         """Return a broker's API versions, and record whether it refused the connection."""
         try:
             versions = await api_versions(self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S))
         except ConnectFailed as error:
-            note = self._refusing.add if error.is_refused else self._refusing.discard
-            note(broker)
+            update = self._refusing.add if error.is_refused else self._refusing.discard
+            update(broker)
             raise
         self._refusing.discard(broker)
         return versions
 
     async def ask_one(self, broker: int) -> None:
         """Fetch a broker's API versions, record its release and report the cluster's mode."""
-        told_late = asyncio.get_running_loop().call_later(LATE_S, self._tell_late, broker)
+        late_timer = asyncio.get_running_loop().call_later(LATE_S, self._report_late_broker, broker)
         try:
-            versions = await self._versions(broker)
+            versions = await self._fetch_versions(broker)
         finally:
-            told_late.cancel()
+            late_timer.cancel()
         release = release_of(versions.ranges)
         if release is not None:
             self._releases[broker] = release
-        self._tell_mode(versions, broker)
+        self._report_mode(versions, broker)
 
-    def _tell_late(self, broker: int) -> None:
+    def _report_late_broker(self, broker: int) -> None:
         """Report a fault for a broker that has never responded, so that it does not look healthy until its timeout."""
         if broker not in self._modes:
             self.state.failed(self.what, f"broker {broker}", "no response yet")
 
-    def _tell_mode(self, versions: ApiVersions, broker: int | None) -> None:
+    def _report_mode(self, versions: ApiVersions, broker: int | None) -> None:
         """Update and report the cluster's mode and metadata version from one broker's API versions."""
         mode = mode_of(versions)
         if broker is not None:
             self._modes[broker] = mode
-        kinds = {*self._modes.values(), mode} - {Mode.UNKNOWN}
-        mode = Mode.MIGRATING if len(kinds) > 1 else next(iter(kinds), Mode.UNKNOWN)
+        modes = {*self._modes.values(), mode} - {Mode.UNKNOWN}
+        mode = Mode.MIGRATING if len(modes) > 1 else next(iter(modes), Mode.UNKNOWN)
         level = versions.finalized_features.get("metadata.version")
         text = metadata_version_text(level) if level is not None else None
         self.state.mode = mode
@@ -255,8 +259,8 @@ class LogDirsPoller(EachBrokerPoller):
 
     def whole_period_s(self) -> float:
         """Return the interval between polls of all brokers, which grows with the size of their responses."""
-        gentle_s = sum(self._bytes.values()) / LOG_DIRS_BYTES_PER_S
-        return min(max(LOG_DIRS_PERIOD_S, gentle_s), LOG_DIRS_LATEST_S)
+        budget_s = sum(self._bytes.values()) / LOG_DIRS_BYTES_PER_S
+        return min(max(LOG_DIRS_PERIOD_S, budget_s), LOG_DIRS_LATEST_S)
 
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
@@ -268,15 +272,17 @@ class LogDirsPoller(EachBrokerPoller):
         """Describe one broker's log directories, and report them with the replica sizes."""
         try:
             with timed() as timing:
-                answer = await describe_log_dirs(
+                response = await describe_log_dirs(
                     self.state.pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S)
                 )
         except AuthorizationError:
             self.state.may_see_disks = False
             raise
         self.state.may_see_disks = True
-        self._bytes[broker] = answer.answer_bytes
-        self.state.on_disk[broker] = answer.replica_bytes.keys()
-        self.state.tell(LogDirsObserved(self.state.stamp(), broker, answer.directories, answer.replica_bytes))
+        self._bytes[broker] = response.answer_bytes
+        self.state.on_disk[broker] = response.replica_bytes.keys()
+        self.state.tell(
+            LogDirsObserved(self.state.stamp(), broker, response.directories, response.replica_bytes)
+        )
         if self._on_sizes is not None:
-            await self._on_sizes(broker, answer.replica_bytes, timing.at)
+            await self._on_sizes(broker, response.replica_bytes, timing.at)

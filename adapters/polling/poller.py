@@ -93,7 +93,11 @@ class PollState:
         if self.allowance is None:
             return 0.0
         return self.allowance.wait_s(
-            sum(each.bytes_sent + each.bytes_received for lane, each in self.traffic() if lane in POLLED)
+            sum(
+                traffic.bytes_sent + traffic.bytes_received
+                for lane, traffic in self.traffic()
+                if lane in POLLED
+            )
         )
 
     @property
@@ -104,8 +108,8 @@ class PollState:
     def nearest_first(self, brokers: Collection[int]) -> list[int]:
         """Return the broker IDs with the broker of the current bootstrap connection first."""
         address = self.pool.bootstrap_link(Lane.READ, timeout_s=QUICK_S).address
-        near = [broker for broker in brokers if self.pool.address_of(broker) == address]
-        return [*near, *(broker for broker in brokers if broker not in near)]
+        connected = [broker for broker in brokers if self.pool.address_of(broker) == address]
+        return [*connected, *(broker for broker in brokers if broker not in connected)]
 
     def orient(self) -> None:
         """Set `is_oriented` if both the API versions and the broker list are known."""
@@ -148,12 +152,12 @@ class PollState:
 
     def troubled(self, what: str) -> list[str]:
         """Return the locations that have a fault about `what`."""
-        return [where for known, where in self._told if known == what]
+        return [where for fault_name, where in self._told if fault_name == what]
 
     def forget(self, what: str, wheres: Collection[str]) -> None:
         """Clear all faults about `what`, except those at the locations `wheres`."""
-        for known, where in list(self._told):
-            if known == what and where not in wheres:
+        for fault_name, where in list(self._told):
+            if fault_name == what and where not in wheres:
                 self.works(what, where)
 
     def any_broker(self, lane: Lane = Lane.READ, *, timeout_s: float = QUICK_S) -> Link:
@@ -213,7 +217,7 @@ class Poller(ABC):
             self._hurry.clear()
             if self.is_covered:
                 self.on_covered()
-                await self._rest(self.period_s())
+                await self._sleep_unless_hurried(self.period_s())
                 continue
             try:
                 await self.ask()
@@ -228,9 +232,11 @@ class Poller(ABC):
             self.first_round.set()
             if not self.is_vital:
                 await asyncio.sleep(self.state.must_wait_s())
-            await self._rest(next_beat(started, self.period_s() * self.state.pace) - time.monotonic())
+            await self._sleep_unless_hurried(
+                next_beat(started, self.period_s() * self.state.pace) - time.monotonic()
+            )
 
-    async def _rest(self, seconds: float) -> None:
+    async def _sleep_unless_hurried(self, seconds: float) -> None:
         """Sleep for `seconds` (at least 20 ms), or until `hurry` is called."""
         try:
             async with asyncio.timeout(max(seconds, 0.02)):
@@ -259,14 +265,14 @@ class Allowance:
     def __init__(self, bytes_per_s: float, *, clock: Callable[[], float] = monotonic) -> None:
         self._bytes_per_s = bytes_per_s
         self._clock = clock
-        self._at = clock()
-        self._left = bytes_per_s * SAVED_S
-        self._moved = 0
+        self._updated_at = clock()
+        self._balance = bytes_per_s * SAVED_S
+        self._total_bytes = 0
 
     def wait_s(self, moved: int) -> float:
         """Return the seconds to pause before the next request, given the total bytes `moved` so far."""
         now = self._clock()
-        earned = self._left + (now - self._at) * self._bytes_per_s
-        self._left = min(earned, self._bytes_per_s * SAVED_S) - (moved - self._moved)
-        self._at, self._moved = now, moved
-        return max(0.0, -self._left / self._bytes_per_s)
+        earned = self._balance + (now - self._updated_at) * self._bytes_per_s
+        self._balance = min(earned, self._bytes_per_s * SAVED_S) - (moved - self._total_bytes)
+        self._updated_at, self._total_bytes = now, moved
+        return max(0.0, -self._balance / self._bytes_per_s)

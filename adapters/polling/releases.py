@@ -94,38 +94,38 @@ def release_of(ranges: Mapping[int, VersionRange]) -> str | None:
         return None
     is_controller = _VOTE in ranges and ApiKey.METADATA not in ranges
     marks = _CONTROLLER_MARKS if is_controller else _BROKER_MARKS
-    if _is_newer(ranges):
+    if _is_newer_than_known(ranges):
         return f"newer than {marks[-1].release}"
-    release = _last_met(marks, ranges)
+    release = _newest_matching_release(marks, ranges)
     if release is None:
         return f"before {marks[0].release}"
     if is_controller:
         return _UNMARKED_CONTROLLERS.get(release, release)
     if release == "3.3" and ApiKey.LEADER_AND_ISR in ranges:
-        return _ZOOKEEPER_3_4.release if _is_met(_ZOOKEEPER_3_4, ranges) else release
+        return _ZOOKEEPER_3_4.release if _satisfies_marker(_ZOOKEEPER_3_4, ranges) else release
     return _UNMARKED.get(release, release)
 
 
-def _last_met(marks: Sequence[Mark], ranges: Mapping[int, VersionRange]) -> str | None:
+def _newest_matching_release(marks: Sequence[Mark], ranges: Mapping[int, VersionRange]) -> str | None:
     """Return the newest release whose marker the API versions satisfy, or None if they satisfy none."""
-    return next((mark.release for mark in reversed(marks) if _is_met(mark, ranges)), None)
+    return next((mark.release for mark in reversed(marks) if _satisfies_marker(mark, ranges)), None)
 
 
-def _is_met(mark: Mark, ranges: Mapping[int, VersionRange]) -> bool:
+def _satisfies_marker(mark: Mark, ranges: Mapping[int, VersionRange]) -> bool:
     """Return whether the node supports at least the API version that the marker requires."""
     offered = ranges.get(mark.api_key)
     return offered is not None and offered.highest >= mark.highest
 
 
-def _is_newer(ranges: Mapping[int, VersionRange]) -> bool:
+def _is_newer_than_known(ranges: Mapping[int, VersionRange]) -> bool:
     """Return whether the node supports an API or a version that the newest known release lacks."""
     return any(
-        offered.highest > _NEWEST.get(key, offered.highest) or _NEWEST_KEY < key < _FIRST_FOREIGN_KEY
+        offered.highest > _NEWEST.get(key, offered.highest) or _NEWEST_KEY < key < _FIRST_VENDOR_KEY
         for key, offered in ranges.items()
     )
 
 
-_FIRST_FOREIGN_KEY: Final = 1000
+_FIRST_VENDOR_KEY: Final = 1000
 """The first API key that vendors use for their own requests."""
 
 _LEVELS: Final = (

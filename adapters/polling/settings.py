@@ -59,22 +59,22 @@ class SettingsPoller(Poller):
         """
         super().__init__(state)
         self._is_thorough = is_thorough
-        self._turns = asyncio.Semaphore(AT_ONCE)
+        self._request_slots = asyncio.Semaphore(AT_ONCE)
         self._due: dict[str, None] = {}
         self._known: dict[str, None] = {}
-        self._passed_over: dict[str, None] = {}
+        self._skipped: dict[str, None] = {}
         """The topics that are healthy as long as no broker is strict about min.insync.replicas."""
         self._is_strict = False
         self._is_withheld = False
         """Whether a request of this round was withheld. The remaining batches then wait for the next round."""
-        self._not_heard_of: dict[str, None] = {}
+        self._unknown_to_broker: dict[str, None] = {}
         """The topics that were too new for the queried broker to know. They are due again in the next poll."""
         self._refused: dict[str, RequestError] = {}
-        self._asked: set[str] = set()
+        self._in_flight: set[str] = set()
         """The topics in pending requests, except those that have been deleted or recreated since."""
         self._urgent: frozenset[str] = frozenset()
-        self._all_asked_at = time.monotonic()
-        self._soon_asked_at = time.monotonic()
+        self._all_refreshed_at = time.monotonic()
+        self._priority_refreshed_at = time.monotonic()
         self.has_failed = False
         self.all_asked = asyncio.Event()
 
@@ -89,7 +89,7 @@ class SettingsPoller(Poller):
     @property
     def has_more_to_ask(self) -> bool:
         """Return whether the poller is active and has due topics that no pending request covers."""
-        return len(self._due) > len(self._asked) and not (self.has_failed or self.is_covered)
+        return len(self._due) > len(self._in_flight) and not (self.has_failed or self.is_covered)
 
     @property
     def is_covered(self) -> bool:
@@ -98,7 +98,7 @@ class SettingsPoller(Poller):
     def on_covered(self) -> None:
         """Clear the queue and the faults, because the metadata log provides the configs."""
         super().on_covered()
-        for names in (self._due, self._known, self._passed_over, self._not_heard_of, self._refused):
+        for names in (self._due, self._known, self._skipped, self._unknown_to_broker, self._refused):
             names.clear()
         if self.state.log.is_live:
             self.all_asked.set()
@@ -109,14 +109,14 @@ class SettingsPoller(Poller):
         `short` names the topics with a short ISR or no leader, which have priority.
         """
         for name in removed:
-            for names in (self._due, self._known, self._passed_over, self._not_heard_of, self._refused):
+            for names in (self._due, self._known, self._skipped, self._unknown_to_broker, self._refused):
                 names.pop(name, None)
-        self._asked.difference_update(removed, fresh)
+        self._in_flight.difference_update(removed, fresh)
         self._urgent = frozenset(short)
         if not (self._is_thorough or self._is_strict):
-            self._passed_over.update(dict.fromkeys(fresh))
+            self._skipped.update(dict.fromkeys(fresh))
             fresh = self._urgent.difference(self._known.keys() - fresh)
-        self._add(fresh)
+        self._enqueue(fresh)
 
     def on_releases(self, releases: Iterable[str]) -> None:
         """Queue the skipped topics if any broker's release is strict about min.insync.replicas.
@@ -125,10 +125,10 @@ class SettingsPoller(Poller):
         """
         if not self._is_strict and any_strict(releases):
             self._is_strict = True
-            self._add(self._passed_over.keys() - self._known.keys())
-            self._passed_over.clear()
+            self._enqueue(self._skipped.keys() - self._known.keys())
+            self._skipped.clear()
 
-    def _add(self, names: Collection[str]) -> None:
+    def _enqueue(self, names: Collection[str]) -> None:
         """Queue topics and trigger an immediate poll."""
         self._due.update(dict.fromkeys(names))
         if names:
@@ -138,15 +138,15 @@ class SettingsPoller(Poller):
     def ask_all(self) -> None:
         """Queue all known topics and trigger an immediate poll."""
         self._due.update(self._known)
-        self._all_asked_at = time.monotonic()
+        self._all_refreshed_at = time.monotonic()
         self.hurry()
 
     async def ask(self) -> None:
         """Fetch the configs of the topics that are due, and set `all_asked` if none remain."""
         self.has_failed = False
-        self._add_what_is_old()
+        self._enqueue_stale()
         if self._due:
-            await self._ask_due()
+            await self._fetch_due()
         elif not self._is_thorough and not self._known:
             with suppress(AdapterError):
                 # Connect now, to be ready when the first problem appears.
@@ -159,10 +159,10 @@ class SettingsPoller(Poller):
         super().on_failure(error)
         self.all_asked.set()
 
-    async def _ask_due(self) -> None:
+    async def _fetch_due(self) -> None:
         """Fetch the configs of the next due topics in concurrent batches. Raises the first batch's error, if any."""
         is_zookeeper_mode = len(self._due) > ZOOKEEPER_BATCH and await self._is_zookeeper_mode()
-        names = self._next_ones()
+        names = self._next_topics()
         lanes: tuple[Lane, ...] = (Lane.BULK,)
         size = BATCH
         if not self._is_thorough:
@@ -172,13 +172,15 @@ class SettingsPoller(Poller):
             size = ZOOKEEPER_BATCH
         self._is_withheld = False
         batches = [names[start : start + size] for start in range(0, len(names), size)]
-        self._asked.update(names)
-        failures = await asyncio.gather(*map(self._ask_batch, batches, cycle(lanes)), return_exceptions=True)
-        self._asked.clear()
+        self._in_flight.update(names)
+        failures = await asyncio.gather(
+            *map(self._fetch_batch, batches, cycle(lanes)), return_exceptions=True
+        )
+        self._in_flight.clear()
         for error in failures:
             if error is not None:
                 raise error
-        self._tell_refusals()
+        self._report_topic_errors()
 
     async def _is_zookeeper_mode(self) -> bool:
         """Return whether the cluster still uses ZooKeeper, querying a broker if the mode is unknown."""
@@ -186,56 +188,56 @@ class SettingsPoller(Poller):
             return is_zookeeper_broker(await self._link(Lane.BULK).versions())
         return self.state.mode is not Mode.KRAFT
 
-    async def _ask_batch(self, names: list[str], lane: Lane) -> None:
+    async def _fetch_batch(self, names: list[str], lane: Lane) -> None:
         """Fetch and report the configs of one batch of topics, and record the per-topic errors."""
-        async with self._turns:
+        async with self._request_slots:
             if self._is_withheld:
                 return
             try:
-                settings, refusals = await fetch_topic_settings(self._link(lane), names, self._keys)
+                settings, errors = await fetch_topic_settings(self._link(lane), names, self._config_keys)
             except RequestWithheld:
                 self._is_withheld = True
                 raise
-        asked = self._asked.intersection(names)
-        self._asked -= asked
-        for name in asked:
+        requested = self._in_flight.intersection(names)
+        self._in_flight -= requested
+        for name in requested:
             self._due.pop(name, None)
             self._refused.pop(name, None)
-        self._known.update(dict.fromkeys(asked))
-        for name in asked.intersection(refusals):
-            if refusals[name].code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                self._not_heard_of[name] = None
+        self._known.update(dict.fromkeys(requested))
+        for name in requested.intersection(errors):
+            if errors[name].code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+                self._unknown_to_broker[name] = None
             else:
-                self._refused[name] = refusals[name]
-        if told := {name: value for name, value in settings.items() if name in asked}:
-            self._refused |= {name: _NOT_REPORTED for name, value in told.items() if value.min_isr is None}
-            self.state.tell(SettingsChanged(self.state.stamp(), told))
+                self._refused[name] = errors[name]
+        if current := {name: value for name, value in settings.items() if name in requested}:
+            self._refused |= {name: _NOT_REPORTED for name, value in current.items() if value.min_isr is None}
+            self.state.tell(SettingsChanged(self.state.stamp(), current))
 
     def _link(self, lane: Lane) -> Link:
         """Return a link to any broker on the given lane."""
         return self.state.any_broker(lane, timeout_s=ANSWER_S)
 
     @property
-    def _keys(self) -> tuple[str, ...]:
+    def _config_keys(self) -> tuple[str, ...]:
         """Return the names of the configs to fetch."""
         return TOPIC_NAMES if self._is_thorough else (self.what,)
 
-    def _add_what_is_old(self) -> None:
+    def _enqueue_stale(self) -> None:
         """Queue the topics whose configs are due for a refresh, and those that the broker did not know yet."""
-        self._due.update(self._not_heard_of)
-        self._not_heard_of.clear()
+        self._due.update(self._unknown_to_broker)
+        self._unknown_to_broker.clear()
         now = time.monotonic()
-        if now - self._all_asked_at > AGAIN_S:
+        if now - self._all_refreshed_at > AGAIN_S:
             self.ask_all()
-        if now - self._soon_asked_at > SOON_AGAIN_S:
-            self._soon_asked_at = now
-            self._due.update(dict.fromkeys(name for name in self._soon() if name in self._known))
+        if now - self._priority_refreshed_at > SOON_AGAIN_S:
+            self._priority_refreshed_at = now
+            self._due.update(dict.fromkeys(name for name in self._priority_topics() if name in self._known))
 
-    def _soon(self) -> Iterable[str]:
+    def _priority_topics(self) -> Iterable[str]:
         """Return the topics to refresh more often: the visible ones and a limited number of unhealthy ones."""
         return chain(self.state.watched, islice(self._urgent, SOON_AGAIN_MOST))
 
-    def _next_ones(self) -> list[str]:
+    def _next_topics(self) -> list[str]:
         """Return the due topics to fetch in this poll, with visible and unhealthy topics first.
 
         If the poller is not thorough, return all of them sorted by name, so that neighbouring topics are
@@ -243,15 +245,15 @@ class SettingsPoller(Poller):
         """
         if not self._is_thorough:
             return sorted(self._due)
-        first = (name for name in chain(self.state.watched, self._urgent) if name in self._due)
-        return list(islice(dict.fromkeys(chain(first, self._due)), AT_ONCE * BATCH))
+        priority = (name for name in chain(self.state.watched, self._urgent) if name in self._due)
+        return list(islice(dict.fromkeys(chain(priority, self._due)), AT_ONCE * BATCH))
 
-    def _tell_refusals(self) -> None:
+    def _report_topic_errors(self) -> None:
         """Set or clear the fault for topics whose configs could not be read."""
         if not self._refused:
             self.state.works(self.what, "topics")
             return
-        denied = [refusal for refusal in self._refused.values() if isinstance(refusal, AuthorizationError)]
+        denied = [error for error in self._refused.values() if isinstance(error, AuthorizationError)]
         reason = str(next(iter(denied or self._refused.values())))
         self.state.failed(self.what, "topics", f"{len(self._refused)} or more topics: {reason}")
 

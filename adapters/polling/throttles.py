@@ -49,39 +49,47 @@ class ThrottlesPoller(Poller):
         topic names.
         """
         super().__init__(state)
-        self._before = before
+        self._prerequisites = before
         self._names = names
         self._silent: list[str] = []
         """The brokers that did not respond. They keep their last result until they do."""
-        self._silent_again_s = SOON_AGAIN_S
+        self._retry_interval_s = SOON_AGAIN_S
 
     def period_s(self) -> float:
-        return min(self._silent_again_s, PERIOD_S) if self._silent else PERIOD_S
+        return min(self._retry_interval_s, PERIOD_S) if self._silent else PERIOD_S
 
     async def ask(self) -> None:
         """Check every broker for a leftover replication throttle, and update the faults."""
         await self.state.is_oriented.wait()
-        await asyncio.gather(*(question.first_round.wait() for question in self._before))
+        await asyncio.gather(*(poller.first_round.wait() for poller in self._prerequisites))
         up = self.state.up
-        limited = dict(zip(up, await asyncio.gather(*map(self._lists_of, up)), strict=True))
+        keys_by_broker = dict(
+            zip(up, await asyncio.gather(*map(self._fetch_throttled_replica_keys, up)), strict=True)
+        )
         before = self._silent
-        self._silent = [f"broker {broker}" for broker, named in limited.items() if named is None]
+        self._silent = [f"broker {broker}" for broker, keys in keys_by_broker.items() if keys is None]
         # Back off, because an unreachable broker may stay unreachable, and each retry queries all brokers.
-        self._silent_again_s = 2 * self._silent_again_s if self._silent == before else SOON_AGAIN_S
-        lists = sorted(frozenset().union(*filter(None, limited.values())))
-        in_use = await self._in_use(lists) if lists and not self.state.is_moving else frozenset()
-        left = [f"broker {broker}" for broker, named in limited.items() if in_use.intersection(named or ())]
-        for where in left:
-            self.state.failed(THROTTLE, where, LEFT)
-        self.state.forget(THROTTLE, [*left, *self._silent])
+        self._retry_interval_s = 2 * self._retry_interval_s if self._silent == before else SOON_AGAIN_S
+        config_keys = sorted(frozenset().union(*filter(None, keys_by_broker.values())))
+        in_use = (
+            await self._find_keys_in_use(config_keys)
+            if config_keys and not self.state.is_moving
+            else frozenset()
+        )
+        leftover = [
+            f"broker {broker}" for broker, keys in keys_by_broker.items() if in_use.intersection(keys or ())
+        ]
+        for location in leftover:
+            self.state.failed(THROTTLE, location, LEFT)
+        self.state.forget(THROTTLE, [*leftover, *self._silent])
 
-    async def _lists_of(self, broker: int) -> frozenset[str] | None:
+    async def _fetch_throttled_replica_keys(self, broker: int) -> frozenset[str] | None:
         """Return the `*.throttled.replicas` config names for which a broker has a rate, or None if it does not
         respond.
         """
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=ANSWER_S)
         try:
-            told = await describe_broker_configs(link, broker, keys=tuple(RATES))
+            response = await describe_broker_configs(link, broker, keys=tuple(RATES))
         except (ConnectFailed, NoResponseError):
             return None
         except AdapterError:
@@ -89,15 +97,15 @@ class ThrottlesPoller(Poller):
         return frozenset(
             replicas
             for rate, replicas in RATES.items()
-            if rate in told and told[rate].source is ConfigSource.BROKER
+            if rate in response and response[rate].source is ConfigSource.BROKER
         )
 
-    async def _in_use(self, lists: Sequence[str]) -> frozenset[str]:
+    async def _find_keys_in_use(self, config_keys: Sequence[str]) -> frozenset[str]:
         """Return the config keys that are set on some topic, stopping at the first batch of topics that sets any."""
         names, link = sorted(self._names()), self.state.any_broker(Lane.BULK, timeout_s=ANSWER_S)
         for start in range(0, len(names), BATCH):
-            told = await describe_topic_configs(link, names[start : start + BATCH], lists)
-            values = [each for each in told.values() if not isinstance(each, RequestError)]
-            if found := frozenset(key for each in values for key, value in each.items() if value.value):
+            response = await describe_topic_configs(link, names[start : start + BATCH], config_keys)
+            values = [configs for configs in response.values() if not isinstance(configs, RequestError)]
+            if found := frozenset(key for configs in values for key, value in configs.items() if value.value):
                 return found
         return frozenset()

@@ -48,7 +48,9 @@ async def fetch_topic_details(pool: LinkPool, topic: Topic, *, timeout_s: float)
     """
     client = KafkaClient(pool, timeout_s=timeout_s)
     (ranges, faults), eligible, configs = await asyncio.gather(
-        _offsets(client, topic), _eligible(client, topic.name), _configs(client, topic.name)
+        _fetch_offsets(client, topic),
+        _fetch_eligible_leaders(client, topic.name),
+        _fetch_configs(client, topic.name),
     )
     return TopicDetails(
         {index: offsets.first for (_, index), offsets in ranges.items()},
@@ -59,42 +61,46 @@ async def fetch_topic_details(pool: LinkPool, topic: Topic, *, timeout_s: float)
     )
 
 
-async def _offsets(
+async def _fetch_offsets(
     client: KafkaClient, topic: Topic
 ) -> tuple[dict[TopicPartition, OffsetRange], list[Fault]]:
     """Return the offsets of the partitions that have a leader, and one fault for each leader that failed."""
     leaders = LeaderMap([topic])
     results = await client.offset_ranges(leaders.online(topic.name), leaders)
     errors = leaders.first_errors(results).items()
-    faults = [_fault("offsets", leader_text(topic.name, leader), error) for leader, error in errors]
+    faults = [
+        _fault_from_error("offsets", leader_text(topic.name, leader), error) for leader, error in errors
+    ]
     return known_values(results), faults
 
 
-async def _eligible(client: KafkaClient, name: str) -> Mapping[int, tuple[int, ...]] | Fault | None:
+async def _fetch_eligible_leaders(
+    client: KafkaClient, name: str
+) -> Mapping[int, tuple[int, ...]] | Fault | None:
     """Return a topic's eligible leader replicas by partition, a fault on error, or None if they are unsupported."""
     try:
-        told = await client.on_any_broker(
+        response = await client.on_any_broker(
             ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_topic_partitions(link, name)
         )
     except NotSupported:
         return None
     except AdapterError as error:
-        return _fault("eligible leaders", name, error)
-    return {row.index: tuple(row.eligible) for row in told.partitions if row.eligible is not None}
+        return _fault_from_error("eligible leaders", name, error)
+    return {row.index: tuple(row.eligible) for row in response.partitions if row.eligible is not None}
 
 
-async def _configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | Fault:
+async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | Fault:
     """Return all configs of a topic sorted by name, or a fault on error."""
     try:
-        told = await client.on_any_broker(
+        response = await client.on_any_broker(
             ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, name)
         )
     except AdapterError as error:
-        return _fault("configuration", name, error)
-    return tuple(told[key] for key in sorted(told))
+        return _fault_from_error("configuration", name, error)
+    return tuple(response[key] for key in sorted(response))
 
 
-def _fault(what: str, where: str, error: AdapterError) -> Fault:
+def _fault_from_error(what: str, where: str, error: AdapterError) -> Fault:
     """Return a fault for an error, stamped with the current time."""
     return Fault(what, where, str(error), time.time())
 

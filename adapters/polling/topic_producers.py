@@ -51,20 +51,20 @@ class TopicProducer:
     @property
     def epoch(self) -> int:
         """Return the producer's highest epoch on any partition."""
-        return max(one.epoch for one in self.on.values())
+        return max(state.epoch for state in self.on.values())
 
     @property
     def last_write_ms(self) -> int:
         """Return the timestamp of the producer's latest write to any partition."""
-        return max(one.last_write_ms for one in self.on.values())
+        return max(state.last_write_ms for state in self.on.values())
 
     @property
     def open_since(self) -> dict[int, int]:
         """Return the first offset of the producer's open transaction, by partition."""
         return {
-            index: one.open_since_offset
-            for index, one in sorted(self.on.items())
-            if one.open_since_offset is not None
+            index: state.open_since_offset
+            for index, state in sorted(self.on.items())
+            if state.open_since_offset is not None
         }
 
     @property
@@ -93,7 +93,7 @@ async def fetch_topic_producers(
     """
     client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap([topic])
     results = await client.on_leaders(
-        ApiKey.DESCRIBE_PRODUCERS, leaders.online(topic.name), _describe, leaders
+        ApiKey.DESCRIBE_PRODUCERS, leaders.online(topic.name), _describe_partition_producers, leaders
     )
     known, errors = known_values(results), leaders.first_errors(results)
     if errors and not known:
@@ -101,39 +101,46 @@ async def fetch_topic_producers(
     coordinators = {*brokers, *map(leaders.leader, results)} - {NO_LEADER}
     links = {broker: client.link(ApiKey.LIST_TRANSACTIONS, broker) for broker in coordinators}
     active = [
-        PartitionProducer(*key, one, link) for key, (link, producers) in known.items() for one in producers
+        PartitionProducer(*key, producer, link)
+        for key, (link, producers) in known.items()
+        for producer in producers
     ]
     diagnosis = await diagnose(links, active)
     listed = sorted(
-        _by_id(active, diagnosis), key=lambda one: (not one.open_since, -one.last_write_ms, one.id)
+        _group_by_producer(active, diagnosis),
+        key=lambda producer: (not producer.open_since, -producer.last_write_ms, producer.id),
     )
     # Brokers before 3.0 never report transactional IDs; the verdicts say so where it matters.
-    failed = {broker: one for broker, one in diagnosis.errors.items() if not isinstance(one, NotSupported)}
+    failed = {
+        broker: error for broker, error in diagnosis.errors.items() if not isinstance(error, NotSupported)
+    }
     faults = (
-        Fault(what, leader_text(topic.name, broker), str(error), time.time())
-        for what, by_broker in (("producers", errors), ("transactional IDs", failed))
+        Fault(fault_name, leader_text(topic.name, broker), str(error), time.time())
+        for fault_name, by_broker in (("producers", errors), ("transactional IDs", failed))
         for broker, error in by_broker.items()
     )
-    reasons = dict.fromkeys(one.reason for one in diagnosis.verdicts.values() if one.reason is not None)
+    reasons = dict.fromkeys(
+        verdict.reason for verdict in diagnosis.verdicts.values() if verdict.reason is not None
+    )
     unknown = (Fault("transaction status", topic.name, reason, time.time()) for reason in reasons)
     return TopicProducers(tuple(listed), (*unknown, *faults))
 
 
-def _by_id(active: Sequence[PartitionProducer], diagnosis: Diagnosis) -> Iterator[TopicProducer]:
+def _group_by_producer(active: Sequence[PartitionProducer], diagnosis: Diagnosis) -> Iterator[TopicProducer]:
     """Yield one `TopicProducer` per producer ID, combining its per-partition states with the diagnosis."""
     found: dict[int, dict[int, ActiveProducer]] = {}
     verdicts: dict[int, dict[int, TransactionVerdict]] = {}
-    for one in active:
-        is_open = one.key in diagnosis.verdicts
-        producer = one.producer if is_open else one.producer._replace(open_since_offset=None)
-        found.setdefault(producer.id, {})[one.partition] = producer
+    for entry in active:
+        is_open = entry.key in diagnosis.verdicts
+        producer = entry.producer if is_open else entry.producer._replace(open_since_offset=None)
+        found.setdefault(producer.id, {})[entry.partition] = producer
     for (_, partition, id_), verdict in diagnosis.verdicts.items():
         verdicts.setdefault(id_, {})[partition] = verdict
-    for id_, on in found.items():
-        yield TopicProducer(id_, on, diagnosis.transactions.get(id_), verdicts.get(id_, {}))
+    for id_, states in found.items():
+        yield TopicProducer(id_, states, diagnosis.transactions.get(id_), verdicts.get(id_, {}))
 
 
-async def _describe(
+async def _describe_partition_producers(
     link: Link, partitions: Mapping[str, Sequence[int]]
 ) -> Mapping[TopicPartition, tuple[Link, tuple[ActiveProducer, ...]] | AdapterError]:
     """Return each partition's producers with the link to its leader, which the diagnosis queries again."""
@@ -141,7 +148,10 @@ async def _describe(
         response = await describe_producers(link, partitions)
     except NotSupported:
         raise NotSupported("Listing a topic's producers requires Kafka 2.8 or later.") from None
-    return {key: one if isinstance(one, RequestError) else (link, one) for key, one in response.items()}
+    return {
+        key: result if isinstance(result, RequestError) else (link, result)
+        for key, result in response.items()
+    }
 
 
 __getattr__ = old_names_of(__name__)

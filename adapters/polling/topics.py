@@ -78,14 +78,14 @@ class TopicsPoller(Poller):
         self.hidden = HiddenTopics(state, asks_disks=counts_hidden)
         self._missing: set[str] = set()
         """The topics that responses omit but that are not yet confirmed as deleted."""
-        self._on_part = self._note if names_come_first else None
-        self._asked = asked
+        self._on_part = self._track_changes if names_come_first else None
+        self._prefetched = asked
         self.decoder = MetadataDecoder()
         self.bytes = 0
         self.news = 0
         """The number of responses that contained a change."""
         self._on_names = on_names
-        self._asked_at = 0.0
+        self._requested_at = 0.0
         self._took_s: float | None = None
         self._short: set[str] = set()
         self._ids: dict[str, bytes | None] = {}
@@ -127,74 +127,76 @@ class TopicsPoller(Poller):
 
     def hurry(self) -> None:
         """Poll again now, unless that would exceed `HURRIED_BYTES_PER_S`."""
-        least = self.bytes / HURRIED_BYTES_PER_S
-        if time.monotonic() - self._asked_at >= least:
+        min_interval_s = self.bytes / HURRIED_BYTES_PER_S
+        if time.monotonic() - self._requested_at >= min_interval_s:
             super().hurry()
 
     async def ask(self) -> None:
         """Fetch the metadata of all topics, report the changes and count the hidden topics."""
-        self._asked_at = time.monotonic()
-        raw = await self._answer()
-        self._took_s = time.monotonic() - self._asked_at
+        self._requested_at = time.monotonic()
+        raw = await self._fetch_all()
+        self._took_s = time.monotonic() - self._requested_at
         if self.is_covered:
             return
         self.bytes, decoder = len(raw.data), self.decoder
-        answer = await in_steps(decoder.whole(raw, self._on_part))
+        metadata = await in_steps(decoder.whole(raw, self._on_part))
         if decoder is not self.decoder:
             return
-        left = await self._left_out(answer)
+        missing = await self._classify_missing(metadata)
         if decoder is not self.decoder:
             return
-        removed = [*left.gone, *left.hidden]
-        self.news += bool(answer.changed or removed)
-        seen_again = _among(self.hidden.names, answer.changed)
+        removed = [*missing.gone, *missing.hidden]
+        self.news += bool(metadata.changed or removed)
+        seen_again = _names_among(self.hidden.names, metadata.changed)
         self.hidden.names -= seen_again
-        for start in range(0, len(answer.changed) or len(removed), NOTED_AT_ONCE):
-            self._note(answer.changed[start : start + NOTED_AT_ONCE], () if start else removed)
+        for start in range(0, len(metadata.changed) or len(removed), NOTED_AT_ONCE):
+            self._track_changes(metadata.changed[start : start + NOTED_AT_ONCE], () if start else removed)
             await asyncio.sleep(0)
             if decoder is not self.decoder:
                 return
         self.state.tell(
             TopicsReplaced(
-                self.state.stamp(), answer.changed, removed, is_complete=True,
-                by_rights=(*left.hidden, *seen_again),
+                self.state.stamp(), metadata.changed, removed, is_complete=True,
+                by_rights=(*missing.hidden, *seen_again),
             )
         )  # fmt: skip
-        self.hidden.names.update(left.hidden)
-        self._tell_errors(answer.topic_errors)
+        self.hidden.names.update(missing.hidden)
+        self._report_topic_errors(metadata.topic_errors)
         await self.hidden.look(self._ids.keys(), self.bytes)
 
-    async def _left_out(self, answer: WholeMetadata) -> MissingNames:
+    async def _classify_missing(self, metadata: WholeMetadata) -> MissingNames:
         """Return which topics missing from the response are deleted and which are hidden.
 
         In a full response, a revoked permission looks like a deletion.
         """
-        self._missing.update(answer.removed)
-        self._missing -= _among(self._missing, answer.changed)
+        self._missing.update(metadata.removed)
+        self._missing -= _names_among(self._missing, metadata.changed)
         if not self._missing:
             return MissingNames()
         try:
-            left = await self.hidden.sort_out(self._missing)
+            missing = await self.hidden.sort_out(self._missing)
         except NotSupported:  # Before Kafka 0.11, a request by name may create the topic.
-            left = MissingNames(list(self._missing))
+            missing = MissingNames(list(self._missing))
         except AdapterError:
             return MissingNames()
-        self._missing.difference_update(left.gone, left.hidden)
-        return left
+        self._missing.difference_update(missing.gone, missing.hidden)
+        return missing
 
-    async def _answer(self) -> RawMetadata:
+    async def _fetch_all(self) -> RawMetadata:
         """Return the raw Metadata response for all topics, using the prefetched request if there is one."""
-        if self._asked is not None:
-            asked, self._asked = self._asked, None
-            return await asked
-        return await fetch_metadata(self.state.any_broker(Lane.WHOLE, timeout_s=self._patience_s()), None)
+        if self._prefetched is not None:
+            prefetched, self._prefetched = self._prefetched, None
+            return await prefetched
+        return await fetch_metadata(
+            self.state.any_broker(Lane.WHOLE, timeout_s=self._request_timeout_s()), None
+        )
 
-    def _note(self, changed: Collection[TopicState], removed: Collection[str] = ()) -> None:
+    def _track_changes(self, changed: Collection[TopicState], removed: Collection[str] = ()) -> None:
         """Update the known and unhealthy topic names, and pass them to `on_names`."""
-        self._note_short(changed, removed)
-        self._on_names(self._new_ones(changed, removed), removed, self._short)
+        self._update_short_isr_topics(changed, removed)
+        self._on_names(self._update_topic_ids(changed, removed), removed, self._short)
 
-    def _new_ones(self, changed: Collection[TopicState], removed: Collection[str]) -> list[str]:
+    def _update_topic_ids(self, changed: Collection[TopicState], removed: Collection[str]) -> list[str]:
         """Update the stored topic IDs, and return the names of the topics that are new or were recreated."""
         for name in removed:
             self._ids.pop(name, None)
@@ -202,7 +204,7 @@ class TopicsPoller(Poller):
         self._ids.update((state.name, state.id) for state in changed)
         return fresh
 
-    def _patience_s(self) -> float:
+    def _request_timeout_s(self) -> float:
         """Return the timeout for a full Metadata request, based on the duration of the last one."""
         return FIRST_WHOLE_S if self._took_s is None else QUICK_S + SLOWER * self._took_s
 
@@ -212,30 +214,30 @@ class TopicsPoller(Poller):
             self._took_s = min(2 * self._took_s + QUICK_S, FIRST_WHOLE_S)
         super().on_failure(error)
 
-    def _note_short(self, changed: Collection[TopicState], removed: Collection[str]) -> None:
+    def _update_short_isr_topics(self, changed: Collection[TopicState], removed: Collection[str]) -> None:
         """Update the set of topics that have a short ISR or a partition without a leader."""
         self._short.difference_update(removed)
         for state in changed:
-            note = self._short.add if _is_short(state) else self._short.discard
-            note(state.name)
+            update = self._short.add if _has_short_isr_or_no_leader(state) else self._short.discard
+            update(state.name)
 
-    def _tell_errors(self, codes: Mapping[str, int]) -> None:
+    def _report_topic_errors(self, codes: Mapping[str, int]) -> None:
         """Set or clear the fault for per-topic errors, ignoring the transient errors of topic creation and deletion."""
-        standing = {name: code for name, code in codes.items() if code not in PASSING}
-        if standing:
-            name, code = next(iter(standing.items()))
-            more = f" and {len(standing) - 1} more" if len(standing) > 1 else ""
+        persistent = {name: code for name, code in codes.items() if code not in PASSING}
+        if persistent:
+            name, code = next(iter(persistent.items()))
+            more = f" and {len(persistent) - 1} more" if len(persistent) > 1 else ""
             self.state.failed(SOME, self.where, f"{name}{more}: {sentence_of(code)}")
         else:
             self.state.works(SOME, self.where)
 
 
-def _among(names: set[str], states: Iterable[TopicState]) -> set[str]:
+def _names_among(names: set[str], states: Iterable[TopicState]) -> set[str]:
     """Return the `names` that occur in `states`, without iterating in the usual case that `names` is empty."""
     return names.intersection(state.name for state in states) if names else set()
 
 
-def _is_short(state: TopicState) -> bool:
+def _has_short_isr_or_no_leader(state: TopicState) -> bool:
     """Return whether any partition of the topic has an incomplete ISR or no leader."""
     if state.standing is not None:
         return state.standing is Standing.SHORT
@@ -244,11 +246,11 @@ def _is_short(state: TopicState) -> bool:
         return True
     if raw_column(table, Column.REPLICAS) == raw_column(table, Column.ISR):
         return False
-    return any(map(_is_shorter, column(table, Column.ISR), column(table, Column.REPLICAS)))
+    return any(map(_is_isr_short, column(table, Column.ISR), column(table, Column.REPLICAS)))
 
 
 @lru_cache(maxsize=65536)
-def _is_shorter(isr: int, replicas: int) -> bool:
+def _is_isr_short(isr: int, replicas: int) -> bool:
     """Return whether the ISR has fewer brokers than the replica set. Both arguments are replica set IDs."""
     return len(replicas_of(isr)) < len(replicas_of(replicas))
 
@@ -260,7 +262,7 @@ class VisibleTopicsPoller(Poller):
 
     def __init__(self, state: PollState, whole: TopicsPoller) -> None:
         super().__init__(state)
-        self._whole = whole
+        self._all_topics = whole
         self._decoder = MetadataDecoder()
         self._told: tuple[list[str], bytes, int] | None = None
         """The last names, their response and the full poller's change count. An identical poll reports nothing."""
@@ -286,22 +288,22 @@ class VisibleTopicsPoller(Poller):
     async def ask(self) -> None:
         """Fetch the metadata of the visible topics, and report it if it changed."""
         names = sorted(self.state.watched)[:VISIBLE_MOST]
-        self._whole.decoder.doubt(self._corrected.difference(names))
+        self._all_topics.decoder.doubt(self._corrected.difference(names))
         self._corrected.intersection_update(names)
-        if not names or not self._whole.is_paced or not self._whole.first_round.is_set():
+        if not names or not self._all_topics.is_paced or not self._all_topics.first_round.is_set():
             return
         raw = await fetch_metadata(self.state.any_broker(Lane.READ), names)
-        told = (names, topics_part(raw), self._whole.news)
-        if told == self._told:
+        current = (names, topics_part(raw), self._all_topics.news)
+        if current == self._told:
             self.state.tell()
             return
-        answer = await in_steps(self._decoder.named(raw))
+        metadata = await in_steps(self._decoder.named(raw))
         if self.is_covered:
             return
-        self._told = told
+        self._told = current
         self._corrected.update(names)
-        gone = [name for name, code in answer.topic_errors.items() if code == ABSENT]
-        self.state.tell(TopicsReplaced(self.state.stamp(), answer.topics, gone))
+        gone = [name for name, code in metadata.topic_errors.items() if code == ABSENT]
+        self.state.tell(TopicsReplaced(self.state.stamp(), metadata.topics, gone))
 
 
 __getattr__ = old_names_of(__name__)

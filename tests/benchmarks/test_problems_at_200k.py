@@ -62,7 +62,7 @@ class Watched:
     async def read(self, raw: made.RawMetadata) -> list[ClusterEvent]:
         """What an answer about all topics tells."""
         self._told.clear()
-        self.topics._asked = asyncio.create_task(asyncio.sleep(0, raw))
+        self.topics._prefetched = asyncio.create_task(asyncio.sleep(0, raw))
         await self.topics.ask()
         return list(self._told)
 

@@ -74,7 +74,7 @@ async def test_hurry_ends_the_rest_at_once() -> None:
     question = Scripted(room)
     question.hurry()
     async with asyncio.timeout(PATIENCE_S):
-        await question._rest(3600)
+        await question._sleep_unless_hurried(3600)
 
 
 def test_what_is_asked_every_second_or_less_is_due_in_the_same_moments() -> None:
