@@ -1,6 +1,7 @@
-"""Alerts by cause, made of the one list of what is wrong.
+"""Turns the cluster's problems into alerts, grouped by cause, and delivers them.
 
-`causes.py` says what of a picture is worth an alert, and whether something that is no longer listed is seen to be
-well. `book.py` holds a cause back until it has lasted, and ends its alert when it has been well for a minute. Both are
-pure. For each receiver (`receivers.py`) a courier (`courier.py`) sends what the book says that it has not heard yet.
+Start with `causes.py`, which selects the problems that deserve an alert and decides whether an unlisted problem
+is confirmed to be gone. `tracker.py` fires an alert after its pending period, and resolves it once the problem
+has been gone for a minute. Neither does any I/O. For each receiver (`receivers.py`), a sender (`sender.py`)
+delivers the alerts that the receiver has not accepted yet.
 """

@@ -12,43 +12,44 @@ from ktui.adapters.alerts.model import Alert, Sighting
 from ktui.adapters.problems.model import Severity
 
 HEAL_S: Final = 60.0
-"""What breaks again sooner is the same alert."""
+"""How long a problem must be gone before its alert resolves. An earlier recurrence is the same alert."""
 PLANNED_HOLD_S: Final = 600.0
-"""For a broker that was shut down, while nobody is stopped by it."""
+"""The pending period for a broker that was shut down cleanly, as long as the problem is not critical."""
 WORSE_HOLD_S: Final = 30.0
-"""At most, for what was amber and is red."""
+"""The longest pending period for a warning that has become critical."""
 SETTLE_S: Final = 3.0
-"""However old it is said to be: what explains it may be seen a moment later."""
+"""The minimum time to observe a problem, however old it is, since its explanation may appear slightly later."""
 OWED_S: Final = 86_400.0
-"""An alert that ended this long ago is dropped, even if a receiver has not taken it."""
+"""The time after which a resolved alert is dropped, even if a receiver has not accepted it."""
 FORGET_S: Final = 900.0
 """A cause that has no alert yet starts a new pending period after it has been absent for this long."""
 MOST_OF_A_KIND: Final = 50
 """The limit of alerts per kind and severity for groups and connectors. One summary alert covers the rest."""
 _SUMMARY: Final = " summary"
-"""Appended to a kind, it names the cause of that summary alert. No problem has such a key."""
+"""The suffix that turns a kind into the cause name of its summary alert. No problem has such a key."""
 
 IsSeenWell = Callable[[str, str | None], bool]
-"""Given the kind and subject of a cause, returns whether enough is known to say that it is gone or less severe."""
+"""A function that takes a cause's kind and subject, and returns whether it is confirmed gone or less severe."""
 
 
 @dataclass(slots=True, eq=False)
 class Entry:
-    """An alert, and the receivers that took it, by their ids."""
+    """An alert, with the IDs of the receivers that have accepted its start and its resolution."""
 
     alert: Alert
     knows_start: set[str] = field(default_factory=set)
     knows_end: set[str] = field(default_factory=set)
     repeat_until: float = 0.0
-    """Until then, Alertmanagers are sent the resolved alert again."""
+    """The time until which the resolved alert is resent to Alertmanagers."""
     id: str = field(default_factory=lambda: uuid4().hex)
 
     def is_owed_to(self, receiver: str) -> bool:
+        """Return whether the receiver has yet to accept the alert's current state, firing or resolved."""
         return receiver not in (self.knows_start if self.alert.ends_at is None else self.knows_end)
 
 
 class Receipt(NamedTuple):
-    """Records that a receiver accepted an alert or its resolution. Applying it twice changes nothing."""
+    """A record that a receiver accepted an alert or its resolution. Applying it twice changes nothing."""
 
     entry_id: str
     receiver_id: str
@@ -56,28 +57,33 @@ class Receipt(NamedTuple):
     repeat_until: float = 0.0
 
     def apply_to(self, entry: Entry) -> None:
+        """Mark the entry as delivered to this receipt's receiver."""
         (entry.knows_end if self.is_resolved else entry.knows_start).add(self.receiver_id)
         entry.repeat_until = max(entry.repeat_until, self.repeat_until)
 
 
 @dataclass(slots=True)
 class _Cause:
+    """The tracked state of one cause: its pending period, its recovery and the alerts that it has fired."""
+
     kind: str
     subject: str | None
     since: float
     held_from: float | None
-    """None: another one explains it."""
+    """The start of the pending period, or None while another problem explains this one."""
     well_from: float | None = None
+    """The time since which the cause has been confirmed gone, or None."""
     is_planned: bool = False
     entries: list[Entry] = field(default_factory=list)
-    """The amber one stays when a red one follows: its end would read as good news."""
+    """The firing alerts. A warning stays when a critical alert follows, as resolving it would look like good news."""
     absent_from: float | None = None
-    """Since when it has not been sighted, whether it is known to be gone or not."""
+    """The time since which the cause has not been observed, whether or not it is confirmed gone."""
     is_over_limit: bool = False
-    """Whether its alert is due, and covered by the summary alert of its kind."""
+    """Whether the cause's alert is due but is covered by the summary alert of its kind."""
 
     @property
     def is_pending(self) -> bool:
+        """Return whether the cause has neither an alert of its own nor a summary alert."""
         return not self.entries and not self.is_over_limit
 
 
@@ -85,39 +91,39 @@ _NAMES: Final = {kind: [one.name for one in fields(kind)] for kind in (Alert, _C
 
 
 class AlertBook:
-    """Of one cluster."""
+    """A tracker that fires and resolves the alerts of one cluster, and records their delivery."""
 
     def __init__(self, cluster: str) -> None:
         self._cluster = cluster
         self._causes: dict[str, _Cause] = {}
         self._ended: list[Entry] = []
-        """Until every receiver knows."""
+        """The resolved alerts, kept until every receiver has accepted them."""
         self._steady: dict[str, tuple[Severity | None, float]] = {}
-        """How each cause was seen last by this process (None: well), and since when."""
+        """Each cause's last severity seen by this process (None if healthy), and the time since which it has held."""
         self._amber_from: dict[str, float] = {}
-        """Since when each cause that has a red alert is known to be no worse than amber."""
+        """The time since which each cause with a critical alert is known to be only a warning."""
         self._restored: set[str] = set()
-        """Causes that were sighted when the previous process stopped, and that this one has not judged yet."""
+        """The causes that were active when the previous process stopped, and that have not been evaluated since."""
         self._firing: Counter[tuple[str, Severity]] = Counter()
         """The number of causes that have an alert of their own, by kind and severity."""
         self.is_changed = False
-        """Since it was kept last. Deliveries do not count: they are in `receipts`."""
+        """Whether the state has changed since it was last saved. Deliveries do not count: they are in `receipts`."""
         self.receipts: list[Receipt] = []
         """Deliveries that have not been saved yet."""
 
     @property
     def entries(self) -> list[Entry]:
-        """In the order in which they are to be told."""
+        """Return all alert entries in delivery order: resolved alerts first, then firing ones."""
         return [*self._ended, *(entry for cause in self._causes.values() for entry in cause.entries)]
 
     @property
     def unhealed(self) -> list[Alert]:
-        """Those that were not seen to be well."""
+        """Return the firing alerts whose problem has not been confirmed gone."""
         causes = (cause for cause in self._causes.values() if cause.well_from is None)
         return [entry.alert for cause in causes for entry in cause.entries]
 
     def take(self, sightings: Iterable[Sighting], is_seen_well: IsSeenWell, now: float) -> list[Alert]:
-        """What is wrong now; gives the alerts that begin or end with it."""
+        """Update the tracker with the problems observed now, and return the alerts that fire or resolve as a result."""
         seen = {sighting.cause: sighting for sighting in sightings}
         self._forget_absent(now)
         over_limit = self._over_limit()
@@ -175,6 +181,7 @@ class AlertBook:
             self.receipts.append(receipt)
 
     def _forget_absent(self, now: float) -> None:
+        """Drop the pending causes that have been absent for `FORGET_S` or longer."""
         for name, cause in list(self._causes.items()):
             if cause.is_pending and cause.absent_from is not None and now - cause.absent_from >= FORGET_S:
                 self._drop(name)
@@ -188,6 +195,7 @@ class AlertBook:
         return dict(names)
 
     def _wrong(self, sighting: Sighting, is_seen_well: IsSeenWell, now: float) -> list[Alert]:
+        """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
         cause = self._followed(sighting, now)
         if cause.held_from is None:
             self._steady.pop(sighting.cause, None)
@@ -205,6 +213,7 @@ class AlertBook:
         return [self._fire(cause, sighting, now - steady_s)] if is_due else []
 
     def _fire_first(self, cause: _Cause, sighting: Sighting, now: float) -> list[Alert]:
+        """Fire and return a cause's first alert, or return nothing if its kind has reached the alert limit."""
         is_over_limit = sighting.is_capped and self._firing[cause.kind, sighting.severity] >= MOST_OF_A_KIND
         self.is_changed |= is_over_limit != cause.is_over_limit
         cause.is_over_limit = is_over_limit
@@ -216,7 +225,10 @@ class AlertBook:
     def _downgrade(
         self, cause: _Cause, sighting: Sighting, is_seen_well: IsSeenWell, now: float
     ) -> list[Alert]:
-        """Resolve the red alert after a minute of amber, so that the next red episode can fire again."""
+        """Resolve a critical alert once its cause has been only a warning for a minute, so that it can fire again.
+
+        Fire a warning if the cause has no other alert. Return the alerts that changed.
+        """
         before = self._amber_from.pop(sighting.cause, now)
         checked = ((sighting.kind, sighting.subject), *sighting.related)
         if sighting.severity is Severity.RED or not all(is_seen_well(*one) for one in checked):
@@ -228,6 +240,7 @@ class AlertBook:
         return news if cause.entries else [*news, self._fire(cause, sighting, before)]
 
     def _fire(self, cause: _Cause, sighting: Sighting, starts_at: float) -> Alert:
+        """Create an alert from a sighting, add it to the cause and return it."""
         alert = Alert(
             self._cluster, sighting.key, sighting.kind, sighting.severity, starts_at, sighting.annotations
         )
@@ -236,7 +249,9 @@ class AlertBook:
         return alert
 
     def _resolve(self, cause: _Cause, entries: Sequence[Entry], at: float, why: str = "") -> list[Alert]:
-        """Resolve some alerts of a cause. Give `why` if the problem is not gone: it is added to the summary."""
+        """Resolve and return some alerts of a cause. Pass `reason` if the problem is not gone: it is added to
+        the summary.
+        """
         for entry in entries:
             alert = entry.alert
             note = {"summary": f"{alert.annotations.get('summary', alert.key)} ({why})"} if why else {}
@@ -249,6 +264,7 @@ class AlertBook:
         return [entry.alert for entry in entries]
 
     def _drop(self, name: str) -> None:
+        """Remove all state of the named cause."""
         del self._causes[name]
         self._steady.pop(name, None)
         self._amber_from.pop(name, None)
@@ -256,10 +272,14 @@ class AlertBook:
         self.is_changed = True
 
     def _followed(self, sighting: Sighting, now: float) -> _Cause:
-        """Return the sighting's cause. Time in which it was absent or explained is not part of its pending period."""
+        """Create or update the sighting's cause, and return it.
+
+        Time in which the cause was absent or explained is not part of its pending period.
+        """
         cause = self._causes.get(sighting.cause)
         if cause is not None and sighting.cause in self._restored:
-            # A short restart counts as sighted, since finding a problem again takes time. A long one does not.
+            # A short restart counts as time observed, since finding a problem again takes time. A long one does
+            # not.
             self._restored.remove(sighting.cause)
             cause.absent_from, self.is_changed = None, True
             if cause.is_pending and now - (cause.held_from or now) >= _hold_s(cause, sighting) + FORGET_S:
@@ -278,6 +298,7 @@ class AlertBook:
         return cause
 
     def _well(self, name: str, cause: _Cause, now: float) -> list[Alert]:
+        """Record that a cause is gone. Once it has been gone long enough, drop it and return its resolved alerts."""
         self._restored.discard(name)
         if cause.well_from is None or cause.well_from > now:
             cause.well_from, self.is_changed = now, True
@@ -287,14 +308,16 @@ class AlertBook:
         return self._resolve(cause, cause.entries, cause.well_from)
 
     def _steady_s(self, name: str, severity: Severity | None, now: float) -> float:
+        """Record a cause's current severity, and return for how many seconds it has been unchanged."""
         known = self._steady.get(name)
         if known is None or known[0] is not severity or known[1] > now:
             known = self._steady[name] = severity, now
         return now - known[1]
 
-    # Over a restart
+    # Persistence across restarts
 
     def document(self) -> object:
+        """Return the tracker's state as a JSON-serializable object."""
         causes = {
             name: {**_values(cause), "entries": list(map(_kept, cause.entries))}
             for name, cause in self._causes.items()
@@ -303,7 +326,10 @@ class AlertBook:
 
     @classmethod
     def of(cls, cluster: str, document: Any) -> AlertBook:
-        """LookupError, TypeError, ValueError or AttributeError for what `document()` did not give."""
+        """Restore a tracker from the output of `document()`.
+
+        Raises LookupError, TypeError, ValueError or AttributeError if the document is malformed.
+        """
         book = cls(cluster)
         book._ended = list(map(_entry, document["ended"]))
         for name, told in document["causes"].items():
@@ -339,6 +365,7 @@ def receipt_of(row: Any) -> Receipt:
 
 
 def _hold_s(cause: _Cause, sighting: Sighting) -> float:
+    """Return the pending period of a sighting, which is longer for a planned shutdown that is not critical."""
     return PLANNED_HOLD_S if cause.is_planned and sighting.severity is not Severity.RED else sighting.hold_s
 
 
@@ -349,16 +376,17 @@ def _summary(kind: str, covered: Sequence[Sighting]) -> Sighting:
         "summary": f"{len(covered):,} more {kind} problem{'' if len(covered) == 1 else 's'}",
         "description": f"Only {MOST_OF_A_KIND} alerts fire per kind and severity; ktui_problem lists all problems",
     }
-    # The pending period lets a problem that has turned red fire its own alert first.
+    # The pending period lets a problem that has become critical fire its own alert first.
     return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, WORSE_HOLD_S, words)
 
 
 def _values(one: Alert | _Cause) -> dict[str, Any]:
-    """`asdict` copies deeply, which is too slow for a book with thousands of causes."""
+    """Return a dataclass's fields as a dictionary. `asdict` copies deeply, which is too slow for thousands of causes."""
     return {name: getattr(one, name) for name in _NAMES[type(one)]}
 
 
 def _kept(entry: Entry) -> object:
+    """Return an alert entry as a JSON-serializable dictionary."""
     return {
         **_values(entry.alert),
         "knows_start": [*entry.knows_start],
@@ -369,6 +397,7 @@ def _kept(entry: Entry) -> object:
 
 
 def _entry(told: Any) -> Entry:
+    """Restore an alert entry from its stored dictionary."""
     alert = Alert(
         str(told["cluster"]),
         str(told["key"]),
@@ -383,4 +412,5 @@ def _entry(told: Any) -> Entry:
 
 
 def _moment(told: Any) -> float | None:
+    """Convert a stored value to a float, keeping None."""
     return None if told is None else float(told)

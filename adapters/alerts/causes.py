@@ -1,4 +1,4 @@
-"""From a picture to what is worth an alert, and to what is well again. Pure."""
+"""Selects the problems in a cluster state that deserve an alert, and decides when they have recovered. No I/O."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from ktui.adapters.problems.model import Kind, Problem, Severity, key_of
 from ktui.adapters.timeline.kinds import Kind as Step
 
 Annotate = Callable[[Problem], Mapping[str, str]]
-"""From a problem to its words."""
+"""A function that returns the alert annotations for a problem."""
 
 HOLDS_S: Final[Mapping[Kind, float]] = {
     Kind.UNCLEAN_ELECTION: 0,
@@ -45,7 +45,7 @@ HOLDS_S: Final[Mapping[Kind, float]] = {
     Kind.MOVE_STUCK: 900,
     Kind.CERTIFICATE_ENDS: 3_600,
 }
-"""How long each must last before anybody is told; the other kinds are notes, and never told."""
+"""How long each kind of problem must last before its alert fires. Other kinds are notes and never alert."""
 BLIND_HOLD_S: Final = 30.0
 PARTLY_BLIND_HOLD_S: Final = 300.0
 NO_ANSWER_YET: Final = "no response yet"
@@ -61,12 +61,16 @@ _EXPLAINS_GAP: Final[Mapping[str, tuple[Kind, ...]]] = {
     "topics": (Kind.ZOOKEEPER_UNREACHABLE,),
     "groups": _OF_BROKERS,
 }
-"""Topic configs are stored in ZooKeeper, and only its coordinator can describe a group."""
+"""The problems that explain missing data: ZooKeeper stores topic configs, and a group needs its coordinator."""
 _OF_DISKS: Final = (Kind.LOG_DIRECTORY_FAILED, Kind.DISK_FULL)
 _OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
 _OF_CONNECTORS: Final = (Kind.CONNECTOR_FAILED, Kind.TASK_FAILED)
 _SAME_CAUSE: Final = {Kind.BROKER_FENCED: Kind.BROKER_MISSING, Kind.TASK_FAILED: Kind.CONNECTOR_FAILED}
-"""A broker that keeps dying is missing and fenced by turns; failed tasks are not well when their connector fails."""
+"""The kinds that count as the same cause as another kind.
+
+A broker that keeps crashing alternates between missing and fenced. Failed tasks have not recovered just because
+their connector failed.
+"""
 _OF_PARTITIONS: Final[Mapping[str, PartitionClass]] = {
     Kind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
     Kind.UNDER_MIN_ISR: PartitionClass.UNDER_MIN_ISR,
@@ -81,11 +85,14 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     Kind.INTERNAL_TOPIC_MISSING: _SPARE_S,
     Kind.CERTIFICATE_ENDS: _SPARE_S,
 }
-"""How long a watcher that has just started needs to find these again."""
+"""How long a watcher that has just started needs to detect each of these kinds again."""
 
 
 def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]:
-    """Those that another one explains too: they are not well, and nobody is told of them."""
+    """Yield a sighting for each problem that can raise an alert.
+
+    Problems that another problem explains are included: they fire no alert, but they have not recovered either.
+    """
     leaving = {
         story.broker
         for story in picture.timeline
@@ -114,7 +121,7 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
 
 
 def blind(reason: str) -> Sighting:
-    """Nothing of the cluster can be seen, and the list does not say why."""
+    """Return the critical sighting for a cluster that cannot be monitored when no listed problem explains why."""
     words = {"summary": "ktui watch cannot reach the cluster", "description": reason}
     return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_HOLD_S, words)
 
@@ -125,7 +132,7 @@ def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
     if all(one.reason.endswith(NOT_REPORTED) for one in picture.snapshot.faults if one.what == MIN_ISR):
         unknown.discard(
             MIN_ISR
-        )  # Nobody could resolve an alert about a setting that the server does not have.
+        )  # An alert about a setting that the server does not have could never be resolved.
     for part, gaps in PARTS.items():
         if not unknown.isdisjoint(gaps):
             is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ())))
@@ -140,6 +147,7 @@ def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
 
 
 def _why_not_seen(part: str, picture: ClusterPicture) -> str:
+    """Return the first known reason why the data for a part (topics, groups or connectors) is incomplete."""
     groups, snapshot = picture.groups, picture.snapshot
     reasons: Mapping[str, list[str | None]] = {
         "topics": [
@@ -155,9 +163,10 @@ def _why_not_seen(part: str, picture: ClusterPicture) -> str:
 def is_seen_well(
     kind: str, subject: str | None, picture: ClusterPicture, watched_s: float, hidden: Container[str] = ()
 ) -> bool:
-    """Whether what is not listed is over: it may as well not be known.
+    """Return whether a problem that is no longer listed has really ended, rather than become unobservable.
 
-    `watched_s`: since the cluster answers. `hidden`: topics that are there, and may not be described.
+    `watched_s` is how long the cluster has been responding. `hidden` names the topics that exist but may not be
+    described.
     """
     snapshot, not_known = picture.snapshot, picture.problems.not_known
     if kind == BLIND:
@@ -181,8 +190,9 @@ def is_seen_well(
 
 
 def _is_well_there(kind: str, subject: str | None, snapshot: ClusterSnapshot) -> bool:
+    """Return whether the snapshot confirms that a topic, broker or disk has recovered from this kind of problem."""
     if kind in _OF_PARTITIONS:
-        # What a broker took along when it went is listed with that broker, and not with its topic any more.
+        # Partitions that a lost broker took down are listed under that broker, and no longer under their topic.
         topic = None if subject is None else snapshot.topics.get(subject)
         return topic is None or not _may_be_in(_OF_PARTITIONS[kind], topic.health)
     broker = next((one for one in snapshot.brokers if str(one.id) == subject), None)
@@ -193,18 +203,22 @@ def _is_well_there(kind: str, subject: str | None, snapshot: ClusterSnapshot) ->
         directories = snapshot.sizes.directories.get(broker.id)
         if broker.state is not BrokerState.UP or directories is None:
             return False
-        # A disk that runs full fails, and tells no size any more.
+        # A disk that fills up fails, and then reports no size.
         return kind != Kind.DISK_FULL or not any(one.error for one in directories)
     return True
 
 
 def _may_be_in(which: PartitionClass, health: Health) -> bool:
-    """Or in a worse class. Without min.insync.replicas a short ISR may be below it."""
+    """Return whether any partition may be in the given class or a worse one.
+
+    If min.insync.replicas is unknown, a short ISR may be below it.
+    """
     is_unknown = which is PartitionClass.UNDER_MIN_ISR and health.unjudged > 0
     return is_unknown or any(map(health.of_class, SEVERITY[: SEVERITY.index(which) + 1]))
 
 
 def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
+    """Return whether a group's data is fresh and complete enough to confirm that its problem has ended."""
     listed, detail = groups.by_name.get(name), groups.details.get(name)
     if listed is None:
         return groups.is_listed and not groups.stale_coordinators

@@ -1,4 +1,4 @@
-"""Sends one receiver its alerts until it has taken them. A receiver that hangs delays no other."""
+"""Sends alerts to one receiver, retrying until it accepts them. A hung receiver delays no other receiver."""
 
 from __future__ import annotations
 
@@ -19,21 +19,24 @@ from ktui.adapters.alerts.receivers import AlertRefused, NotDelivered, Receiver
 from ktui.adapters.common import daemon_thread
 
 REPEAT_S: Final = 60.0
-"""An Alertmanager that was restarted knows nothing."""
+"""The interval for resending all alerts, because a restarted Alertmanager has lost them."""
 REPEAT_RESOLVED_S: Final = 300.0
-"""The Alerts API expects this: an Alertmanager may be restarted before it has passed a resolution on."""
+"""How long a resolution is resent, as the Alerts API expects: Alertmanager may restart before forwarding it."""
 FIRST_PAUSE_S: Final = 1.0
 LONGEST_PAUSE_S: Final = 30.0
 LONGEST_REFUSED_S: Final = 300.0
-"""It may refuse a login, and count that."""
+"""The longest backoff after a rejection, since the receiver may count failed authentication attempts."""
 MOST_REFUSED: Final = 3
-"""In one round: an alert that it does not take holds up no other, and a wrong token is not tried for each."""
+"""The limit of rejections per round. One rejected alert blocks no others, and a bad token is not tried for all."""
 LAST_S: Final = 3.0
-"""How long the watcher waits at its end for an alert on its way, which it would otherwise send again."""
+"""How long the watcher waits at shutdown for an alert in flight, which it would otherwise send again."""
 
 
 class Courier:
-    """`keep` saves the book's receipts; `say` takes a sentence for the watcher's log."""
+    """A task that delivers a tracker's alerts to one receiver, with retries and backoff.
+
+    `keep` saves the tracker's receipts, and `say` writes a message to the watcher's log.
+    """
 
     def __init__(
         self, receiver: Receiver, book: AlertBook, keep: Callable[[], None], say: Callable[[str], None]
@@ -46,18 +49,19 @@ class Courier:
         self._all_told_at = -inf
         self._failure: str | None = None
         self._refusals: Counter[str] = Counter()
-        """Of the alerts that wait, by fingerprint."""
+        """The number of rejections of each undelivered alert, by fingerprint."""
 
     @property
     def owed(self) -> list[Entry]:
+        """Return the entries whose current state this receiver has not accepted yet."""
         return [entry for entry in self._book.entries if entry.is_owed_to(self.receiver.id)]
 
     def wake(self) -> None:
-        """There is news."""
+        """Trigger a delivery now, because alerts have changed."""
         self._woken.set()
 
     async def run(self) -> None:
-        """Until it is cancelled."""
+        """Deliver alerts until cancelled, with exponential backoff after failures."""
         pause_s = FIRST_PAUSE_S
         while True:
             self._woken.clear()
@@ -75,7 +79,10 @@ class Courier:
                     await self._woken.wait()
 
     async def deliver(self) -> None:
-        """One round. NotDelivered."""
+        """Run one round of delivery. Raises NotDelivered if it fails.
+
+        An Alertmanager gets all current alerts in one request. Other receivers get each change separately.
+        """
         if not self.receiver.wants_all:
             await self._each_change()
         elif self.owed or time.monotonic() - self._all_told_at >= REPEAT_S:
@@ -90,9 +97,10 @@ class Courier:
             self._all_told_at = began
 
     async def _each_change(self) -> None:
-        """Of an alert that came and went while the receiver was away it hears both.
+        """Send each undelivered start and resolution separately. Raises NotDelivered afterwards if any failed.
 
-        Any failure may be due to the alert: a webhook may answer 500 to one of them, or hang on it.
+        If an alert fired and resolved while the receiver was down, both are sent. Any failure may be specific
+        to one alert, since a webhook may return 500 for it or hang on it.
         """
         # Counted separately, so that refused resolutions never use up the round before a firing alert.
         refused_starts: dict[str, NotDelivered] = {}
@@ -119,6 +127,7 @@ class Courier:
             raise next(iter(refused.values()))
 
     async def _try(self, entry: Entry, alert: Alert) -> NotDelivered | None:
+        """Send one alert, and return the error, or None on success."""
         try:
             await self._send([(entry, alert)])
         except NotDelivered as error:
@@ -139,12 +148,16 @@ class Courier:
             self._mark(superseded)
 
     def _least_refused_first(self) -> list[Entry]:
-        """Else a few that it never takes would use up every round."""
+        """Return the undelivered entries with the least often rejected first.
+
+        Otherwise a few alerts that are always rejected would use up every round.
+        """
         marks = {entry: fingerprint(entry.alert) for entry in self.owed}
         self._refusals = Counter({mark: self._refusals[mark] for mark in marks.values()})
         return sorted(marks, key=lambda entry: self._refusals[marks[entry]])
 
     async def _send(self, told: Sequence[tuple[Entry, Alert]]) -> None:
+        """Send alerts on a background thread, and mark them as delivered on success. Raises NotDelivered."""
         if not told:
             return
         sending = daemon_thread.start(partial(self.receiver.send, [alert for _, alert in told]), "ktui-alert")
@@ -159,6 +172,7 @@ class Courier:
             raise error if isinstance(error, NotDelivered) else NotDelivered(type(error).__name__)
 
     def _mark(self, told: Sequence[tuple[Entry, Alert]]) -> None:
+        """Record and save a receipt for each delivered alert."""
         for entry, alert in told:
             is_resolved = alert.ends_at is not None
             repeat_until = time.time() + REPEAT_RESOLVED_S if is_resolved and self.receiver.wants_all else 0.0
@@ -166,6 +180,7 @@ class Courier:
         self._keep()
 
     def _note(self, failure: str | None) -> None:
+        """Log a message when delivery starts failing, fails for a new reason, or recovers (`failure` is None)."""
         if failure != self._failure:
             name = self.receiver.name
             self._say(

@@ -1,4 +1,4 @@
-"""Alerts as JSON: the list that Alertmanager takes, and the document that it would send to a webhook."""
+"""Builds the JSON payloads of alerts, for Alertmanager's API and for webhooks in Alertmanager's format."""
 
 from __future__ import annotations
 
@@ -13,14 +13,16 @@ from ktui.adapters.typed.moments import iso_utc
 Json = dict[str, Any]
 
 VALID_S: Final = 3_600.0
-"""Alertmanager ends an alert after this long without news, so a restart of the watcher does not end one."""
+"""How long Alertmanager keeps an alert without an update. It is long enough to survive a watcher restart."""
 TEST_VALID_S: Final = 300.0
 _NOT_YET: Final = "0001-01-01T00:00:00Z"
-"""The end of an alert that lasts, as Alertmanager writes it."""
+"""The end time that Alertmanager uses for an alert that is still firing."""
 
 
 def alertmanager_list(alerts: Iterable[Alert], now: float) -> list[Json]:
-    """For `/api/v2/alerts`. Of one that ended and began again only the last is told."""
+    """Return the request body for `/api/v2/alerts`. If an alert resolved and fired again, only the latest is
+    included.
+    """
     return [
         {
             "labels": alert.labels,
@@ -33,7 +35,7 @@ def alertmanager_list(alerts: Iterable[Alert], now: float) -> list[Json]:
 
 
 def alert_document(alert: Alert) -> Json:
-    """As it stands among the `alerts` of a webhook's document."""
+    """Return an alert as an element of the `alerts` list in a webhook payload."""
     return {
         "status": "firing" if alert.ends_at is None else "resolved",
         "labels": alert.labels,
@@ -46,7 +48,7 @@ def alert_document(alert: Alert) -> Json:
 
 
 def webhook_document(alert: Alert) -> Json:
-    """Version 4; each alert is a group of its own."""
+    """Return a version 4 Alertmanager webhook payload with this alert as a group of its own."""
     told = alert_document(alert)
     labels = ", ".join(f"{name}={json.dumps(value)}" for name, value in alert.labels.items())
     return {
@@ -64,9 +66,10 @@ def webhook_document(alert: Alert) -> Json:
 
 
 def fingerprint(alert: Alert) -> str:
-    """The same for the same labels."""
+    """Return a short hash of the alert's labels, which identifies it at receivers."""
     return hashlib.sha256(json.dumps(alert.labels).encode()).hexdigest()[:16]
 
 
 def _moment(at: float) -> str:
+    """Format seconds since the epoch as an ISO 8601 timestamp in UTC."""
     return iso_utc(int(at * 1000))

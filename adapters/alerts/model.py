@@ -1,4 +1,4 @@
-"""What is seen to be wrong, and what is told of it. Moments are seconds since the epoch."""
+"""The data types of observed problems and of alerts. All times are in seconds since the epoch."""
 
 from __future__ import annotations
 
@@ -9,29 +9,30 @@ from ktui.adapters.problems.model import Severity
 from ktui.frozen import frozen
 
 BLIND: Final = "watcher-blind"
-"""The kind of alert that is about the watcher: it cannot see the cluster, or a part of it."""
+"""The kind of alert that fires when the watcher cannot monitor the cluster, or a part of it."""
 TEST: Final = "test"
 
 
 @frozen
 class Sighting:
-    """One thing that is wrong at this moment."""
+    """One observation of a current problem, with the data needed to raise an alert for it."""
 
     cause: str
-    """Its key, or that of another problem with which it is one incident."""
+    """The problem's key, or the key of another problem that belongs to the same incident."""
     key: str
     kind: str
     severity: Severity
     hold_s: float
+    """The pending period: how long the problem must last before its alert fires."""
     annotations: Mapping[str, str]
     subject: str | None = None
-    """The broker, topic or group at which to look whether it is well."""
+    """The broker, topic or group to check for recovery."""
     since: float | None = None
     held_from: float | None = None
-    """Where it takes a while to be sure of it, its hold began before it was listed."""
+    """The start of the pending period, for problems that are listed only after they have lasted for a while."""
     is_explained: bool = False
     is_planned: bool = False
-    """Whether its broker said that it would leave."""
+    """Whether the problem's broker announced its shutdown."""
     is_capped: bool = False
     """Whether it counts towards the limit of alerts per kind: thousands of groups or connectors can fail at once."""
     related: tuple[tuple[str, str | None], ...] = ()
@@ -40,7 +41,7 @@ class Sighting:
 
 @frozen
 class Alert:
-    """Receivers know it by its labels, which never change."""
+    """A firing or resolved alert. Receivers identify it by its labels, which never change."""
 
     cluster: str
     key: str
@@ -49,10 +50,11 @@ class Alert:
     starts_at: float
     annotations: Mapping[str, str]
     ends_at: float | None = None
-    """None: it lasts."""
+    """The time when the alert resolved, or None while it is firing."""
 
     @property
     def labels(self) -> Mapping[str, str]:
+        """Return the Prometheus labels that identify the alert."""
         return {
             "alertname": "Kafka" + "".join(word.capitalize() for word in self.kind.split("-")),
             "cluster_name": self.cluster,

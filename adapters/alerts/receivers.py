@@ -1,4 +1,7 @@
-"""Who is told: an Alertmanager, a webhook or a command. An address may hold a token: only its host is ever shown."""
+"""The receivers of alerts: an Alertmanager, a webhook or a command.
+
+A URL may contain a token, so only its host is ever shown.
+"""
 
 from __future__ import annotations
 
@@ -35,33 +38,38 @@ ANSWER_S: Final = 10.0
 COMMAND_S: Final = 30.0
 ALERTMANAGER_PATH: Final = "/api/v2/alerts"
 _STDERR: Final = 2
-"""What a command prints goes there: standard output has the alerts, and programs read it."""
+"""The file descriptor for a command's output. Standard output is reserved for alerts, which programs read."""
 
 
 class NotDelivered(AdapterError):
-    """It could not be reached, or did not answer."""
+    """Raised when an alert cannot be delivered, for example because the receiver is unreachable or does not respond."""
 
 
 class AlertRefused(NotDelivered):
-    """It answered, and did not take this one."""
+    """Raised when the receiver responds but rejects the alert."""
 
 
 class Receiver(ABC):
+    """The base class for a destination of alerts."""
+
     wants_all: bool = False
-    """Whether it gets all firing alerts again and again; the others get each change once."""
+    """Whether the receiver gets all firing alerts periodically, instead of each change once."""
 
     def __init__(self, name: str, whole: str) -> None:
         self.name = name
         self.id = hashlib.sha256(whole.encode(errors="replace")).hexdigest()[:12]
-        """By which it is remembered over a restart."""
+        """A stable ID that identifies the receiver across restarts."""
 
     @abstractmethod
     def send(self, alerts: Sequence[Alert]) -> None:
-        """Blocks until it has taken them. NotDelivered."""
+        """Send alerts, and block until the receiver has accepted them. Raises NotDelivered."""
 
 
 class WebReceiver(Receiver):
-    """ConfigError, whose sentence begins with `what`."""
+    """A receiver that posts alerts to an Alertmanager or a webhook, depending on the URL's path.
+
+    The constructor raises ConfigError, prefixed with `what`, if the URL is invalid.
+    """
 
     def __init__(self, address: Secret, what: str) -> None:
         text = address.reveal().strip()
@@ -77,12 +85,14 @@ class WebReceiver(Receiver):
         super().__init__(f"{'Alertmanager' if self.wants_all else 'webhook'} {host}", self._url.reveal())
 
     def send(self, alerts: Sequence[Alert]) -> None:
+        """Post all alerts to an Alertmanager in one request, or each alert to a webhook separately."""
         if self.wants_all:
             self._post(alertmanager_list(alerts, time.time()))
         for alert in () if self.wants_all else alerts:
             self._post(webhook_document(alert))
 
     def _post(self, document: object) -> None:
+        """Post a JSON document. Raises AlertRefused for an HTTP error below 500, and NotDelivered for other failures."""
         if self._tries.wait_s:
             raise AlertRefused(_answered(HTTPStatus.UNAUTHORIZED))
         headers = {"Content-Type": "application/json", "User-Agent": f"ktui/{__version__}"}
@@ -94,7 +104,8 @@ class WebReceiver(Receiver):
         except urllib.error.HTTPError as error:
             error.close()
             if error.code == HTTPStatus.UNAUTHORIZED and self._login is not None:
-                # It never gives up, as other logins do: nobody would hear of that.
+                # Unlike other clients, this one never gives up on its credentials, because the user would not
+                # notice.
                 self._tries.refusals = min(self._tries.refusals, 1)
                 self._tries.refused()
             raise (AlertRefused if error.code < 500 else NotDelivered)(_answered(error.code)) from None
@@ -111,11 +122,15 @@ class WebReceiver(Receiver):
 
 
 def _answered(code: int) -> str:
+    """Return the failure message for an HTTP status code."""
     return f"it returned HTTP {code} {http.client.responses.get(code, '')}".strip()
 
 
 class CommandReceiver(Receiver):
-    """Started without a shell for each alert, which it reads as one line of JSON. ConfigError."""
+    """A receiver that runs a command for each alert, without a shell, and passes the alert as one line of JSON.
+
+    The constructor raises ConfigError if the command is invalid or its program is not found.
+    """
 
     def __init__(self, command: str, what: str) -> None:
         try:
@@ -135,6 +150,10 @@ class CommandReceiver(Receiver):
             self._run(json.dumps(alert_document(alert)).encode() + b"\n")
 
     def _run(self, line: bytes) -> None:
+        """Run the command with `line` on standard input.
+
+        Raises NotDelivered if it cannot start or times out, and AlertRefused if it exits with an error.
+        """
         try:
             process = subprocess.Popen(
                 self._words, stdin=subprocess.PIPE, stdout=_STDERR, start_new_session=True
