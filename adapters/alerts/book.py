@@ -87,7 +87,7 @@ class _Cause:
         return not self.entries and not self.is_over_limit
 
 
-_NAMES: Final = {kind: [one.name for one in fields(kind)] for kind in (Alert, _Cause)}
+_FIELD_NAMES: Final = {kind: [item.name for item in fields(kind)] for kind in (Alert, _Cause)}
 
 
 class AlertBook:
@@ -100,7 +100,7 @@ class AlertBook:
         """The resolved alerts, kept until every receiver has accepted them."""
         self._steady: dict[str, tuple[Severity | None, float]] = {}
         """Each cause's last severity seen by this process (None if healthy), and the time since which it has held."""
-        self._amber_from: dict[str, float] = {}
+        self._warning_since: dict[str, float] = {}
         """The time since which each cause with a critical alert is known to be only a warning."""
         self._restored: set[str] = set()
         """The causes that were active when the previous process stopped, and that have not been evaluated since."""
@@ -126,17 +126,21 @@ class AlertBook:
         """Update the tracker with the problems observed now, and return the alerts that fire or resolve as a result."""
         seen = {sighting.cause: sighting for sighting in sightings}
         self._forget_absent(now)
-        over_limit = self._over_limit()
+        over_limit = self._causes_over_limit()
         for kind, names in over_limit.items():
             if covered := [seen[name] for name in names if name in seen and not seen[name].is_explained]:
                 unknown = tuple((kind, self._causes[name].subject) for name in names if name not in seen)
-                seen[kind + _SUMMARY] = replace(_summary(kind, covered), related=unknown)
+                seen[kind + _SUMMARY] = replace(_summary_sighting(kind, covered), related=unknown)
         self._firing = Counter(
             (cause.kind, cause.entries[-1].alert.severity)
             for name, cause in self._causes.items()
             if cause.entries and name != cause.kind + _SUMMARY
         )
-        news = [alert for sighting in seen.values() for alert in self._wrong(sighting, is_seen_well, now)]
+        changed = [
+            alert
+            for sighting in seen.values()
+            for alert in self._handle_sighting(sighting, is_seen_well, now)
+        ]
         for name, cause in list(self._causes.items()):
             if name in seen:
                 continue
@@ -145,34 +149,36 @@ class AlertBook:
             is_summary = name == cause.kind + _SUMMARY
             is_gone = cause.kind not in over_limit if is_summary else is_seen_well(cause.kind, cause.subject)
             if is_gone:
-                news += self._well(name, cause, now)
+                changed += self._handle_recovery(name, cause, now)
             else:
                 self._steady.pop(name, None)
-                self._amber_from.pop(name, None)
-        return news
+                self._warning_since.pop(name, None)
+        return changed
 
     def resolve_ignored(self, is_ignored: Callable[[str], bool], now: float) -> list[Alert]:
         """Resolve and return the alerts whose kind or key the user ignores."""
-        news: list[Alert] = []
+        changed: list[Alert] = []
         for name, cause in list(self._causes.items()):
             ignored = [
-                one for one in cause.entries if is_ignored(one.alert.kind) or is_ignored(one.alert.key)
+                entry
+                for entry in cause.entries
+                if is_ignored(entry.alert.kind) or is_ignored(entry.alert.key)
             ]
-            news += self._resolve(cause, ignored, now, "now ignored")
+            changed += self._resolve(cause, ignored, now, "now ignored")
             if not cause.entries and (ignored or is_ignored(cause.kind) or is_ignored(name)):
                 self._drop(name)
-        return news
+        return changed
 
     def forget_told(self, receivers: Collection[str], now: float) -> None:
         """Drop resolved alerts once all of these receivers have them and they are no longer repeated."""
-        owed = [
+        retained = [
             entry
             for entry in self._ended
             if (any(map(entry.is_owed_to, receivers)) or now < entry.repeat_until)
             and now - (entry.alert.ends_at or 0.0) < OWED_S
         ]
-        self.is_changed |= len(owed) < len(self._ended)
-        self._ended = owed
+        self.is_changed |= len(retained) < len(self._ended)
+        self._ended = retained
 
     def mark_delivered(self, entry: Entry, receipt: Receipt) -> None:
         """Record a delivery, unless it only repeated an earlier one."""
@@ -186,7 +192,7 @@ class AlertBook:
             if cause.is_pending and cause.absent_from is not None and now - cause.absent_from >= FORGET_S:
                 self._drop(name)
 
-    def _over_limit(self) -> Mapping[str, Sequence[str]]:
+    def _causes_over_limit(self) -> Mapping[str, Sequence[str]]:
         """Return the causes that a summary alert covers and that are not known to be gone, by kind."""
         names: defaultdict[str, list[str]] = defaultdict(list)
         for name, cause in self._causes.items():
@@ -194,21 +200,21 @@ class AlertBook:
                 names[cause.kind].append(name)
         return dict(names)
 
-    def _wrong(self, sighting: Sighting, is_seen_well: IsSeenWell, now: float) -> list[Alert]:
+    def _handle_sighting(self, sighting: Sighting, is_recovered: IsSeenWell, now: float) -> list[Alert]:
         """Update a cause that is currently observed, and return the alerts that fire or resolve as a result."""
-        cause = self._followed(sighting, now)
+        cause = self._track_cause(sighting, now)
         if cause.held_from is None:
             self._steady.pop(sighting.cause, None)
-            self._amber_from.pop(sighting.cause, None)
+            self._warning_since.pop(sighting.cause, None)
             return []
-        steady_s = self._steady_s(sighting.cause, sighting.severity, now)
+        steady_s = self._track_severity(sighting.cause, sighting.severity, now)
         for entry in cause.entries:
             entry.alert = replace(entry.alert, annotations=sighting.annotations)
         if not cause.entries:
-            is_due = now - cause.held_from >= _hold_s(cause, sighting) and steady_s >= SETTLE_S
+            is_due = now - cause.held_from >= _pending_period_s(cause, sighting) and steady_s >= SETTLE_S
             return self._fire_first(cause, sighting, now) if is_due else []
         if cause.entries[-1].alert.severity is Severity.RED:
-            return self._downgrade(cause, sighting, is_seen_well, now)
+            return self._downgrade(cause, sighting, is_recovered, now)
         is_due = sighting.severity is Severity.RED and steady_s >= min(sighting.hold_s, WORSE_HOLD_S)
         return [self._fire(cause, sighting, now - steady_s)] if is_due else []
 
@@ -223,21 +229,21 @@ class AlertBook:
         return [self._fire(cause, sighting, min(cause.since, now))]
 
     def _downgrade(
-        self, cause: _Cause, sighting: Sighting, is_seen_well: IsSeenWell, now: float
+        self, cause: _Cause, sighting: Sighting, is_recovered: IsSeenWell, now: float
     ) -> list[Alert]:
         """Resolve a critical alert once its cause has been only a warning for a minute, so that it can fire again.
 
         Fire a warning if the cause has no other alert. Return the alerts that changed.
         """
-        before = self._amber_from.pop(sighting.cause, now)
+        before = self._warning_since.pop(sighting.cause, now)
         checked = ((sighting.kind, sighting.subject), *sighting.related)
-        if sighting.severity is Severity.RED or not all(is_seen_well(*one) for one in checked):
+        if sighting.severity is Severity.RED or not all(is_recovered(*problem) for problem in checked):
             return []
         if now - before < HEAL_S:
-            self._amber_from[sighting.cause] = min(before, now)
+            self._warning_since[sighting.cause] = min(before, now)
             return []
-        news = self._resolve(cause, cause.entries[-1:], before, "downgraded to a warning")
-        return news if cause.entries else [*news, self._fire(cause, sighting, before)]
+        changed = self._resolve(cause, cause.entries[-1:], before, "downgraded to a warning")
+        return changed if cause.entries else [*changed, self._fire(cause, sighting, before)]
 
     def _fire(self, cause: _Cause, sighting: Sighting, starts_at: float) -> Alert:
         """Create an alert from a sighting, add it to the cause and return it."""
@@ -248,15 +254,17 @@ class AlertBook:
         self.is_changed = True
         return alert
 
-    def _resolve(self, cause: _Cause, entries: Sequence[Entry], at: float, why: str = "") -> list[Alert]:
+    def _resolve(
+        self, cause: _Cause, entries: Sequence[Entry], ends_at: float, reason: str = ""
+    ) -> list[Alert]:
         """Resolve and return some alerts of a cause. Pass `reason` if the problem is not gone: it is added to
         the summary.
         """
         for entry in entries:
             alert = entry.alert
-            note = {"summary": f"{alert.annotations.get('summary', alert.key)} ({why})"} if why else {}
+            note = {"summary": f"{alert.annotations.get('summary', alert.key)} ({reason})"} if reason else {}
             entry.alert = replace(
-                alert, ends_at=max(at, alert.starts_at), annotations={**alert.annotations, **note}
+                alert, ends_at=max(ends_at, alert.starts_at), annotations={**alert.annotations, **note}
             )
             self.is_changed = True
         self._ended += entries
@@ -267,11 +275,11 @@ class AlertBook:
         """Remove all state of the named cause."""
         del self._causes[name]
         self._steady.pop(name, None)
-        self._amber_from.pop(name, None)
+        self._warning_since.pop(name, None)
         self._restored.discard(name)
         self.is_changed = True
 
-    def _followed(self, sighting: Sighting, now: float) -> _Cause:
+    def _track_cause(self, sighting: Sighting, now: float) -> _Cause:
         """Create or update the sighting's cause, and return it.
 
         Time in which the cause was absent or explained is not part of its pending period.
@@ -282,7 +290,10 @@ class AlertBook:
             # not.
             self._restored.remove(sighting.cause)
             cause.absent_from, self.is_changed = None, True
-            if cause.is_pending and now - (cause.held_from or now) >= _hold_s(cause, sighting) + FORGET_S:
+            if (
+                cause.is_pending
+                and now - (cause.held_from or now) >= _pending_period_s(cause, sighting) + FORGET_S
+            ):
                 cause = None
         if cause is None:
             since, held_from = sighting.since or now, sighting.held_from or now
@@ -297,17 +308,17 @@ class AlertBook:
         self.is_changed |= before != (cause.held_from, cause.absent_from, cause.is_planned)
         return cause
 
-    def _well(self, name: str, cause: _Cause, now: float) -> list[Alert]:
+    def _handle_recovery(self, name: str, cause: _Cause, now: float) -> list[Alert]:
         """Record that a cause is gone. Once it has been gone long enough, drop it and return its resolved alerts."""
         self._restored.discard(name)
         if cause.well_from is None or cause.well_from > now:
             cause.well_from, self.is_changed = now, True
-        if self._steady_s(name, None, now) < SETTLE_S or now - cause.well_from < HEAL_S:
+        if self._track_severity(name, None, now) < SETTLE_S or now - cause.well_from < HEAL_S:
             return []
         self._drop(name)
         return self._resolve(cause, cause.entries, cause.well_from)
 
-    def _steady_s(self, name: str, severity: Severity | None, now: float) -> float:
+    def _track_severity(self, name: str, severity: Severity | None, now: float) -> float:
         """Record a cause's current severity, and return for how many seconds it has been unchanged."""
         known = self._steady.get(name)
         if known is None or known[0] is not severity or known[1] > now:
@@ -319,10 +330,14 @@ class AlertBook:
     def document(self) -> object:
         """Return the tracker's state as a JSON-serializable object."""
         causes = {
-            name: {**_values(cause), "entries": list(map(_kept, cause.entries))}
+            name: {**_shallow_asdict(cause), "entries": list(map(_serialize_entry, cause.entries))}
             for name, cause in self._causes.items()
         }
-        return {"causes": causes, "ended": list(map(_kept, self._ended)), "restored": sorted(self._restored)}
+        return {
+            "causes": causes,
+            "ended": list(map(_serialize_entry, self._ended)),
+            "restored": sorted(self._restored),
+        }
 
     @classmethod
     def of(cls, cluster: str, document: Any) -> AlertBook:
@@ -330,25 +345,25 @@ class AlertBook:
 
         Raises LookupError, TypeError, ValueError or AttributeError if the document is malformed.
         """
-        book = cls(cluster)
-        book._ended = list(map(_entry, document["ended"]))
-        for name, told in document["causes"].items():
-            book._causes[name] = _Cause(
-                str(told["kind"]),
-                told["subject"] and str(told["subject"]),
-                float(told["since"]),
-                _moment(told["held_from"]),
-                _moment(told["well_from"]),
-                bool(told["is_planned"]),
-                list(map(_entry, told["entries"])),
-                _moment(told.get("absent_from", told["well_from"])),
-                bool(told.get("is_over_limit")),
+        tracker = cls(cluster)
+        tracker._ended = list(map(_parse_entry, document["ended"]))
+        for name, stored in document["causes"].items():
+            tracker._causes[name] = _Cause(
+                str(stored["kind"]),
+                stored["subject"] and str(stored["subject"]),
+                float(stored["since"]),
+                _optional_float(stored["held_from"]),
+                _optional_float(stored["well_from"]),
+                bool(stored["is_planned"]),
+                list(map(_parse_entry, stored["entries"])),
+                _optional_float(stored.get("absent_from", stored["well_from"])),
+                bool(stored.get("is_over_limit")),
             )
-        sighted = (name for name, cause in book._causes.items() if cause.absent_from is None)
-        book._restored = {*sighted, *document.get("restored", ())}
-        for position, entry in enumerate(book.entries):
+        sighted = (name for name, cause in tracker._causes.items() if cause.absent_from is None)
+        tracker._restored = {*sighted, *document.get("restored", ())}
+        for position, entry in enumerate(tracker.entries):
             entry.id = entry.id or str(position)  # earlier releases stored no ids
-        return book
+        return tracker
 
     def replay(self, receipts: Iterable[Receipt]) -> None:
         """Apply the receipts that were saved after `document()`."""
@@ -364,31 +379,33 @@ def receipt_of(row: Any) -> Receipt:
     return Receipt(str(entry_id), str(receiver_id), bool(is_resolved), float(repeat_until))
 
 
-def _hold_s(cause: _Cause, sighting: Sighting) -> float:
+def _pending_period_s(cause: _Cause, sighting: Sighting) -> float:
     """Return the pending period of a sighting, which is longer for a planned shutdown that is not critical."""
     return PLANNED_HOLD_S if cause.is_planned and sighting.severity is not Severity.RED else sighting.hold_s
 
 
-def _summary(kind: str, covered: Sequence[Sighting]) -> Sighting:
+def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
     """Build the one sighting that represents all problems of a kind beyond the limit."""
-    severity = Severity.RED if any(one.severity is Severity.RED for one in covered) else Severity.AMBER
-    words = {
+    severity = (
+        Severity.RED if any(sighting.severity is Severity.RED for sighting in covered) else Severity.AMBER
+    )
+    annotations = {
         "summary": f"{len(covered):,} more {kind} problem{'' if len(covered) == 1 else 's'}",
         "description": f"Only {MOST_OF_A_KIND} alerts fire per kind and severity; ktui_problem lists all problems",
     }
     # The pending period lets a problem that has become critical fire its own alert first.
-    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, WORSE_HOLD_S, words)
+    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, WORSE_HOLD_S, annotations)
 
 
-def _values(one: Alert | _Cause) -> dict[str, Any]:
+def _shallow_asdict(instance: Alert | _Cause) -> dict[str, Any]:
     """Return a dataclass's fields as a dictionary. `asdict` copies deeply, which is too slow for thousands of causes."""
-    return {name: getattr(one, name) for name in _NAMES[type(one)]}
+    return {name: getattr(instance, name) for name in _FIELD_NAMES[type(instance)]}
 
 
-def _kept(entry: Entry) -> object:
+def _serialize_entry(entry: Entry) -> object:
     """Return an alert entry as a JSON-serializable dictionary."""
     return {
-        **_values(entry.alert),
+        **_shallow_asdict(entry.alert),
         "knows_start": [*entry.knows_start],
         "knows_end": [*entry.knows_end],
         "repeat_until": entry.repeat_until,
@@ -396,21 +413,21 @@ def _kept(entry: Entry) -> object:
     }
 
 
-def _entry(told: Any) -> Entry:
+def _parse_entry(stored: Any) -> Entry:
     """Restore an alert entry from its stored dictionary."""
     alert = Alert(
-        str(told["cluster"]),
-        str(told["key"]),
-        str(told["kind"]),
-        Severity(told["severity"]),
-        float(told["starts_at"]),
-        {name: str(text) for name, text in told["annotations"].items()},
-        _moment(told["ends_at"]),
+        str(stored["cluster"]),
+        str(stored["key"]),
+        str(stored["kind"]),
+        Severity(stored["severity"]),
+        float(stored["starts_at"]),
+        {name: str(text) for name, text in stored["annotations"].items()},
+        _optional_float(stored["ends_at"]),
     )
-    repeat_until, entry_id = float(told.get("repeat_until", 0.0)), str(told.get("id", ""))
-    return Entry(alert, set(told["knows_start"]), set(told["knows_end"]), repeat_until, entry_id)
+    repeat_until, entry_id = float(stored.get("repeat_until", 0.0)), str(stored.get("id", ""))
+    return Entry(alert, set(stored["knows_start"]), set(stored["knows_end"]), repeat_until, entry_id)
 
 
-def _moment(told: Any) -> float | None:
+def _optional_float(value: Any) -> float | None:
     """Convert a stored value to a float, keeping None."""
-    return None if told is None else float(told)
+    return None if value is None else float(value)

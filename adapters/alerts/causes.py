@@ -56,34 +56,34 @@ PARTS: Final[Mapping[str, tuple[str, ...]]] = {
 }
 """The parts that have a `watcher-blind` alert of their own, with the gaps in `not_known` that raise it."""
 
-_OF_BROKERS: Final = (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
+_BROKER_KINDS: Final = (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
 _EXPLAINS_GAP: Final[Mapping[str, tuple[Kind, ...]]] = {
     "topics": (Kind.ZOOKEEPER_UNREACHABLE,),
-    "groups": _OF_BROKERS,
+    "groups": _BROKER_KINDS,
 }
 """The problems that explain missing data: ZooKeeper stores topic configs, and a group needs its coordinator."""
-_OF_DISKS: Final = (Kind.LOG_DIRECTORY_FAILED, Kind.DISK_FULL)
-_OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
-_OF_CONNECTORS: Final = (Kind.CONNECTOR_FAILED, Kind.TASK_FAILED)
+_DISK_KINDS: Final = (Kind.LOG_DIRECTORY_FAILED, Kind.DISK_FULL)
+_GROUP_KINDS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
+_CONNECTOR_KINDS: Final = (Kind.CONNECTOR_FAILED, Kind.TASK_FAILED)
 _SAME_CAUSE: Final = {Kind.BROKER_FENCED: Kind.BROKER_MISSING, Kind.TASK_FAILED: Kind.CONNECTOR_FAILED}
 """The kinds that count as the same cause as another kind.
 
 A broker that keeps crashing alternates between missing and fenced. Failed tasks have not recovered just because
 their connector failed.
 """
-_OF_PARTITIONS: Final[Mapping[str, PartitionClass]] = {
+_PARTITION_KINDS: Final[Mapping[str, PartitionClass]] = {
     Kind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
     Kind.UNDER_MIN_ISR: PartitionClass.UNDER_MIN_ISR,
     Kind.UNDER_REPLICATED: PartitionClass.UNDER_REPLICATED,
 }
-_LISTED_LATE: Final = frozenset({Kind.GROUP_STUCK, Kind.OPEN_TRANSACTION, Kind.MOVE_STUCK, *_OF_CONNECTORS})
-_SPARE_S: Final = 120.0
+_LISTED_LATE: Final = frozenset({Kind.GROUP_STUCK, Kind.OPEN_TRANSACTION, Kind.MOVE_STUCK, *_CONNECTOR_KINDS})
+_MARGIN_S: Final = 120.0
 _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
-    Kind.DISK_FULL: growth.LEAST_S + growth.STEP_S + _SPARE_S,
-    Kind.MOVE_STUCK: copies.STUCK_S + _SPARE_S,
-    Kind.THROTTLE_LEFT: _SPARE_S,
-    Kind.INTERNAL_TOPIC_MISSING: _SPARE_S,
-    Kind.CERTIFICATE_ENDS: _SPARE_S,
+    Kind.DISK_FULL: growth.LEAST_S + growth.STEP_S + _MARGIN_S,
+    Kind.MOVE_STUCK: copies.STUCK_S + _MARGIN_S,
+    Kind.THROTTLE_LEFT: _MARGIN_S,
+    Kind.INTERNAL_TOPIC_MISSING: _MARGIN_S,
+    Kind.CERTIFICATE_ENDS: _MARGIN_S,
 }
 """How long a watcher that has just started needs to detect each of these kinds again."""
 
@@ -94,14 +94,20 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
     Problems that another problem explains are included: they fire no alert, but they have not recovered either.
     """
     leaving = {
-        story.broker
-        for story in picture.timeline
-        if story.is_open and story.head is not None and story.head.kind is Step.BROKER_SHUTTING_DOWN
+        event_group.broker
+        for event_group in picture.timeline
+        if event_group.is_open
+        and event_group.head is not None
+        and event_group.head.kind is Step.BROKER_SHUTTING_DOWN
     }
-    sink_groups = {one.key: one.group for one in picture.connectors.in_trouble if one.group is not None}
+    sink_groups = {
+        connector.key: connector.group
+        for connector in picture.connectors.in_trouble
+        if connector.group is not None
+    }
     for problem in picture.problems.problems:
         if problem.colours and problem.kind in HOLDS_S:
-            about, is_away = problem.about, problem.kind in _OF_BROKERS
+            about, is_broker_down = problem.about, problem.kind in _BROKER_KINDS
             sink_group = sink_groups.get(about.connector or "")
             yield Sighting(
                 key_of(_SAME_CAUSE.get(problem.kind, problem.kind), about),
@@ -114,7 +120,7 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
                 problem.since,
                 problem.since if problem.kind in _LISTED_LATE else None,
                 is_explained=not problem.counts,
-                is_planned=is_away and about.broker in leaving,
+                is_planned=is_broker_down and about.broker in leaving,
                 is_capped=about.group is not None or about.connector is not None,
                 related=() if sink_group is None else ((Kind.GROUP_STUCK, sink_group),),
             )
@@ -122,14 +128,14 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
 
 def blind(reason: str) -> Sighting:
     """Return the critical sighting for a cluster that cannot be monitored when no listed problem explains why."""
-    words = {"summary": "ktui watch cannot reach the cluster", "description": reason}
-    return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_HOLD_S, words)
+    annotations = {"summary": "ktui watch cannot reach the cluster", "description": reason}
+    return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_HOLD_S, annotations)
 
 
 def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
     """Yield a sighting for each part of the cluster that cannot be checked completely."""
     unknown = set(picture.problems.not_known)
-    if all(one.reason.endswith(NOT_REPORTED) for one in picture.snapshot.faults if one.what == MIN_ISR):
+    if all(fault.reason.endswith(NOT_REPORTED) for fault in picture.snapshot.faults if fault.what == MIN_ISR):
         unknown.discard(
             MIN_ISR
         )  # An alert about a setting that the server does not have could never be resolved.
@@ -137,25 +143,32 @@ def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
         if not unknown.isdisjoint(gaps):
             is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ())))
             key = f"{BLIND}:{part}"
-            words = {
+            annotations = {
                 "summary": f"ktui watch has incomplete data for {part}",
-                "description": _why_not_seen(part, picture),
+                "description": _missing_data_reason(part, picture),
             }
             yield Sighting(
-                key, key, BLIND, Severity.AMBER, PARTLY_BLIND_HOLD_S, words, is_explained=is_explained
+                key, key, BLIND, Severity.AMBER, PARTLY_BLIND_HOLD_S, annotations, is_explained=is_explained
             )
 
 
-def _why_not_seen(part: str, picture: ClusterPicture) -> str:
+def _missing_data_reason(part: str, state: ClusterPicture) -> str:
     """Return the first known reason why the data for a part (topics, groups or connectors) is incomplete."""
-    groups, snapshot = picture.groups, picture.snapshot
+    groups, snapshot = state.groups, state.snapshot
     reasons: Mapping[str, list[str | None]] = {
         "topics": [
-            *(one.reason for one in snapshot.faults if one.what.startswith("topic") or one.what == HIDDEN[0]),
-            *(f"{MIN_ISR} is unknown: {one.reason}" for one in snapshot.faults if one.what == MIN_ISR),
+            *(
+                fault.reason
+                for fault in snapshot.faults
+                if fault.what.startswith("topic") or fault.what == HIDDEN[0]
+            ),
+            *(f"{MIN_ISR} is unknown: {fault.reason}" for fault in snapshot.faults if fault.what == MIN_ISR),
         ],
-        "groups": [*(one.reason for one in groups.faults), *(one.reason for one in groups.details.values())],
-        "connectors": [picture.connectors.reason],
+        "groups": [
+            *(item.reason for item in groups.faults),
+            *(item.reason for item in groups.details.values()),
+        ],
+        "connectors": [state.connectors.reason],
     }
     return next(filter(None, reasons[part]), NO_ANSWER_YET)
 
@@ -173,10 +186,12 @@ def is_seen_well(
         return True
     if watched_s < _FOUND_WITHIN_S.get(kind, 0.0) or not snapshot.brokers_loaded:
         return False
-    if kind in _OF_GROUPS:
+    if kind in _GROUP_KINDS:
         name = subject or ""
-        return not Availability(snapshot).is_offline(name) and _is_group_seen(name, picture.groups, watched_s)
-    if kind in _OF_CONNECTORS:
+        return not Availability(snapshot).is_offline(name) and _has_group_recovered(
+            name, picture.groups, watched_s
+        )
+    if kind in _CONNECTOR_KINDS:
         return "connectors" not in not_known
     if kind == Kind.NO_CONTROLLER:
         return snapshot.controller is not None
@@ -184,40 +199,40 @@ def is_seen_well(
         return snapshot.controller is not None and snapshot.quorum is not None
     if kind == Kind.CLUSTER_UNREACHABLE:
         return True
-    if kind in _OF_PARTITIONS and subject in hidden:
+    if kind in _PARTITION_KINDS and subject in hidden:
         return False
-    return "topics" not in not_known and _is_well_there(kind, subject, snapshot)
+    return "topics" not in not_known and _has_subject_recovered(kind, subject, snapshot)
 
 
-def _is_well_there(kind: str, subject: str | None, snapshot: ClusterSnapshot) -> bool:
+def _has_subject_recovered(kind: str, subject: str | None, snapshot: ClusterSnapshot) -> bool:
     """Return whether the snapshot confirms that a topic, broker or disk has recovered from this kind of problem."""
-    if kind in _OF_PARTITIONS:
+    if kind in _PARTITION_KINDS:
         # Partitions that a lost broker took down are listed under that broker, and no longer under their topic.
         topic = None if subject is None else snapshot.topics.get(subject)
-        return topic is None or not _may_be_in(_OF_PARTITIONS[kind], topic.health)
-    broker = next((one for one in snapshot.brokers if str(one.id) == subject), None)
-    if kind in _OF_BROKERS and broker is not None and broker.id in snapshot.shares:
+        return topic is None or not _may_have_class_or_worse(_PARTITION_KINDS[kind], topic.health)
+    broker = next((candidate for candidate in snapshot.brokers if str(candidate.id) == subject), None)
+    if kind in _BROKER_KINDS and broker is not None and broker.id in snapshot.shares:
         # Without min.insync.replicas, a broker that is still away may still be blocking writes.
         return broker.state is BrokerState.UP or not snapshot.topics.health.unjudged
-    if kind in _OF_DISKS and broker is not None and broker.id in snapshot.shares:
+    if kind in _DISK_KINDS and broker is not None and broker.id in snapshot.shares:
         directories = snapshot.sizes.directories.get(broker.id)
         if broker.state is not BrokerState.UP or directories is None:
             return False
         # A disk that fills up fails, and then reports no size.
-        return kind != Kind.DISK_FULL or not any(one.error for one in directories)
+        return kind != Kind.DISK_FULL or not any(directory.error for directory in directories)
     return True
 
 
-def _may_be_in(which: PartitionClass, health: Health) -> bool:
+def _may_have_class_or_worse(partition_class: PartitionClass, health: Health) -> bool:
     """Return whether any partition may be in the given class or a worse one.
 
     If min.insync.replicas is unknown, a short ISR may be below it.
     """
-    is_unknown = which is PartitionClass.UNDER_MIN_ISR and health.unjudged > 0
-    return is_unknown or any(map(health.of_class, SEVERITY[: SEVERITY.index(which) + 1]))
+    is_unknown = partition_class is PartitionClass.UNDER_MIN_ISR and health.unjudged > 0
+    return is_unknown or any(map(health.of_class, SEVERITY[: SEVERITY.index(partition_class) + 1]))
 
 
-def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
+def _has_group_recovered(name: str, groups: GroupsView, watched_s: float) -> bool:
     """Return whether a group's data is fresh and complete enough to confirm that its problem has ended."""
     listed, detail = groups.by_name.get(name), groups.details.get(name)
     if listed is None:
@@ -229,5 +244,5 @@ def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
     if (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:
         # Its consumers are gone: it is not listed as stuck any more, but records wait unless its topics are gone too.
         return not detail.parts and not detail.is_partial and detail.reason is None
-    is_read = not detail.is_partial and all(part.end is not None for part in detail.parts)
-    return is_read and watched_s >= UNKNOWN_PATIENCE_S + _SPARE_S
+    is_read = not detail.is_partial and all(partition.end is not None for partition in detail.parts)
+    return is_read and watched_s >= UNKNOWN_PATIENCE_S + _MARGIN_S

@@ -42,11 +42,11 @@ class Courier:
         self, receiver: Receiver, book: AlertBook, keep: Callable[[], None], say: Callable[[str], None]
     ) -> None:
         self.receiver = receiver
-        self._book = book
-        self._keep = keep
-        self._say = say
+        self._tracker = book
+        self._save_receipts = keep
+        self._log = say
         self._woken = asyncio.Event()
-        self._all_told_at = -inf
+        self._all_sent_at = -inf
         self._failure: str | None = None
         self._refusals: Counter[str] = Counter()
         """The number of rejections of each undelivered alert, by fingerprint."""
@@ -54,7 +54,7 @@ class Courier:
     @property
     def owed(self) -> list[Entry]:
         """Return the entries whose current state this receiver has not accepted yet."""
-        return [entry for entry in self._book.entries if entry.is_owed_to(self.receiver.id)]
+        return [entry for entry in self._tracker.entries if entry.is_owed_to(self.receiver.id)]
 
     def wake(self) -> None:
         """Trigger a delivery now, because alerts have changed."""
@@ -62,18 +62,18 @@ class Courier:
 
     async def run(self) -> None:
         """Deliver alerts until cancelled, with exponential backoff after failures."""
-        pause_s = FIRST_PAUSE_S
+        backoff_s = FIRST_PAUSE_S
         while True:
             self._woken.clear()
             try:
                 await self.deliver()
             except NotDelivered as error:
-                self._note(str(error))
-                longest_s = LONGEST_REFUSED_S if isinstance(error, AlertRefused) else LONGEST_PAUSE_S
-                wait_s, pause_s = pause_s, min(2 * pause_s, longest_s)
+                self._log_status_change(str(error))
+                max_backoff_s = LONGEST_REFUSED_S if isinstance(error, AlertRefused) else LONGEST_PAUSE_S
+                wait_s, backoff_s = backoff_s, min(2 * backoff_s, max_backoff_s)
             else:
-                self._note(None)
-                wait_s, pause_s = REPEAT_S, FIRST_PAUSE_S
+                self._log_status_change(None)
+                wait_s, backoff_s = REPEAT_S, FIRST_PAUSE_S
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(wait_s):
                     await self._woken.wait()
@@ -84,19 +84,19 @@ class Courier:
         An Alertmanager gets all current alerts in one request. Other receivers get each change separately.
         """
         if not self.receiver.wants_all:
-            await self._each_change()
-        elif self.owed or time.monotonic() - self._all_told_at >= REPEAT_S:
-            owed, self._all_told_at = set(self.owed), -inf
+            await self._deliver_changes()
+        elif self.owed or time.monotonic() - self._all_sent_at >= REPEAT_S:
+            owed, self._all_sent_at = set(self.owed), -inf
             entries = [
-                one
-                for one in self._book.entries
-                if one.alert.ends_at is None or one in owed or time.time() < one.repeat_until
+                entry
+                for entry in self._tracker.entries
+                if entry.alert.ends_at is None or entry in owed or time.time() < entry.repeat_until
             ]
-            began = time.monotonic()
+            started_at = time.monotonic()
             await self._send([(entry, entry.alert) for entry in entries])
-            self._all_told_at = began
+            self._all_sent_at = started_at
 
-    async def _each_change(self) -> None:
+    async def _deliver_changes(self) -> None:
         """Send each undelivered start and resolution separately. Raises NotDelivered afterwards if any failed.
 
         If an alert fired and resolved while the receiver was down, both are sent. Any failure may be specific
@@ -109,24 +109,28 @@ class Courier:
         entries = self._least_refused_first()
         newest = {fingerprint(entry.alert): entry for entry in entries}
         for entry in entries:
-            mark = fingerprint(entry.alert)
-            if len(refused_starts) >= MOST_REFUSED or mark in refused_starts:
+            key = fingerprint(entry.alert)
+            if len(refused_starts) >= MOST_REFUSED or key in refused_starts:
                 continue
             if self.receiver.id not in entry.knows_start:
-                if error := await self._try(entry, replace(entry.alert, ends_at=None)):
-                    refused_starts[mark] = error
+                if error := await self._try_send(entry, replace(entry.alert, ends_at=None)):
+                    refused_starts[key] = error
                     continue
-                refused_ends.pop(mark, None)
-            may_try = len(refused_ends) < MOST_REFUSED or newest[mark] is not entry
-            if entry.alert.ends_at is not None and may_try and (error := await self._try(entry, entry.alert)):
-                refused_ends[mark] = error
+                refused_ends.pop(key, None)
+            may_try = len(refused_ends) < MOST_REFUSED or newest[key] is not entry
+            if (
+                entry.alert.ends_at is not None
+                and may_try
+                and (error := await self._try_send(entry, entry.alert))
+            ):
+                refused_ends[key] = error
         self._drop_superseded()
         refused = refused_ends | refused_starts
         self._refusals.update(refused.keys())
         if refused:
             raise next(iter(refused.values()))
 
-    async def _try(self, entry: Entry, alert: Alert) -> NotDelivered | None:
+    async def _try_send(self, entry: Entry, alert: Alert) -> NotDelivered | None:
         """Send one alert, and return the error, or None on success."""
         try:
             await self._send([(entry, alert)])
@@ -138,52 +142,56 @@ class Courier:
         """Give up on resolutions whose alert has fired again at this receiver: they would resolve the new alert."""
         fired_again: set[str] = set()
         superseded: list[tuple[Entry, Alert]] = []
-        for entry in reversed(self._book.entries):
-            mark = fingerprint(entry.alert)
-            if mark in fired_again and entry.is_owed_to(self.receiver.id):
+        for entry in reversed(self._tracker.entries):
+            key = fingerprint(entry.alert)
+            if key in fired_again and entry.is_owed_to(self.receiver.id):
                 superseded.append((entry, entry.alert))
             if self.receiver.id in entry.knows_start:
-                fired_again.add(mark)
+                fired_again.add(key)
         if superseded:
-            self._mark(superseded)
+            self._mark_delivered(superseded)
 
     def _least_refused_first(self) -> list[Entry]:
         """Return the undelivered entries with the least often rejected first.
 
         Otherwise a few alerts that are always rejected would use up every round.
         """
-        marks = {entry: fingerprint(entry.alert) for entry in self.owed}
-        self._refusals = Counter({mark: self._refusals[mark] for mark in marks.values()})
-        return sorted(marks, key=lambda entry: self._refusals[marks[entry]])
+        fingerprints = {entry: fingerprint(entry.alert) for entry in self.owed}
+        self._refusals = Counter({key: self._refusals[key] for key in fingerprints.values()})
+        return sorted(fingerprints, key=lambda entry: self._refusals[fingerprints[entry]])
 
-    async def _send(self, told: Sequence[tuple[Entry, Alert]]) -> None:
+    async def _send(self, deliveries: Sequence[tuple[Entry, Alert]]) -> None:
         """Send alerts on a background thread, and mark them as delivered on success. Raises NotDelivered."""
-        if not told:
+        if not deliveries:
             return
-        sending = daemon_thread.start(partial(self.receiver.send, [alert for _, alert in told]), "ktui-alert")
+        sending = daemon_thread.start(
+            partial(self.receiver.send, [alert for _, alert in deliveries]), "ktui-alert"
+        )
         try:
             await asyncio.wait([sending])
         finally:
             if not sending.done():
                 await asyncio.wait([sending], timeout=LAST_S)
             if sending.done() and sending.result() is None:
-                self._mark(told)
+                self._mark_delivered(deliveries)
         if isinstance(error := sending.result(), Exception):
             raise error if isinstance(error, NotDelivered) else NotDelivered(type(error).__name__)
 
-    def _mark(self, told: Sequence[tuple[Entry, Alert]]) -> None:
+    def _mark_delivered(self, deliveries: Sequence[tuple[Entry, Alert]]) -> None:
         """Record and save a receipt for each delivered alert."""
-        for entry, alert in told:
+        for entry, alert in deliveries:
             is_resolved = alert.ends_at is not None
             repeat_until = time.time() + REPEAT_RESOLVED_S if is_resolved and self.receiver.wants_all else 0.0
-            self._book.mark_delivered(entry, Receipt(entry.id, self.receiver.id, is_resolved, repeat_until))
-        self._keep()
+            self._tracker.mark_delivered(
+                entry, Receipt(entry.id, self.receiver.id, is_resolved, repeat_until)
+            )
+        self._save_receipts()
 
-    def _note(self, failure: str | None) -> None:
+    def _log_status_change(self, failure: str | None) -> None:
         """Log a message when delivery starts failing, fails for a new reason, or recovers (`failure` is None)."""
         if failure != self._failure:
             name = self.receiver.name
-            self._say(
+            self._log(
                 f"{name} is not accepting alerts: {failure}; they are queued"
                 if failure
                 else f"{name} is accepting alerts again"

@@ -15,7 +15,7 @@ Json = dict[str, Any]
 VALID_S: Final = 3_600.0
 """How long Alertmanager keeps an alert without an update. It is long enough to survive a watcher restart."""
 TEST_VALID_S: Final = 300.0
-_NOT_YET: Final = "0001-01-01T00:00:00Z"
+_UNRESOLVED_END: Final = "0001-01-01T00:00:00Z"
 """The end time that Alertmanager uses for an alert that is still firing."""
 
 
@@ -27,8 +27,10 @@ def alertmanager_list(alerts: Iterable[Alert], now: float) -> list[Json]:
         {
             "labels": alert.labels,
             "annotations": alert.annotations,
-            "startsAt": _moment(alert.starts_at),
-            "endsAt": _moment(alert.ends_at or now + (TEST_VALID_S if alert.kind == TEST else VALID_S)),
+            "startsAt": _format_timestamp(alert.starts_at),
+            "endsAt": _format_timestamp(
+                alert.ends_at or now + (TEST_VALID_S if alert.kind == TEST else VALID_S)
+            ),
         }
         for alert in {fingerprint(alert): alert for alert in alerts}.values()
     ]
@@ -40,8 +42,8 @@ def alert_document(alert: Alert) -> Json:
         "status": "firing" if alert.ends_at is None else "resolved",
         "labels": alert.labels,
         "annotations": alert.annotations,
-        "startsAt": _moment(alert.starts_at),
-        "endsAt": _NOT_YET if alert.ends_at is None else _moment(alert.ends_at),
+        "startsAt": _format_timestamp(alert.starts_at),
+        "endsAt": _UNRESOLVED_END if alert.ends_at is None else _format_timestamp(alert.ends_at),
         "generatorURL": "",
         "fingerprint": fingerprint(alert),
     }
@@ -49,19 +51,19 @@ def alert_document(alert: Alert) -> Json:
 
 def webhook_document(alert: Alert) -> Json:
     """Return a version 4 Alertmanager webhook payload with this alert as a group of its own."""
-    told = alert_document(alert)
+    document = alert_document(alert)
     labels = ", ".join(f"{name}={json.dumps(value)}" for name, value in alert.labels.items())
     return {
         "version": "4",
         "groupKey": f"{{}}:{{{labels}}}",
         "truncatedAlerts": 0,
-        "status": told["status"],
+        "status": document["status"],
         "receiver": "ktui",
         "groupLabels": alert.labels,
         "commonLabels": alert.labels,
         "commonAnnotations": alert.annotations,
         "externalURL": "",
-        "alerts": [told],
+        "alerts": [document],
     }
 
 
@@ -70,6 +72,6 @@ def fingerprint(alert: Alert) -> str:
     return hashlib.sha256(json.dumps(alert.labels).encode()).hexdigest()[:16]
 
 
-def _moment(at: float) -> str:
+def _format_timestamp(timestamp: float) -> str:
     """Format seconds since the epoch as an ISO 8601 timestamp in UTC."""
-    return iso_utc(int(at * 1000))
+    return iso_utc(int(timestamp * 1000))

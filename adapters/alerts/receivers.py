@@ -73,10 +73,10 @@ class WebReceiver(Receiver):
 
     def __init__(self, address: Secret, what: str) -> None:
         text = address.reveal().strip()
-        wrong = f"{what}: expected a URL such as http://alertmanager:9093{ALERTMANAGER_PATH}"
+        expected = f"{what}: expected a URL such as http://alertmanager:9093{ALERTMANAGER_PATH}"
         if not (text.isascii() and text.isprintable()) or " " in text:
-            raise ConfigError(f"{wrong}, in ASCII and without spaces")
-        self._login = parse_web_address(text, wrong).login
+            raise ConfigError(f"{expected}, in ASCII and without spaces")
+        self._credentials = parse_web_address(text, expected).login
         self._tries = LoginTries()
         parts = urlsplit(text)
         host = parts.netloc.rpartition("@")[2]
@@ -94,34 +94,34 @@ class WebReceiver(Receiver):
     def _post(self, document: object) -> None:
         """Post a JSON document. Raises AlertRefused for an HTTP error below 500, and NotDelivered for other failures."""
         if self._tries.wait_s:
-            raise AlertRefused(_answered(HTTPStatus.UNAUTHORIZED))
+            raise AlertRefused(_describe_status(HTTPStatus.UNAUTHORIZED))
         headers = {"Content-Type": "application/json", "User-Agent": f"ktui/{__version__}"}
-        if self._login is not None:
-            headers["Authorization"] = f"Basic {self._login.reveal()}"
+        if self._credentials is not None:
+            headers["Authorization"] = f"Basic {self._credentials.reveal()}"
         request = urllib.request.Request(self._url.reveal(), json.dumps(document).encode(), headers)
         try:
             opener(None, NoRedirects).open(request, timeout=ANSWER_S).close()
         except urllib.error.HTTPError as error:
             error.close()
-            if error.code == HTTPStatus.UNAUTHORIZED and self._login is not None:
+            if error.code == HTTPStatus.UNAUTHORIZED and self._credentials is not None:
                 # Unlike other clients, this one never gives up on its credentials, because the user would not
                 # notice.
                 self._tries.refusals = min(self._tries.refusals, 1)
                 self._tries.refused()
-            raise (AlertRefused if error.code < 500 else NotDelivered)(_answered(error.code)) from None
+            raise (AlertRefused if error.code < 500 else NotDelivered)(_describe_status(error.code)) from None
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             cause = error.reason if isinstance(error, urllib.error.URLError) else error
             if isinstance(cause, ssl.SSLCertVerificationError):
-                told = (
+                message = (
                     f"its certificate is not trusted ({cause.verify_message}); set SSL_CERT_FILE to its CA "
                     "certificate"
                 )
-                raise NotDelivered(told) from None
+                raise NotDelivered(message) from None
             raise NotDelivered(reason_of(cause)) from None
         self._tries.accepted()
 
 
-def _answered(code: int) -> str:
+def _describe_status(code: int) -> str:
     """Return the failure message for an HTTP status code."""
     return f"it returned HTTP {code} {http.client.responses.get(code, '')}".strip()
 
@@ -134,16 +134,16 @@ class CommandReceiver(Receiver):
 
     def __init__(self, command: str, what: str) -> None:
         try:
-            self._words = shlex.split(command)
+            self._argv = shlex.split(command)
         except ValueError:
             raise ConfigError(f"{what}: the command has an unclosed quote") from None
-        if not self._words:
+        if not self._argv:
             raise ConfigError(f"{what}: the command is empty; specify a program")
-        if shutil.which(self._words[0]) is None:
+        if shutil.which(self._argv[0]) is None:
             raise ConfigError(
-                f"{what}: program {self._words[0]} was not found (the command runs without a shell)"
+                f"{what}: program {self._argv[0]} was not found (the command runs without a shell)"
             )
-        super().__init__(f"command {self._words[0]}", command)
+        super().__init__(f"command {self._argv[0]}", command)
 
     def send(self, alerts: Sequence[Alert]) -> None:
         for alert in alerts:
@@ -156,7 +156,7 @@ class CommandReceiver(Receiver):
         """
         try:
             process = subprocess.Popen(
-                self._words, stdin=subprocess.PIPE, stdout=_STDERR, start_new_session=True
+                self._argv, stdin=subprocess.PIPE, stdout=_STDERR, start_new_session=True
             )
         except OSError as error:
             raise NotDelivered(f"it cannot be started: {reason_of(error)}") from None
