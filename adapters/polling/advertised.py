@@ -1,6 +1,6 @@
 """Checks that at least one broker is reachable at its advertised address.
 
-A bootstrap address can answer while no advertised address does, for example after a wrong port mapping. The metadata
+A bootstrap address can respond while no advertised address does, for example after a wrong port mapping. The metadata
 then looks healthy, but no client on this machine can produce or consume.
 """
 

@@ -57,7 +57,7 @@ class EachControllerPoller(Poller):
         self._heard_at: dict[int | str | None, float] = {}
         """When the leader or ktui last heard from each controller, in seconds since the epoch."""
         self._log_ends: dict[int | str | None, int] = {}
-        self._told: tuple[AskedController, ...] = ()
+        self._last_results: tuple[AskedController, ...] = ()
 
     def period_s(self) -> float:
         return PERIOD_S
@@ -96,8 +96,8 @@ class EachControllerPoller(Poller):
         unidentified = [] if self._voters else sorted(self._unidentified, key=str)
         targets = [*sorted(self._voters.items()), *((None, address) for address in unidentified)]
         results = tuple(await asyncio.gather(*(self._query_controller(*target) for target in targets)))
-        if results != self._told:
-            self._told = results
+        if results != self._last_results:
+            self._last_results = results
             self.state.sink([ControllersAsked(self.state.stamp(), results)])
 
     async def _look_up_addresses(self) -> None:
@@ -151,7 +151,7 @@ class EachControllerPoller(Poller):
         before = next(
             (
                 previous
-                for previous in self._told
+                for previous in self._last_results
                 if (previous.id, previous.address) == (result.id, result.address)
             ),
             None,

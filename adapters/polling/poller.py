@@ -77,7 +77,7 @@ class PollState:
     """Whether to switch to another cluster that has taken over the bootstrap address."""
     allowance: Allowance | None = None
     """The traffic limiter, or None if only the polling intervals limit traffic."""
-    _told: dict[tuple[str, str], tuple[str, bool]] = field(default_factory=dict)
+    _open_faults: dict[tuple[str, str], tuple[str, bool]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if self.target.traffic_bytes_per_s is not None:
@@ -132,7 +132,7 @@ class PollState:
 
     def works(self, what: str, where: str) -> None:
         """Clear the fault about `what` at the location `where`, if there is one."""
-        if self._told.pop((what, where), None) is not None:
+        if self._open_faults.pop((what, where), None) is not None:
             self.sink([SourceState(self.stamp(), what, where, None)])
 
     def failed(
@@ -146,17 +146,17 @@ class PollState:
         is_urgent: bool = False,
     ) -> None:
         """Report a current or upcoming failure of `what` at the location `where`, unless it is already reported."""
-        if self._told.get((what, where)) != (reason, is_urgent):
-            self._told[what, where] = reason, is_urgent
+        if self._open_faults.get((what, where)) != (reason, is_urgent):
+            self._open_faults[what, where] = reason, is_urgent
             self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent)])
 
     def troubled(self, what: str) -> list[str]:
         """Return the locations that have a fault about `what`."""
-        return [where for fault_name, where in self._told if fault_name == what]
+        return [where for fault_name, where in self._open_faults if fault_name == what]
 
     def forget(self, what: str, wheres: Collection[str]) -> None:
         """Clear all faults about `what`, except those at the locations `wheres`."""
-        for fault_name, where in list(self._told):
+        for fault_name, where in list(self._open_faults):
             if fault_name == what and where not in wheres:
                 self.works(what, where)
 

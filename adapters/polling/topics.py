@@ -264,7 +264,7 @@ class VisibleTopicsPoller(Poller):
         super().__init__(state)
         self._all_topics = whole
         self._decoder = MetadataDecoder()
-        self._told: tuple[list[str], bytes, int] | None = None
+        self._last_poll: tuple[list[str], bytes, int] | None = None
         """The last names, their response and the full poller's change count. An identical poll reports nothing."""
         self._corrected: set[str] = set()
         """The topics for which this poller reported a state that the full poller has not seen."""
@@ -279,7 +279,7 @@ class VisibleTopicsPoller(Poller):
 
     def forget(self) -> None:
         """Discard the cached response, so that the next one is reported in full."""
-        self._told = None
+        self._last_poll = None
         self._corrected.clear()
 
     def period_s(self) -> float:
@@ -294,13 +294,13 @@ class VisibleTopicsPoller(Poller):
             return
         raw = await fetch_metadata(self.state.any_broker(Lane.READ), names)
         current = (names, topics_part(raw), self._all_topics.news)
-        if current == self._told:
+        if current == self._last_poll:
             self.state.tell()
             return
         metadata = await in_steps(self._decoder.named(raw))
         if self.is_covered:
             return
-        self._told = current
+        self._last_poll = current
         self._corrected.update(names)
         gone = [name for name, code in metadata.topic_errors.items() if code == ABSENT]
         self.state.tell(TopicsReplaced(self.state.stamp(), metadata.topics, gone))

@@ -36,24 +36,24 @@ class Reads(ABC):
         self._ensemble = ensemble
         self._has_multi_read = False
         """Whether the server is version 3.6 or later, and so supports multiRead and addWatch, which kazoo lacks."""
-        self._was_refused = False
+        self._was_unsupported = False
         """Whether a server has ended the session because it does not support multiRead or addWatch."""
         self.state = SessionState.CONNECTING
 
     @abstractmethod
-    def _ask_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+    def _request_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
         """Send a getData request and return a future of the raw response."""
 
     @abstractmethod
-    def _ask_names(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+    def _request_children(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
         """Send a getChildren request and return a future of the raw response."""
 
     @abstractmethod
-    def _ask_whether(self, path: str, *, watch: bool) -> asyncio.Future[object | None]:
+    def _request_exists(self, path: str, *, watch: bool) -> asyncio.Future[object | None]:
         """Send an exists request and return a future that gives None if the znode does not exist."""
 
     @abstractmethod
-    def _ask_many(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]:
+    def _request_extended(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]:
         """Send a multiRead or addWatch request and return a future of the raw response."""
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
@@ -64,10 +64,10 @@ class Reads(ABC):
         self._require_connection()
         full_path = self._ensemble.path(path)
         while True:
-            response = await self._ask_data(full_path, watch=watch)
+            response = await self._request_data(full_path, watch=watch)
             if response is not None:
                 return node_of(response)
-            if not watch or await self._ask_whether(full_path, watch=True) is None:
+            if not watch or await self._request_exists(full_path, watch=True) is None:
                 return None
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
@@ -78,10 +78,10 @@ class Reads(ABC):
         self._require_connection()
         full_path = self._ensemble.path(path)
         while True:
-            response = await self._ask_names(full_path, watch=watch)
+            response = await self._request_children(full_path, watch=watch)
             if response is not None:
                 return await _decode_child_names(response)
-            if not watch or await self._ask_whether(full_path, watch=True) is None:
+            if not watch or await self._request_exists(full_path, watch=True) is None:
                 return None
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
@@ -110,9 +110,9 @@ class Reads(ABC):
         If the server rejects it as unsupported, switch to single reads and raise NoResponseError.
         """
         try:
-            return await self._ask_many(request) or b""
+            return await self._request_extended(request) or b""
         except NotSupported:
-            self._has_multi_read, self._was_refused = False, True
+            self._has_multi_read, self._was_unsupported = False, True
             raise NoResponseError(
                 "ZooKeeper is older than 3.6, so znodes will be read one at a time"
             ) from None
@@ -128,7 +128,7 @@ class Reads(ABC):
     async def _read_single(self, path: str) -> bytes | int:
         """Return the raw getData response for a znode, or the error code NO_NODE or NO_AUTH."""
         try:
-            response = await self._ask_data(self._ensemble.path(path), watch=False)
+            response = await self._request_data(self._ensemble.path(path), watch=False)
         except AuthorizationError:
             return NO_AUTH
         return NO_NODE if response is None else response

@@ -1,7 +1,7 @@
 """A read-only ZooKeeper session. This is the only module that imports kazoo, which runs on its own threads.
 
 kazoo's threads only hand raw bytes to the event loop. Private parts of kazoo are used to track connection
-attempts and to send requests that it has no API for, so its minor version is pinned. `KazooSession._ask`
+attempts and to send requests that it has no API for, so its minor version is pinned. `KazooSession._send_request`
 ensures that nothing is ever written.
 """
 
@@ -329,7 +329,7 @@ class KazooSession(Reads):
         ACLs (which they do since 3.8.4).
         """
         with contextlib.suppress(AuthorizationError):
-            while await self._ask_whether(self._ensemble.path("/"), watch=False) is None:
+            while await self._request_exists(self._ensemble.path("/"), watch=False) is None:
                 reason = f"the chroot {self._ensemble.chroot} does not exist in this ZooKeeper ensemble"
                 self._no_chroot = ZooKeeperFailed(str(self._ensemble), ConnectStep.PROTOCOL, reason)
                 self._missed_chroot += 1
@@ -339,7 +339,7 @@ class KazooSession(Reads):
     async def _probe_multi_read(self) -> bool:
         """Return whether the connected server supports multiRead, by its version or else by a trial request."""
         peer = self._attempts.peer
-        if peer is None or self._was_refused:
+        if peer is None or self._was_unsupported:
             return False
         version = await daemon_thread.start(self._attempts.version_of_peer, "zookeeper srvr")
         if isinstance(version, tuple):
@@ -349,16 +349,16 @@ class KazooSession(Reads):
 
     # -- requests ---------------------------------------------------------------------------------------
 
-    def _ask_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+    def _request_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
         return self._send_request(_GetData(path, _ignore_watch_event if watch else None))
 
-    def _ask_names(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+    def _request_children(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
         return self._send_request(_GetChildren(path, _ignore_watch_event if watch else None))
 
-    def _ask_whether(self, path: str, *, watch: bool) -> asyncio.Future[object | None]:
+    def _request_exists(self, path: str, *, watch: bool) -> asyncio.Future[object | None]:
         return self._send_request(Exists(path, _ignore_watch_event if watch else None))
 
-    def _ask_many(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]:
+    def _request_extended(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]:
         return self._send_request(request)
 
     def _send_request(self, request: Any) -> asyncio.Future[Any]:
@@ -401,7 +401,7 @@ class _ProbeSession(KazooSession):
     async def _set_up_connection(self) -> None:
         """Send a multiRead request, and mark the session as connected if it succeeds."""
         with contextlib.suppress(AdapterError):
-            await self._ask_many(MultiRead(("/",)))
+            await self._request_extended(MultiRead(("/",)))
             self._set_state(SessionState.CONNECTED)
 
 

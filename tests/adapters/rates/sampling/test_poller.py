@@ -122,11 +122,11 @@ async def test_the_fault_of_a_broker_that_leads_nothing_any_more_is_over() -> No
         await cluster.tick()
         await cluster.leaders.stubs[2].stop()
         await cluster.tick(a=5)
-        assert [where for _, where in cluster.state._told] == ["broker 2"]
+        assert [where for _, where in cluster.state._open_faults] == ["broker 2"]
         cluster.leaders.topics = [topic("a", (1, 3))]
         for _ in range(3):
             view = await cluster.tick(a=5)
-        assert cluster.state._told == {}
+        assert cluster.state._open_faults == {}
         assert cluster.leaders.told.reasons("throughput")[-1] is None
         assert view.per_s(2) == 0
         assert view.per_s(CLUSTER)
