@@ -398,7 +398,7 @@ def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
 
 
 def _shallow_asdict(instance: Alert | _Cause) -> dict[str, Any]:
-    """Return a dataclass's fields as a dictionary. `asdict` copies deeply, which is too slow for thousands of causes."""
+    """Return a dataclass's fields as a dictionary. The deep copy in `asdict` is too slow for thousands of causes."""
     return {name: getattr(instance, name) for name in _FIELD_NAMES[type(instance)]}
 
 

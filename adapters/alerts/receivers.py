@@ -92,7 +92,10 @@ class WebReceiver(Receiver):
             self._post(webhook_document(alert))
 
     def _post(self, document: object) -> None:
-        """Post a JSON document. Raises AlertRefused for an HTTP error below 500, and NotDelivered for other failures."""
+        """Post a JSON document.
+
+        Raises AlertRefused for an HTTP error below 500, and NotDelivered for other failures.
+        """
         if self._tries.wait_s:
             raise AlertRefused(_describe_status(HTTPStatus.UNAUTHORIZED))
         headers = {"Content-Type": "application/json", "User-Agent": f"ktui/{__version__}"}

@@ -22,6 +22,7 @@ class CertificatesPoller(Poller):
         return PERIOD_S if self.state.is_oriented.is_set() else SEARCH_PERIOD_S
 
     async def ask(self) -> None:
+        """Reload a renewed client certificate, and update the warnings for certificates that expire soon."""
         now = time.time()
         pools = (self.state.pool, self.state.controllers)
         for pool in pools:

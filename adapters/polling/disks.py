@@ -26,6 +26,7 @@ class DisksPoller(Poller):
         return PERIOD_S
 
     async def ask(self) -> None:
+        """Describe the log directories of all brokers that are up."""
         await self.state.is_oriented.wait()
         await asyncio.gather(*map(self._poll_broker, self.state.up))
 

@@ -63,7 +63,10 @@ class EachControllerPoller(Poller):
         return PERIOD_S
 
     def learn(self, answer: QuorumResponse | None) -> None:
-        """Update the voters from a DescribeQuorum response (None if there is no leader), and start polling if needed."""
+        """Update the voters from a DescribeQuorum response, and start polling if the quorum is unhealthy.
+
+        `answer` is None if there is no leader.
+        """
         was_troubled, self._has_leader = self.is_troubled, answer is not None
         self.is_troubled = answer is None or _has_lagging_voter(answer.quorum)
         if answer is not None:

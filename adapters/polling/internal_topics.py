@@ -39,6 +39,7 @@ class InternalTopicsPoller(Poller):
         return PERIOD_S
 
     async def ask(self) -> None:
+        """Check the internal topics, unless checks run only on demand."""
         if not self.is_on_demand:
             await self.check()
 

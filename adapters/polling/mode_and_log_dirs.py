@@ -64,6 +64,7 @@ class MovesPoller(Poller):
             self.state.is_moving = bool(self._snapshot().topics.health.moving)
 
     async def ask(self) -> None:
+        """Fetch and report the partitions that are being reassigned."""
         try:
             moving = await list_reassignments(await self._link_to_controller())
         except AdapterError:
@@ -166,9 +167,11 @@ class ModePoller(EachBrokerPoller):
         self._refusing: set[int] = set()
 
     def whole_period_s(self) -> float:
+        """Return the interval between polls of all brokers, which is short while the mode is unknown."""
         return SEARCH_PERIOD_S if self.state.mode is Mode.UNKNOWN else KIND_PERIOD_S
 
     async def ask(self) -> None:
+        """Fetch the API versions of the brokers that are due, and report the cluster's mode and their releases."""
         if self.state.mode is Mode.UNKNOWN:
             self._report_mode(await api_versions(self.state.any_broker()), None)
             await self.state.is_oriented.wait()
@@ -263,6 +266,7 @@ class LogDirsPoller(EachBrokerPoller):
         return min(max(LOG_DIRS_PERIOD_S, budget_s), LOG_DIRS_LATEST_S)
 
     async def ask(self) -> None:
+        """Describe the log directories of the brokers that are due."""
         await self.state.is_oriented.wait()
         brokers = self.state.up
         self._bytes = {broker: self._bytes.get(broker, 0) for broker in brokers}

@@ -155,6 +155,7 @@ class SettingsPoller(Poller):
             self.all_asked.set()
 
     def on_failure(self, error: AdapterError) -> None:
+        """Report a failed poll, and release the tasks that wait for `all_asked`."""
         self.has_failed = True
         super().on_failure(error)
         self.all_asked.set()

@@ -23,7 +23,7 @@ from ktui.frozen import frozen
 
 @frozen
 class TopicDetails:
-    """The details of a topic that a snapshot lacks. A missing or None value is unknown, and a fault gives the reason."""
+    """The details of a topic that a snapshot lacks. A missing or None value is unknown, and a fault says why."""
 
     earliest: Mapping[int, int] = field(default_factory=dict)
     """The first offset by partition index."""

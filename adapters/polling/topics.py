@@ -110,6 +110,7 @@ class TopicsPoller(Poller):
         return self.state.log.covers
 
     def on_covered(self) -> None:
+        """Clear all topic faults, because the metadata log provides the topics."""
         super().on_covered()
         self.state.works(*NONE_TOLD)
         self.state.works(*HIDDEN)
@@ -274,6 +275,7 @@ class VisibleTopicsPoller(Poller):
         return self.state.log.covers
 
     def on_covered(self) -> None:
+        """Clear the faults and the cached response, because the metadata log provides the topics."""
         super().on_covered()
         self.forget()
 

@@ -32,9 +32,11 @@ class AclBranch(Branch):
         self._acls_by_path: dict[str, frozenset[str]] = {}
 
     def covers(self, path: str) -> bool:
+        """Return whether `path` is the ACL znode of a resource."""
         return _parse_resource(path) is not None
 
     async def paths(self, names: Names) -> list[str]:
+        """Return the paths of all ACL znodes, for every pattern type and resource type."""
         directories = [f"{ACL}/{resource_type}" for resource_type in await names(ACL)]
         for pattern in await names(EXTENDED_ACL):
             directories += [
@@ -44,9 +46,11 @@ class AclBranch(Branch):
         return [f"{directory}/{name}" for directory in directories for name in await names(directory)]
 
     def held(self) -> Iterable[str]:
+        """Return the paths of the ACL znodes that are remembered."""
         return self._acls_by_path
 
     def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
+        """Store the ACLs in a znode, and return an event for any that were added or removed."""
         resource = _parse_resource(path)
         if resource is None:
             return []
@@ -80,7 +84,7 @@ def _parse_resource(path: str) -> str | None:
 
 
 def _format_acls(data: bytes, path: str, resource: str) -> Iterable[str]:
-    """Yield one line of text for each ACL in a znode's data. Raises UnreadableNode if the data is invalid."""
+    """Yield one line of text for each ACL in the data of a znode. Raises UnreadableNode if the data is invalid."""
     acls = object_of(data, path).get("acls")
     if not isinstance(acls, list):
         raise UnreadableNode(f"{path} contains no ACLs")

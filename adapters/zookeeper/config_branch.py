@@ -36,6 +36,7 @@ class ConfigBranch(Branch):
         self._overrides: dict[str, Mapping[str, str]] = {}
 
     def covers(self, path: str) -> bool:
+        """Return whether `path` is the config znode of an entity."""
         return _parse_resource(path) is not None
 
     async def paths(self, names: Names) -> list[str]:
@@ -46,9 +47,11 @@ class ConfigBranch(Branch):
         return found
 
     def held(self) -> Iterable[str]:
+        """Return the paths of the config znodes that are remembered."""
         return self._overrides
 
     def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
+        """Store the overrides in a config znode, and return an event for any that changed."""
         resource = _parse_resource(path)
         if resource is None:
             return []

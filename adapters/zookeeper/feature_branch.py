@@ -23,15 +23,19 @@ class FeatureBranch(Branch):
         self._levels: Mapping[str, int] = {}
 
     def covers(self, path: str) -> bool:
+        """Return whether `path` is `/feature`."""
         return path == FEATURE
 
     async def paths(self, names: Names) -> list[str]:
+        """Return the only path of this branch, `/feature`."""
         return [FEATURE]
 
     def held(self) -> Iterable[str]:
+        """Return the only path of this branch, which is always remembered."""
         return (FEATURE,)
 
     def take(self, path: str, node: ZNode) -> list[ClusterEvent]:
+        """Store the feature levels, and return an event for any that changed. A removed feature has level 0."""
         before, after = self._levels, dict[str, int]()
         if node.error != NO_NODE:
             feature = feature_of(node.data)

@@ -105,7 +105,7 @@ class MembersFollower:
                 pass
 
     async def _read_part(self, what: str, read: Reader, session: ZkSession) -> None:
-        """Run one reader, and set or clear the fault named `what`. NoResponseError propagates."""
+        """Run one reader, and set or clear the named fault. NoResponseError propagates."""
         reason: str | None
         try:
             reason = await read(session)

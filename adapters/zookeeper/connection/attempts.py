@@ -103,7 +103,7 @@ class Attempts:
         return is_refusal and since is not None and time.monotonic() > since + most_s
 
     def version_of_peer(self) -> tuple[int, int] | None:
-        """Query the last server reached for its major and minor version, or return None if unknown. This call blocks."""
+        """Query the last server reached for its major and minor version, or return None if unknown. This blocks."""
         return None if self.peer is None else server_version(*self.peer, self.tls, self.via)
 
     def connect(self, sockaddr: tuple[str, int], name: str) -> ReadAhead:

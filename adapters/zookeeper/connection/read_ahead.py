@@ -25,7 +25,7 @@ class ReadAhead:
         self._position = 0
 
     def recv(self, most: int) -> bytes:
-        """Return up to `most` bytes, or b"" at the end of the stream. Socket errors propagate if the buffer is empty."""
+        """Return up to `most` bytes, or b"" at the end of the stream. An empty buffer is refilled from the socket."""
         if self._position == len(self._buffer):
             self._buffer, self._position = b"", 0
             self._buffer = self._sock.recv(max(most, PIECE))

@@ -350,15 +350,19 @@ class KazooSession(Reads):
     # -- requests ---------------------------------------------------------------------------------------
 
     def _request_data(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+        """Send a getData request and return a future of the raw response."""
         return self._send_request(_GetData(path, _ignore_watch_event if watch else None))
 
     def _request_children(self, path: str, *, watch: bool) -> asyncio.Future[bytes | None]:
+        """Send a getChildren request and return a future of the raw response."""
         return self._send_request(_GetChildren(path, _ignore_watch_event if watch else None))
 
     def _request_exists(self, path: str, *, watch: bool) -> asyncio.Future[object | None]:
+        """Send an exists request and return a future that gives None if the znode does not exist."""
         return self._send_request(Exists(path, _ignore_watch_event if watch else None))
 
     def _request_extended(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]:
+        """Send a multiRead or addWatch request and return a future of the raw response."""
         return self._send_request(request)
 
     def _send_request(self, request: Any) -> asyncio.Future[Any]:
