@@ -146,7 +146,9 @@ class ControllerPoller(Poller):
         """Check that the named controllers belong to the brokers' cluster. Repeat it only for those that do not."""
         expected, now = self.state.expected_cluster_id, time.monotonic()
         named = [
-            each for each in self.state.target.bootstrap_controllers if self._check_at.get(each, now) <= now
+            address
+            for address in self.state.target.bootstrap_controllers
+            if self._check_at.get(address, now) <= now
         ]
         if expected is None or not named:
             return

@@ -100,9 +100,9 @@ async def _fetch_configs(client: KafkaClient, name: str) -> tuple[ConfigValue, .
     return tuple(response[key] for key in sorted(response))
 
 
-def _fault_from_error(what: str, where: str, error: AdapterError) -> Fault:
+def _fault_from_error(fault_name: str, location: str, error: AdapterError) -> Fault:
     """Return a fault for an error, stamped with the current time."""
-    return Fault(what, where, str(error), time.time())
+    return Fault(fault_name, location, str(error), time.time())
 
 
 __getattr__ = old_names_of(__name__)

@@ -104,7 +104,7 @@ class MembersFollower:
             except TimeoutError:
                 pass
 
-    async def _read_part(self, what: str, read: Reader, session: ZkSession) -> None:
+    async def _read_part(self, fault_name: str, read: Reader, session: ZkSession) -> None:
         """Run one reader, and set or clear the named fault. NoResponseError propagates."""
         reason: str | None
         try:
@@ -113,7 +113,7 @@ class MembersFollower:
             raise
         except AdapterError as error:
             reason = str(error)
-        self._report.fault(what, reason)
+        self._report.fault(fault_name, reason)
 
     # -- brokers ----------------------------------------------------------------------------------------
 
