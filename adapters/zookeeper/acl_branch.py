@@ -91,10 +91,10 @@ def _format_acls(data: bytes, path: str, resource: str) -> Iterable[str]:
     for acl in acls:
         if not isinstance(acl, dict):
             raise UnreadableNode(f"{path} contains an invalid ACL")
-        yield (
-            f"{_acl_field(acl, 'principal')} {_to_upper_snake_case(_acl_field(acl, 'permissionType'))} {_to_upper_snake_case(_acl_field(acl, 'operation'))}"
-            f" on {resource} from {_acl_field(acl, 'host')}"
-        )
+        permission = _to_upper_snake_case(_acl_field(acl, "permissionType"))
+        operation = _to_upper_snake_case(_acl_field(acl, "operation"))
+        principal, host = _acl_field(acl, "principal"), _acl_field(acl, "host")
+        yield f"{principal} {permission} {operation} on {resource} from {host}"
 
 
 def _acl_field(acl: dict[str, Any], key: str) -> str:
