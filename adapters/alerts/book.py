@@ -391,7 +391,8 @@ def _summary_sighting(kind: str, covered: Sequence[Sighting]) -> Sighting:
     )
     annotations = {
         "summary": f"{len(covered):,} more {kind} problem{'' if len(covered) == 1 else 's'}",
-        "description": f"Only {MOST_OF_A_KIND} alerts fire per kind and severity; ktui_problem lists all problems",
+        "description": f"At most {MOST_OF_A_KIND} alerts fire per kind and severity. The ktui_problem metric lists all "
+        "problems.",
     }
     # The pending period lets a problem that has become critical fire its own alert first.
     return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, WORSE_HOLD_S, annotations)

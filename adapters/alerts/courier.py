@@ -192,7 +192,7 @@ class Courier:
         if failure != self._failure:
             name = self.receiver.name
             self._log(
-                f"{name} is not accepting alerts: {failure}; they are queued"
+                f"{name} is not accepting alerts: {failure}; the alerts are queued"
                 if failure
                 else f"{name} is accepting alerts again"
             )

@@ -292,7 +292,7 @@ class ControllerPoller(Poller):
         """
         last = self._last if self._last_cluster_id == self.state.cluster_id else None
         if last is not None and response.quorum.leader_epoch < last.quorum.leader_epoch:
-            raise RequestError(74, "FENCED_LEADER_EPOCH", "reported an outdated leader epoch")
+            raise RequestError(74, "FENCED_LEADER_EPOCH", "the response has an outdated leader epoch")
         self._last, self._last_cluster_id, self._preferred_node = response, self.state.cluster_id, node
         self.state.has_no_quorum = False
         self._on_quorum(response)

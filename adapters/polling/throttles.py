@@ -27,8 +27,8 @@ RATES: Final = {
 ANSWER_S: Final = 10.0
 """The request timeout. A concurrent request for log directories can occupy a busy broker for seconds."""
 LEFT: Final = (
-    "recovering replicas will catch up slowly: a replication throttle is set, but no reassignment is in "
-    "progress; remove it with ktui partition reassignments --clear-throttle"
+    "a replication throttle is set although no reassignment is in progress, so recovering replicas will "
+    "catch up slowly. Remove the throttle with ktui partition reassignments --clear-throttle"
 )
 
 

@@ -24,7 +24,7 @@ _CAMEL_CASE_BOUNDARY: Final = re.compile(r"(?<=[a-z])(?=[A-Z])")
 class AclBranch(Branch):
     """The branch that holds ACLs. It keeps the ACLs of each resource as text, by znode path."""
 
-    what: ClassVar[str] = "access rules"
+    what: ClassVar[str] = "ACLs"
     roots: ClassVar[tuple[str, ...]] = (ACL, EXTENDED_ACL)
     announced_at: ClassVar[tuple[str, ...]] = ("/kafka-acl-changes", "/kafka-acl-extended-changes")
 

@@ -268,8 +268,8 @@ class MembersFollower:
     def _update_authority_fault(self) -> None:
         """Set a blocking fault if the cluster has left ZooKeeper, and clear it otherwise."""
         reason = (
-            "a KRaft controller has taken over and no broker is registered in ZooKeeper, so its data may be out "
-            "of date"
+            "a KRaft controller has taken over and no broker is registered in ZooKeeper, so ZooKeeper's data "
+            "may be out of date"
         )
         self._report.fault("authority", reason if self._has_left_zookeeper() else None, blocks=True)
 
@@ -314,4 +314,4 @@ async def _chroot_hint(session: ZkSession) -> str:
         return ""
     nodes = nodes_of(await session.read_many([f"/{directory}{BROKER_IDS}" for directory in directories]))
     chroots = [f"/{directory}" for directory, node in zip(directories, nodes, strict=True) if not node.error]
-    return f"; found one under the chroot {' or '.join(chroots[:3])}" if chroots else ""
+    return f"; found a cluster under the chroot {' or '.join(chroots[:3])}" if chroots else ""

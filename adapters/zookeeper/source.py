@@ -346,4 +346,4 @@ class ZooKeeperSource:
         if mismatch is not None or not self._must_reread:
             return mismatch
         cause = "the ZooKeeper session expired" if self._was_lost else "ZooKeeper is responding again"
-        return f"{cause}; its data is stale until it has been reloaded"
+        return f"{cause}; the cluster metadata is stale until it has been reloaded"

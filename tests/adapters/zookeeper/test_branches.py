@@ -133,9 +133,9 @@ async def test_hidden_folders_and_unreadable_nodes_have_their_words(
     tree.hidden |= {"/config/users", "/kafka-acl"}
     tree.put("/config/topics/orders", b"?")
     watched = start()
-    await watched.until(lambda: {"configuration", "access rules"} <= watched.faults.keys())
+    await watched.until(lambda: {"configuration", "ACLs"} <= watched.faults.keys())
     assert watched.faults["configuration"].endswith("a ZooKeeper ACL hides /config/users")
-    assert watched.faults["access rules"].endswith("hides /kafka-acl")
+    assert watched.faults["ACLs"].endswith("hides /kafka-acl")
     tree.hidden.clear()
     watched.source.refresh()
     await watched.until(lambda: "/config/topics/orders" in watched.faults.get("configuration", ""))

@@ -160,7 +160,7 @@ async def test_a_folder_without_a_cluster_says_where_one_is(
     tree.put("/kafka/brokers/ids")
     watched = start()
     await watched.until(lambda: "brokers" in watched.faults)
-    assert watched.faults["brokers"].endswith("found one under the chroot /kafka")
+    assert watched.faults["brokers"].endswith("found a cluster under the chroot /kafka")
     tree.cluster()
     await watched.until(lambda: not watched.faults and watched.of(BrokersChanged))
 
@@ -285,7 +285,7 @@ async def test_what_is_stale_until_it_is_read_again_says_why(
         watched.session.become(state)
     await watched.until(lambda: not watched.faults)
     told = [event.reason for event in watched.of(SourceState)]
-    assert f"{words}; its data is stale until it has been reloaded" in told
+    assert f"{words}; the cluster metadata is stale until it has been reloaded" in told
 
 
 async def test_watches_are_set_again_after_a_break_however_short(watched: Watched) -> None:
