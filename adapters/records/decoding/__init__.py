@@ -1,5 +1,6 @@
-"""Bytes of keys and values to text: plain forms, and Avro, Protobuf and JSON Schema by a registry.
+"""Decoding of record keys and values to text.
 
-`decoder.py` is the one way from a record to a screen, the clipboard or a file, and it masks. Schemas are
-fetched in threads; until one is there, bytes and a mark are shown.
+Supports plain formats, and Avro, Protobuf and JSON Schema through a Schema Registry or schema files. Start with
+`decoder.py`: every record passes through it on the way to a screen, the clipboard or a file, and it applies the
+masks. Schemas are fetched in threads. Until a schema has loaded, the raw bytes are shown with a note.
 """

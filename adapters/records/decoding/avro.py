@@ -1,4 +1,7 @@
-"""Avro by fastavro, of the extra `registry`; the one import of it."""
+"""Avro decoding with fastavro.
+
+fastavro is part of the `registry` extra, and no other module imports it.
+"""
 
 from __future__ import annotations
 
@@ -25,12 +28,13 @@ FAILURES = (
     EOFError, ValueError, LookupError, TypeError, OverflowError, ArithmeticError, RecursionError, MemoryError,
     AttributeError, SchemaParseException,
 )  # fmt: skip
-"""What fastavro raises for schemas and bytes that do not fit each other."""
+"""The exceptions that fastavro raises for an invalid schema, or for data that does not match its schema."""
 NAMED: Final = ("record", "error", "enum", "fixed")
-"""Types that have a name of their own."""
+"""The Avro types that have a name."""
 
 
 def _called_by_fastavro(read: Read) -> Callable[[Any, Any, Any], Any]:
+    """Adapt a logical type reader to the three-argument signature that fastavro calls."""
     return lambda data, schema, _: read(data, schema)
 
 
@@ -38,21 +42,30 @@ LOGICAL_READERS.update({name: _called_by_fastavro(read) for name, read in READER
 
 
 def parsed_schema(schema: Schema) -> tuple[Any, dict[str, Any]]:
-    """As fastavro takes it, and its named types by their full names. One of FAILURES."""
+    """Parse a schema and return its fastavro form and its named types, keyed by full name.
+
+    Raises one of `FAILURES` if the schema is invalid.
+    """
     named: dict[str, Any] = {}
     _parse_references(schema, named)
     return fastavro.parse_schema(prepared(commented_json(schema.text)), named_schemas=named), named
 
 
 def written(parsed: Any, content: object) -> bytes:
-    """`content` as fastavro wants it. One of FAILURES."""
+    """Serialize `content`, which must be in fastavro's representation, to Avro binary.
+
+    Raises one of `FAILURES` if it does not match the schema.
+    """
     target = io.BytesIO()
     fastavro.schemaless_writer(target, parsed, content)
     return target.getvalue()
 
 
 def reader_of(schema: Schema) -> SchemaReader:
-    """One of FAILURES for what is not a schema."""
+    """Create a reader that decodes Avro payloads to JSON text.
+
+    Raises one of `FAILURES` if the schema is invalid.
+    """
     parsed, named = parsed_schema(schema)
     for node in (parsed, *named.values()):
         _check_arrays(node, named)
@@ -86,25 +99,31 @@ def reader_of(schema: Schema) -> SchemaReader:
 
 
 def is_plain_bytes(parsed: Any) -> bool:
-    """Whether the whole is `bytes`: Confluent's client for Java writes them without their length."""
+    """Return whether the top-level type of a schema is `bytes`.
+
+    Confluent's Java client writes such values without a length prefix.
+    """
     return bool((parsed["type"] if isinstance(parsed, dict) else parsed) == "bytes")
 
 
 def type_name(parsed: Any, named: dict[str, Any]) -> str:
-    """With its namespace; empty for types without a name of their own."""
+    """Return the full name of a named Avro type, or an empty string for any other type."""
     if isinstance(parsed, dict):
         return str(parsed["name"]) if parsed["type"] in NAMED else ""
     return parsed if isinstance(parsed, str) and parsed in named else ""
 
 
 def _fingerprint(parsed: Any, named: dict[str, Any]) -> str:
-    """The same for schemas by which the same bytes are the same types."""
+    """Return a hash that is equal for schemas that decode the same bytes to the same types."""
     layouts = [_layout(parsed), *(_layout(named[name]) for name in sorted(named))]
     return blake2b(json.dumps(layouts).encode(), digest_size=8).hexdigest()
 
 
 def _layout(node: Any) -> Any:
-    """Without documentation and defaults, and wherever a type is defined."""
+    """Return the structure of a schema node without its documentation and defaults.
+
+    Nested named types are reduced to their names, so it does not matter where they are defined.
+    """
     if isinstance(node, list):
         return {"union": [_named_layout(branch) for branch in node]}
     if not isinstance(node, dict):
@@ -119,12 +138,18 @@ def _layout(node: Any) -> Any:
 
 
 def _named_layout(node: Any) -> Any:
-    """A type that is defined here stands among the named ones too."""
+    """Return the name of a named type, or the layout of any other type.
+
+    The name is enough, because the fingerprint covers the named types separately.
+    """
     return node["name"] if isinstance(node, dict) and node["type"] in NAMED else _layout(node)
 
 
 def _check_arrays(node: Any, named: dict[str, Any]) -> None:
-    """ValueError for arrays of what takes no bytes: a few damaged ones would stand for elements without end."""
+    """Raise ValueError if the schema contains an array of zero-length items.
+
+    A few corrupt bytes could otherwise decode to an unbounded number of elements.
+    """
     if isinstance(node, list):
         for branch in node:
             _check_arrays(branch, named)
@@ -138,6 +163,7 @@ def _check_arrays(node: Any, named: dict[str, Any]) -> None:
 
 
 def _is_empty(node: Any, named: dict[str, Any], within: tuple[str, ...]) -> bool:
+    """Return whether values of an Avro type are encoded in zero bytes."""
     node = named.get(node, {"type": node}) if isinstance(node, str) else node
     if isinstance(node, list) or node.get("name") in within:
         return False
@@ -147,6 +173,7 @@ def _is_empty(node: Any, named: dict[str, Any], within: tuple[str, ...]) -> bool
 
 
 def _parse_references(schema: Schema, named: dict[str, Any]) -> None:
+    """Parse the referenced schemas recursively and add their named types to `named`."""
     for reference in schema.references:
         _parse_references(reference.schema, named)
         content = commented_json(reference.schema.text)
@@ -155,17 +182,18 @@ def _parse_references(schema: Schema, named: dict[str, Any]) -> None:
 
 
 def _full_name(content: dict[str, Any]) -> str:
+    """Return the namespace-qualified name of an Avro type definition."""
     name, space = str(content.get("name")), content.get("namespace")
     return name if "." in name or not space else f"{space}.{name}"
 
 
 def _json(content: object) -> str:
-    """ValueError for numbers that JSON does not have."""
+    """Serialize decoded content as compact JSON. Raises ValueError for NaN and infinity."""
     return json.dumps(content, ensure_ascii=False, separators=(",", ":"), default=_plain, allow_nan=False)
 
 
 def _with_names(content: object) -> object:
-    """`NaN`, `Infinity` and `-Infinity` as text."""
+    """Replace non-finite floats with the strings `NaN`, `Infinity` and `-Infinity`."""
     match content:
         case dict():
             return {name: _with_names(value) for name, value in content.items()}
@@ -177,7 +205,10 @@ def _with_names(content: object) -> object:
 
 
 def _plain(value: object) -> object:
-    """Bytes as text where they are, else as base64."""
+    """Convert a value that JSON cannot represent.
+
+    Bytes become text if they are valid UTF-8, and a base64 object otherwise. Other values become strings.
+    """
     if isinstance(value, bytes):
         try:
             return value.decode()

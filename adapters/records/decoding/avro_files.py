@@ -1,4 +1,4 @@
-"""Avro schemas in files, with the types that stand in others beside them."""
+"""Loading of Avro schema files, including types defined in other files in the same directory."""
 
 from __future__ import annotations
 
@@ -14,13 +14,14 @@ from ktui.adapters.records.decoding.avro import FAILURES, UnknownType, parsed_sc
 from ktui.adapters.records.decoding.registry_client import Reference, Schema
 
 _MOST_FILES: Final = 1_000
-"""Beside a schema that are looked into."""
+"""The maximum number of sibling files to search for a type."""
 
 
 def with_references(text: str, path: Path, within: tuple[Path, ...] = ()) -> Schema:
-    """The schema in `path`. ConfigError where it is none, and for a type that no file beside it has.
+    """Build the Avro schema from the text of `path`, resolving unknown types from sibling files.
 
-    `within`: the files that refer to it.
+    `within` lists the files that refer to this file. Raises ConfigError if the schema is invalid or a type
+    cannot be resolved.
     """
     references: dict[str, Reference] = {}
     while True:
@@ -40,7 +41,10 @@ def with_references(text: str, path: Path, within: tuple[Path, ...] = ()) -> Sch
 
 
 def _defining(name: str, path: Path, where: str, within: tuple[Path, ...]) -> Schema:
-    """The schema of the file beside `path` that defines this type."""
+    """Load the schema of the sibling file that defines the type `name`.
+
+    Raises ConfigError if no file defines it, if definitions conflict, or if the files refer to each other.
+    """
     found = {text: other for other, text in _others(path, name) if _defines(text, name)}
     if not found:
         raise ConfigError(
@@ -56,7 +60,10 @@ def _defining(name: str, path: Path, where: str, within: tuple[Path, ...]) -> Sc
 
 
 def _others(path: Path, name: str) -> Iterator[tuple[Path, str]]:
-    """Files that may define it: one that is called as it is, else all beside this one."""
+    """Yield the path and text of each sibling file that may define the type `name`.
+
+    If files are named after the type, only those are candidates.
+    """
     short = name.rpartition(".")[2]
     places = [path.parent / f"{called}.avsc" for called in (name, short)]
     named = [place for place in places if place.is_file() and place != path]
@@ -65,10 +72,11 @@ def _others(path: Path, name: str) -> Iterator[tuple[Path, str]]:
             try:
                 yield other, without_comments(read_text(other))
             except ConfigError:
-                continue  # Whatever it is, nothing says that it is meant.
+                continue  # Nothing indicates that the schema refers to this unreadable file.
 
 
 def _defines(text: str, name: str) -> bool:
+    """Return whether the schema text defines a type with this full name."""
     try:
         return name in _named(json.loads(text), "")
     except (ValueError, RecursionError):
@@ -76,7 +84,7 @@ def _defines(text: str, name: str) -> bool:
 
 
 def _named(schema: Any, space: str) -> Iterator[str]:
-    """Full names of the types that are defined in it."""
+    """Yield the full names of the types that a schema defines."""
     if isinstance(schema, list):
         for part in schema:
             yield from _named(part, space)
@@ -91,6 +99,6 @@ def _named(schema: Any, space: str) -> Iterator[str]:
 
 
 def _line(text: str, name: str) -> str:
-    """`: line 7`, where a type is named that is not known; nothing where it cannot be found."""
+    """Return a suffix such as `: line 7` for the first mention of a type, or an empty string if there is none."""
     written = re.search(rf'"(?:{re.escape(name)}|{re.escape(name.rpartition(".")[2])})"', text)
     return "" if written is None else f": line {text.count(chr(10), 0, written.start()) + 1}"

@@ -1,8 +1,9 @@
-"""Avro's logical types as people write them. What does not fit one is shown as the type that it stands on.
+"""Conversion of Avro logical types to and from human-readable values.
 
-fastavro's own readers raise for such values, and for the whole record with them. Each type that is read here is given
-a name of ours in the schema, under which its reader is registered. Source: Avro's specification, "Logical Types": an
-invalid one is to be ignored.
+A value that is invalid for its logical type is shown as the underlying type. fastavro's own readers raise for
+such a value, which fails the whole record. Each supported logical type is therefore given a private name in the
+schema, and its reader is registered under that name. The Avro specification ("Logical Types") requires invalid
+logical types to be ignored.
 """
 
 from __future__ import annotations
@@ -20,15 +21,18 @@ from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
 
 Content = dict[str, Any]
 Read = Callable[[Any, Content], object]
-"""From the value of the underlying type and the schema to what is shown."""
+"""A function that converts a value of the underlying type, given its schema, to a display value."""
 Write = Callable[[Any, Content], object]
-"""What Read undoes. ValueError, TypeError or OverflowError for what does not fit."""
+"""The inverse of a reader. It raises ValueError, TypeError or OverflowError for an invalid value."""
 
 OURS: Final = "ktui-"
 DEFAULT: Final = f"{OURS}default"
-"""What holds a default: where one does not fit its field fastavro refuses the schema, and registries take it."""
+"""The schema key that defaults are moved to.
+
+fastavro rejects a schema whose default does not match its field, but registries accept it.
+"""
 FLOAT: Final = f"{OURS}float"
-"""Given to each `float`, which is not a logical type: it has fewer digits than the double that is read."""
+"""The logical type given to every `float`, so that it is shown with fewer digits than the double it is read as."""
 _REPLACED: Final = ("default", "logicalType")
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _EPOCH_DAY: Final = date(1970, 1, 1).toordinal()
@@ -36,9 +40,9 @@ _MILLISECOND: Final = timedelta(milliseconds=1)
 _MICROSECOND: Final = timedelta(microseconds=1)
 _DAY: Final = timedelta(days=1)
 _MOST_DIGITS: Final = 4_000
-"""Of a decimal: more would take seconds to write, and no one writes them."""
+"""The maximum number of digits in a decimal. Longer numbers take seconds to format and do not occur in practice."""
 _MORE_DIGITS: Final = re.compile(r"[.,]\d{6}(\d+)")
-"""Of a second; Python drops them."""
+"""Matches the fractional digits of a second after the sixth, which Python drops."""
 _TO_MICROSECONDS: Final = len("2026-01-31 12:00:00.000000")
 _PARTS: Final = ("months", "days", "milliseconds")
 _DURATION_BYTES: Final = 12
@@ -46,14 +50,16 @@ _UUID_BYTES: Final = 16
 
 
 class LogicalType(NamedTuple):
+    """The reader, the writer and an example value of one Avro logical type."""
+
     read: Read
     write: Write
     example: str
-    """Of what people write."""
+    """An example of valid input, for error messages."""
 
 
 def prepared(schema: Any) -> Any:
-    """The same schema with our names for the logical types that are read here, and without the others."""
+    """Return a copy of a schema with supported logical types renamed to private names and the others removed."""
     if isinstance(schema, list):
         return [prepared(part) for part in schema]
     if schema == "float":
@@ -77,15 +83,18 @@ def prepared(schema: Any) -> Any:
 
 
 def _prepared_field(field: Any) -> Any:
+    """Return a copy of a record field with its default moved to the private key and its type prepared."""
     return {**_with_default(field), "type": prepared(field.get("type"))} if isinstance(field, dict) else field
 
 
 def _with_default(schema: Content) -> Content:
+    """Return a copy of a schema node with its default under the private key and without its logical type."""
     made = {name: part for name, part in schema.items() if name not in _REPLACED}
     return made | ({DEFAULT: schema["default"]} if "default" in schema else {})
 
 
 def _is_valid(kind: str, logical: str, schema: Content) -> bool:
+    """Return whether a logical type is supported for the underlying type and has valid attributes."""
     if (kind, logical) not in LOGICAL_TYPES:
         return False
     if logical == "decimal":
@@ -94,6 +103,7 @@ def _is_valid(kind: str, logical: str, schema: Content) -> bool:
 
 
 def _is_decimal(kind: str, schema: Content) -> bool:
+    """Return whether the precision and scale of a decimal are valid for its underlying type."""
     precision, scale = schema.get("precision"), schema.get("scale", 0)
     if type(precision) is not int or type(scale) is not int or not 0 <= scale <= precision:
         return False
@@ -104,7 +114,10 @@ def _is_decimal(kind: str, schema: Content) -> bool:
 
 
 def _read_decimal(data: bytes, schema: Content) -> object:
-    """All digits that were written, also where they are more than the schema's precision."""
+    """Format a decimal with all its digits, even if they exceed the precision of the schema.
+
+    A number that is too long to format is returned as bytes.
+    """
     scale = schema.get("scale", 0)
     if max(scale, len(data) * 5 // 2) > _MOST_DIGITS:
         return data
@@ -115,7 +128,7 @@ def _read_decimal(data: bytes, schema: Content) -> object:
 
 
 def _digits(written: object) -> tuple[int, str, int]:
-    """Of a decimal number: its sign, its digits and its exponent."""
+    """Return the sign, digits and exponent of a finite decimal number. Raises ValueError for any other value."""
     if isinstance(written, bool) or not isinstance(written, str | int | float):
         raise ValueError
     try:
@@ -129,7 +142,7 @@ def _digits(written: object) -> tuple[int, str, int]:
 
 
 def _write_decimal(written: object, schema: Content) -> bytes:
-    """Refuses digits that the schema has no place for."""
+    """Encode a number as an Avro decimal. Raises ValueError if it exceeds the precision or scale."""
     sign, text, exponent = _digits(written)
     shift = exponent + schema.get("scale", 0)
     if text and shift < 0:
@@ -144,7 +157,10 @@ def _write_decimal(written: object, schema: Content) -> bytes:
 
 
 def _read_big_decimal(data: bytes, _: Content) -> object:
-    """The digits as Avro's `bytes`, then the scale as its `int`."""
+    """Format an Avro big-decimal, or return its bytes if it is malformed or too long.
+
+    The encoding is the unscaled value as Avro `bytes`, followed by the scale as an Avro `int`.
+    """
     try:
         doubled, start = uvarint(data, 0)
         scale, end = uvarint(data, start + doubled // 2)
@@ -157,6 +173,7 @@ def _read_big_decimal(data: bytes, _: Content) -> object:
 
 
 def _write_big_decimal(written: object, _: Content) -> bytes:
+    """Encode a number as an Avro big-decimal."""
     sign, text, exponent = _digits(written)
     if abs(exponent) >= 1 << 31:
         raise ValueError
@@ -166,11 +183,13 @@ def _write_big_decimal(written: object, _: Content) -> bytes:
 
 
 def _read_duration(data: bytes, _: Content) -> object:
+    """Decode an Avro duration to a dict of months, days and milliseconds."""
     parts = (int.from_bytes(data[start : start + 4], "little") for start in (0, 4, 8))
     return dict(zip(_PARTS, parts, strict=True))
 
 
 def _write_duration(written: object, _: Content) -> bytes:
+    """Encode a dict of months, days and milliseconds as an Avro duration."""
     if not isinstance(written, dict) or written.keys() != set(_PARTS):
         raise ValueError
     parts = [written[name] for name in _PARTS]
@@ -180,6 +199,7 @@ def _write_duration(written: object, _: Content) -> bytes:
 
 
 def _read_date(days: int, _: Content) -> object:
+    """Format days since the epoch as an ISO date, or return the number if it is out of range."""
     try:
         return str(date.fromordinal(_EPOCH_DAY + days))
     except (ValueError, OverflowError):
@@ -187,11 +207,14 @@ def _read_date(days: int, _: Content) -> object:
 
 
 def _moment(unit: timedelta | None, *, is_local: bool) -> LogicalType:
-    """`unit` None: nanoseconds. UTC where no zone is written; the time of a place has none."""
+    """Create the logical type for timestamps in `unit`, where None means nanoseconds.
+
+    Input without a time zone is taken as UTC. Local timestamps must not have a time zone.
+    """
     epoch = _EPOCH.replace(tzinfo=None) if is_local else _EPOCH
 
     def read(count: int, _: Content) -> object:
-        if unit is None:  # All nine digits; a long holds no moment that Python does not know.
+        if unit is None:  # Show all nine digits. Nanoseconds in a long always fit Python's datetime range.
             microseconds, rest = divmod(count, 1_000)
             text = (epoch + microseconds * _MICROSECOND).isoformat(" ", "microseconds")
             return f"{text[:_TO_MICROSECONDS]}{rest:03}{text[_TO_MICROSECONDS:]}"
@@ -212,6 +235,8 @@ def _moment(unit: timedelta | None, *, is_local: bool) -> LogicalType:
 
 
 def _time(unit: timedelta) -> LogicalType:
+    """Create the logical type for a time of day in `unit`."""
+
     def read(count: int, _: Content) -> object:
         return str((_EPOCH + count * unit).time()) if 0 <= count < _DAY // unit else count
 
@@ -226,7 +251,10 @@ def _time(unit: timedelta) -> LogicalType:
 
 
 def _beyond_microseconds(written: str, places: int) -> int:
-    """The digits behind the sixth of a second. ValueError for more than there are places."""
+    """Return the `places` fractional digits that follow the microseconds, as an integer.
+
+    Raises ValueError if any later digit is not zero.
+    """
     found = _MORE_DIGITS.search(written)
     digits = "" if found is None else found[1]
     if digits[places:].strip("0"):
@@ -235,6 +263,7 @@ def _beyond_microseconds(written: str, places: int) -> int:
 
 
 def _whole(span: timedelta, unit: timedelta) -> int:
+    """Return the number of units in `span`. Raises ValueError if there is a remainder."""
     count, rest = divmod(span, unit)
     if rest:
         raise ValueError
@@ -242,13 +271,13 @@ def _whole(span: timedelta, unit: timedelta) -> int:
 
 
 def _shortest(number: float, _: Content) -> float:
-    """With the digits that tell it from other floats: 20.49, as Java prints it."""
+    """Round a 32-bit float to the fewest digits that identify it, such as 20.49, as Java prints it."""
     for digits in range(6, 10):
         short = float(f"{number:.{digits}g}")
         try:
             if struct.unpack("f", struct.pack("f", short))[0] == number:
                 return short
-        except OverflowError:  # Rounded up, the largest is none.
+        except OverflowError:  # The largest float overflows when it is rounded up.
             continue
     return number
 
@@ -278,11 +307,14 @@ LOGICAL_TYPES: Final[dict[tuple[str, str], LogicalType]] = {
     ("long", "local-timestamp-micros"): _moment(_MICROSECOND, is_local=True),
     ("long", "local-timestamp-nanos"): _moment(None, is_local=True),
 }
-"""By underlying and logical type. Others, and a uuid in a string, are shown as they are written."""
+"""The supported logical types, keyed by underlying and logical type name.
+
+Other types, including a UUID in a string, are shown as stored.
+"""
 
 
 def logical_type(node: Content) -> LogicalType | None:
-    """Of a prepared schema."""
+    """Return the logical type of a prepared schema node, or None if it has none."""
     return LOGICAL_TYPES.get((node["type"], str(node.get("logicalType")).removeprefix(OURS)))
 
 
@@ -290,4 +322,4 @@ READERS: Final[dict[str, Read]] = {
     f"float-{FLOAT}": _shortest,
     **{f"{kind}-{OURS}{logical}": each.read for (kind, logical), each in LOGICAL_TYPES.items()},
 }
-"""By the names that fastavro looks for."""
+"""The logical type readers, keyed by the names that fastavro looks up."""

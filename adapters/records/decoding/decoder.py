@@ -1,4 +1,4 @@
-"""The one way from the bytes of a record to text: by its schema where there is one, masked where a rule says so."""
+"""The single path from record bytes to text: decodes with a schema if there is one, and applies masks."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ktui.adapters.records.decoding.written_by import Headers, WrittenSchema, fo
 from ktui.adapters.records.record import Record
 
 LARGEST: Final = 1 << 20
-"""Bytes that are decoded by a schema; of more only the bytes are shown."""
+"""The maximum size of a key or value that is decoded with a schema. Larger ones are shown as raw bytes."""
 _MODULES: Final = {
     "AVRO": (TextForm.AVRO, "ktui.adapters.records.decoding.avro"),
     PROTOBUF: (TextForm.PROTOBUF, "ktui.adapters.records.decoding.protobuf"),
@@ -28,7 +28,11 @@ _MISSING: Final = "needs kafka-ktui[registry]"
 
 
 class Decoder:
-    """Never raises for what the bytes or the registry are: what cannot be decoded is plain, with a note."""
+    """A decoder that converts record keys and values to masked text.
+
+    It never raises for bad data or registry failures. Data that cannot be decoded is returned as plain text
+    with a note.
+    """
 
     def __init__(
         self,
@@ -36,7 +40,7 @@ class Decoder:
         masks: Masks = NO_MASKS,
         on_change: Callable[[], object] = lambda: None,
     ) -> None:
-        """`on_change` is called when a schema that was missing has come, or has not."""
+        """Create a decoder. `on_change` is called when a pending schema has loaded or failed to load."""
         self.on_change = on_change
         self._registry = registry
         self._masks = masks
@@ -45,9 +49,10 @@ class Decoder:
     def read(
         self, data: bytes | None, topic: str, part: RecordPart, most: int | None = None, headers: Headers = ()
     ) -> Reading:
-        """What to show, copy and export of a key or a value.
+        """Decode and mask a key or value for display, copying or export.
 
-        `most`: of what is plain this many bytes are enough. `headers`: of its record; they may name the schema.
+        `most` limits how much of plain data is decoded. `headers` are the record's headers, which may identify
+        the schema.
         """
         if data is None:
             return NULL
@@ -60,7 +65,7 @@ class Decoder:
         return self._masks.applied(self._unmasked(data, written), topic, part, headers)
 
     def part_of(self, record: Record, part: RecordPart, most: int | None = None) -> Reading:
-        """The same of a record, also of one that Kafka wrote for itself."""
+        """Decode and mask the key or value of a record, including records of Kafka's internal topics."""
         own = read_own(record, part)
         if own is None:
             data = record.key if part is RecordPart.KEY else record.value
@@ -68,46 +73,51 @@ class Decoder:
         return self._masks.applied(own, record.topic, part)
 
     def is_decoded(self, record: Record, part: RecordPart) -> bool:
-        """Whether its bytes say by themselves, or with a schema of the registry, which fields they have."""
+        """Return whether the key or value has a schema or is in a known internal Kafka format."""
         data = record.key if part is RecordPart.KEY else record.value
         if data is None:
             return False
         return self.has_schema(data, part, record.headers, record.topic) or read_own(record, part) is not None
 
     def written_by(self, record: Record, part: RecordPart) -> WrittenSchema | None:
-        """What names the schema of its key or value; None: nothing does, or no schemas are known."""
+        """Return the reference to the schema of the key or value, or None if it has none or no schemas are
+        configured.
+        """
         data = record.key if part is RecordPart.KEY else record.value
         return None if data is None else self._written(data, record.topic, part, record.headers)
 
     def schema_of(self, record: Record, part: RecordPart) -> SchemaId | None:
-        """The schema of the registry that its key or value names."""
+        """Return the registry ID of the schema of the key or value, or None if it uses no registry schema."""
         written = self.written_by(record, part)
         if written is None or isinstance(written.schema, SchemaFile):
             return None
         return written.schema.number if isinstance(written.schema, IdFor) else written.schema
 
     def is_plain(self, topic: str, headers: Headers = ()) -> bool:
-        """Whether values are neither decoded by a schema nor masked: their beginning is enough for their beginning."""
+        """Return whether values of the topic are neither schema-decoded nor masked.
+
+        A prefix of such a value is enough to show a preview.
+        """
         if self._registry is not None and self._registry.may_know(topic):
             return False
         return topic not in OWN_TOPICS and not self.is_masked(topic, RecordPart.VALUE, headers)
 
     def is_masked(self, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
-        """Whether the bytes as they are must not be shown."""
+        """Return whether a mask applies, in which case the raw bytes must not be shown."""
         return bool(self._masks.rules_of(topic, part, headers))
 
     def headers_of(self, record: Record) -> Headers:
-        """What to show, copy and export of its headers."""
+        """Return the headers of a record with masks applied, for display, copying or export."""
         return self._masks.shown_headers(record.topic, record.headers)
 
     def has_schema(
         self, data: bytes, part: RecordPart = RecordPart.VALUE, headers: Headers = (), topic: str = ""
     ) -> bool:
-        """Whether a schema was used: a file is named for the topic, or its headers or bytes begin so."""
+        """Return whether a schema file, a header or an ID prefix identifies a schema for the data."""
         return self._written(data, topic, part, headers) is not None
 
     async def prepare(self, records: Iterable[Record]) -> None:
-        """Wait until the registry has said what it knows of the schemas of these."""
+        """Wait until every schema that these records use has loaded or failed to load."""
         if self._registry is None:
             return
         parts = (
@@ -119,10 +129,11 @@ class Decoder:
         await self._registry.ready({written.schema for written in parts if written is not None})
 
     def _written(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> WrittenSchema | None:
-        """None: no schemas are known, or none was used."""
+        """Return the reference to the data's schema, or None if it has none or no schemas are configured."""
         return None if self._registry is None else found_by(self._registry, data, topic, part, headers)
 
     def _unmasked(self, data: bytes, written: WrittenSchema | None, most: int | None = None) -> Reading:
+        """Decode data without masking it, falling back to plain text with a note if the schema cannot be used."""
         if written is None or self._registry is None:
             return _beginning(data, most)
         found = self._registry.get(written.schema, self.on_change)
@@ -149,7 +160,7 @@ class Decoder:
         return _noted(data, f"cannot decode with schema {written.schema}: {complaints[0]}")
 
     def _reader_of(self, schema: Schema) -> tuple[TextForm, SchemaReader] | str:
-        """Made once a schema; a few words where it cannot be."""
+        """Return the cached format and reader for a schema, or a short error message if it is unusable."""
         reader = self._readers.get(schema)
         if reader is None:
             reader = self._readers[schema] = _make_reader(schema)
@@ -157,7 +168,10 @@ class Decoder:
 
 
 def _contents(data: bytes, written: WrittenSchema, kind: str) -> Iterator[bytes]:
-    """What its schema may be for: where a file is named, an id may stand before the content or not."""
+    """Yield the payloads to try decoding.
+
+    With a schema file, the data may or may not start with a schema ID, so both forms are candidates.
+    """
     content = data[written.start :]
     yield written.message_path + content if kind == PROTOBUF else content
     if isinstance(written.schema, SchemaFile) and schema_id(data) is not None:
@@ -165,6 +179,7 @@ def _contents(data: bytes, written: WrittenSchema, kind: str) -> Iterator[bytes]
 
 
 def _make_reader(schema: Schema) -> tuple[TextForm, SchemaReader] | str:
+    """Create the format and reader for a schema, or return a short error message if it is unusable."""
     if schema.kind == JSON:
         return TextForm.JSON_SCHEMA, SchemaReader(_json)
     if schema.kind not in _MODULES:
@@ -181,16 +196,19 @@ def _make_reader(schema: Schema) -> tuple[TextForm, SchemaReader] | str:
 
 
 def _json(payload: bytes) -> str:
+    """Return a payload as text after validating it as JSON. Raises ValueError if it is invalid."""
     text = payload.decode()
     json.loads(text, parse_constant=_no_constant)
     return text
 
 
 def _no_constant(name: str) -> NoReturn:
+    """Raise ValueError for `NaN` and `Infinity`, which Python's JSON parser would accept."""
     raise ValueError(f"{name} is not valid JSON")
 
 
 def _failures(form: TextForm) -> tuple[type[BaseException], ...]:
+    """Return the exception types that the reader for this format raises for bad data."""
     for known, name in _MODULES.values():
         if known is form:
             failures: tuple[type[BaseException], ...] = importlib.import_module(name).FAILURES
@@ -199,6 +217,7 @@ def _failures(form: TextForm) -> tuple[type[BaseException], ...]:
 
 
 def _beginning(data: bytes, most: int | None) -> Reading:
+    """Decode data without a schema, truncated to `most` characters if a limit is given."""
     return (
         read_plain(data)
         if most is None or len(data) <= most
@@ -207,10 +226,12 @@ def _beginning(data: bytes, most: int | None) -> Reading:
 
 
 def _noted(data: bytes, note: str, most: int | None = None) -> Reading:
+    """Decode data without a schema and attach a note that explains why."""
     plain = _beginning(data, most)
     return Reading(plain.text, plain.form, note)
 
 
 def _short(error: BaseException) -> str:
+    """Return the first line of an error message, truncated to 80 characters."""
     text = str(error).partition("\n")[0] or type(error).__name__
     return text if len(text) <= 80 else text[:79] + "…"

@@ -1,7 +1,7 @@
-"""What Kafka writes into `__consumer_offsets` and `__transaction_state`: fields in wire order, under Kafka's own names.
+"""The record layouts of `__consumer_offsets` and `__transaction_state`, in wire order and with Kafka's field names.
 
-Sources: the files under `common/message` of Kafka 4.4's group-coordinator and transaction-coordinator. The lone key
-version of the older kinds is their number here, as on the wire.
+The source is the `common/message` files of the group-coordinator and transaction-coordinator modules in Kafka
+4.4. Older record types are identified by their key version, as on the wire.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 
 class SinceVersion(NamedTuple):
-    """A field of these versions of its value only."""
+    """A field that exists only in versions `first` to `last` of a value."""
 
     first: int
     shape: Shape
@@ -26,23 +26,23 @@ class Tagged(NamedTuple):
 
 
 class Nullable(NamedTuple):
-    """A struct behind a byte that says whether it is there."""
+    """An optional struct, preceded by a byte that indicates whether it is present."""
 
     shape: Mapping[str, Shape]
 
 
 Shape = str | list["Shape"] | Mapping[str, "Shape"] | SinceVersion | Tagged | Nullable
-"""A primitive type, an array of one shape, a struct, or one of the above."""
+"""The type of a field: a primitive type name, an array, a struct, or one of the wrappers above."""
 
 
 class RecordKind(NamedTuple):
-    """One kind of record."""
+    """The name and the key and value layouts of one type of internal record."""
 
     name: str
     key: Mapping[str, Shape]
     value: Mapping[str, Shape]
     flexible_from: int = 0
-    """The first version of the value with compact lengths and tags; keys have none."""
+    """The first value version that uses compact lengths and tagged fields. Keys never use them."""
 
 
 _GROUP: Final[Mapping[str, Shape]] = {"groupId": "string"}
@@ -262,7 +262,7 @@ GROUP_RECORDS: Final[Mapping[int, RecordKind]] = {
         },
     ),
 }
-"""By the number that a key of `__consumer_offsets` begins with."""
+"""The record types of `__consumer_offsets`, keyed by the number at the start of the record key."""
 
 TRANSACTION_RECORDS: Final[Mapping[int, RecordKind]] = {
     0: RecordKind(
@@ -284,10 +284,11 @@ TRANSACTION_RECORDS: Final[Mapping[int, RecordKind]] = {
         1,
     ),
 }
-"""By the number that a key of `__transaction_state` begins with."""
+"""The record types of `__transaction_state`, keyed by the number at the start of the record key."""
 
 EMBEDDED: Final[Mapping[str, Mapping[str, Shape]]] = {
     "subscription": {"topics": ["string"]},
     "assignment": {"topics": [{"topic": "string", "partitions": ["int32"]}]},
 }
-"""How ConsumerProtocolSubscription and ConsumerProtocolAssignment begin behind their version, in all versions."""
+"""The fields that follow the version in ConsumerProtocolSubscription and ConsumerProtocolAssignment, in all versions.
+"""

@@ -1,4 +1,4 @@
-"""Records of `__consumer_offsets` and `__transaction_state` as plain fields."""
+"""Parsing of `__consumer_offsets` and `__transaction_state` records into dicts of fields."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Fields = dict[str, Any]
 
 
 class KeyFields(NamedTuple):
-    """What a key says: the kind of its record, and of what it is."""
+    """The parsed key of an internal record: its type number, its record type and its fields."""
 
     number: int
     kind: RecordKind
@@ -37,7 +37,10 @@ class KeyFields(NamedTuple):
 
 
 def read_key(topic: str, key: bytes) -> KeyFields | None:
-    """None for another topic, and for a kind of record that is newer than we know. ProtocolError."""
+    """Parse the key of an internal record, or return None for other topics and unknown record types.
+
+    Raises ProtocolError if the key is malformed.
+    """
     kind = _KINDS.get(topic, {}).get(int.from_bytes(key[:2], "big", signed=True))
     if kind is None or len(key) < 2:
         return None
@@ -50,7 +53,10 @@ def read_key(topic: str, key: bytes) -> KeyFields | None:
 
 
 def read_value(kind: RecordKind, value: bytes) -> Fields:
-    """Fields that a version lacks are absent. ProtocolError."""
+    """Parse the value of an internal record, omitting fields that its version lacks.
+
+    Raises ProtocolError if the value is malformed.
+    """
     with decoding(kind.name):
         version = int.from_bytes(value[:2], "big", signed=True)
         wire = WireReader(value, is_flexible=version >= kind.flexible_from, position=2)
@@ -60,7 +66,10 @@ def read_value(kind: RecordKind, value: bytes) -> Fields:
 
 
 def read_embedded(name: str, data: bytes | None) -> Any:
-    """What a member of a classic group subscribed to, or was assigned; bytes that are neither stay as they are."""
+    """Parse the subscription or assignment of a classic group member.
+
+    Returns None for empty data, and the bytes unchanged if they cannot be parsed.
+    """
     if not data:
         return None
     wire = WireReader(data, is_flexible=False, position=2)
@@ -72,6 +81,7 @@ def read_embedded(name: str, data: bytes | None) -> Any:
 
 
 def _struct(wire: WireReader, shapes: Mapping[str, Shape], version: int) -> Fields:
+    """Read the fields of a struct that exist in this version, including its tagged fields."""
     found: Fields = {}
     tagged: dict[int, tuple[str, Shape]] = {}
     for name, shape in shapes.items():
@@ -87,6 +97,7 @@ def _struct(wire: WireReader, shapes: Mapping[str, Shape], version: int) -> Fiel
 
 
 def _tagged(wire: WireReader, known: Mapping[int, tuple[str, Shape]], version: int) -> Fields:
+    """Read the tagged fields of a struct, skipping unknown tags."""
     found: Fields = {}
     count, wire.position = uvarint(wire.data, wire.position)
     for _ in range(count):
@@ -100,6 +111,7 @@ def _tagged(wire: WireReader, known: Mapping[int, tuple[str, Shape]], version: i
 
 
 def _read(wire: WireReader, shape: Shape, version: int) -> Any:
+    """Read one value of the given shape from the wire."""
     if isinstance(shape, str):
         return _primitive(wire, shape)
     if isinstance(shape, list):
@@ -111,6 +123,7 @@ def _read(wire: WireReader, shape: Shape, version: int) -> Any:
 
 
 def _primitive(wire: WireReader, name: str) -> Any:
+    """Read an integer, string, UUID or byte array, selected by its Kafka type name."""
     if name in _INTEGERS:
         return int.from_bytes(wire.take(_INTEGERS[name]), "big", signed=name != "uint16")
     if name == "string":

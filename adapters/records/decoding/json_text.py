@@ -1,4 +1,4 @@
-"""JSON laid out for people without changing a character of its names, strings and numbers."""
+"""JSON formatting that preserves the exact text of keys, strings and numbers."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Final
 
 LARGEST: Final = 256 << 10
-"""Bytes that are laid out; more would hold whoever waits for it."""
+"""The maximum length of text that is formatted as JSON. Longer text would block the caller."""
 _DEEPEST: Final = 200
 _INDENT: Final = "  "
 _TOKEN: Final = re.compile(r'"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s{}\[\],:"]+')
@@ -16,7 +16,10 @@ _PAIRS: Final = {"{": "}", "[": "]"}
 
 
 def is_json(text: str) -> bool:
-    """Whether it is an object or a list: what else is JSON is as readable as it stands."""
+    """Return whether text is a JSON object or array that is short enough to format.
+
+    JSON scalars do not count, because they are already readable.
+    """
     if text.lstrip(" \t\r\n")[:1] not in _PAIRS or len(text) > LARGEST:
         return False
     try:
@@ -59,14 +62,16 @@ def laid_out(text: str) -> list[str]:
 
 
 def on_one_line(text: str, *, has_blanks: bool) -> str:
-    """The same JSON, with a blank behind each comma and colon or with none."""
+    """Format JSON on one line, with a space after each comma and colon if `has_blanks` is set."""
     blank = " " * has_blanks
     return "".join(token + blank if token in (",", ":") else token for token in _TOKEN.findall(text))
 
 
 def _with_next(tokens: list[str]) -> Iterator[tuple[str, str]]:
+    """Pair each token with the token after it, and the last token with an empty string."""
     return zip(tokens, [*tokens[1:], ""], strict=True)
 
 
 def _margin(depth: int) -> str:
+    """Return the leading spaces for a nesting depth, up to the maximum depth."""
     return _INDENT * min(depth, _DEEPEST)

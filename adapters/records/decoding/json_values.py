@@ -1,4 +1,4 @@
-"""What conditions look at of keys and values that were written by a schema: their JSON and their text."""
+"""Decoders that give filter conditions the JSON or text of schema-encoded keys and values."""
 
 from __future__ import annotations
 
@@ -14,9 +14,10 @@ from ktui.adapters.typed.json_fields import ABSENT, NotYet, json_of
 
 
 class JsonValues:
-    """Of values, for conditions such as `.amount > 100`.
+    """A callable that decodes record values to JSON for conditions such as `.amount > 100`.
 
-    Raises `NotYet` while a schema is on its way; what cannot be decoded is not JSON, and that is told.
+    It raises `NotYet` while a schema is loading. A value that cannot be decoded counts as absent and is
+    reported through `tell`.
     """
 
     def __init__(self, registry: SchemaRegistry, tell: Callable[[str], object], topic: str = "") -> None:
@@ -36,10 +37,11 @@ class JsonValues:
 
 
 class KeyTexts:
-    """Of keys, for conditions such as `key=c42`: a string without its quotes, anything else as JSON.
+    """A callable that decodes record keys to text for conditions such as `key=c42`.
 
-    None: no schema was used, so the bytes are the key. Raises `NotYet` while a schema is on its way; what cannot be
-    decoded has no text either, and that is told.
+    It returns a string without its quotes and any other value as JSON. It returns None if the key has no
+    schema, in which case the raw bytes are compared. It also returns None if decoding fails, and reports that
+    through `tell`. It raises `NotYet` while a schema is loading.
     """
 
     _PART = RecordPart.KEY
@@ -59,7 +61,7 @@ class KeyTexts:
 
 
 class ValueTexts(KeyTexts):
-    """The same of values, for a text that is looked for as it is shown."""
+    """A callable that decodes record values to their displayed text, for text searches."""
 
     _PART = RecordPart.VALUE
 
@@ -78,7 +80,7 @@ def key_text(reading: Reading) -> str:
 
 
 class _Decoded:
-    """Waits for no schema, and asks for those that are missing."""
+    """A decoder for one topic that requests missing schemas without waiting for them."""
 
     def __init__(self, registry: SchemaRegistry, topic: str) -> None:
         self._registry = registry
@@ -86,7 +88,7 @@ class _Decoded:
         self._decoder = Decoder(registry)
 
     def reading(self, data: bytes | None, part: RecordPart, headers: Headers) -> Reading | None:
-        """None: no schema was used. NotYet."""
+        """Decode a key or value, or return None if it has no schema. Raises `NotYet` while the schema is loading."""
         written = None if data is None else found_by(self._registry, data, self._topic, part, headers)
         if written is None:
             return None

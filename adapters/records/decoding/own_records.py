@@ -1,4 +1,4 @@
-"""Records that Kafka wrote for itself, as JSON: in `__consumer_offsets` and `__transaction_state`."""
+"""Rendering of `__consumer_offsets` and `__transaction_state` records as JSON."""
 
 from __future__ import annotations
 
@@ -25,11 +25,14 @@ _STATUSES: Final = (
     "Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead",
     "PrepareEpochFence",
 )  # fmt: skip
-"""By number: `TransactionState.java`."""
+"""The transaction state names, indexed by their IDs in `TransactionState.java`."""
 
 
 def read_own(record: Record, part: RecordPart) -> Reading | None:
-    """None for records of others, and for what is newer than we know."""
+    """Decode the key or value of an internal Kafka record to JSON.
+
+    Returns None for other topics, and for records that are truncated, malformed or of an unknown type.
+    """
     data = record.key if part is RecordPart.KEY else record.value
     if record.topic not in OWN_TOPICS or record.key is None or data is None or record.cut:
         return None
@@ -51,7 +54,7 @@ def read_own(record: Record, part: RecordPart) -> Reading | None:
 
 
 def _named(fields: Fields) -> Fields:
-    """With what members of classic groups said and got, and with the state of a transaction in words."""
+    """Decode the subscriptions and assignments of classic group members, and name the transaction state."""
     if fields.get("protocolType") == "consumer":
         for member in fields["members"]:
             member |= {name: read_embedded(name, member[name]) for name in ("subscription", "assignment")}
@@ -60,6 +63,7 @@ def _named(fields: Fields) -> Fields:
 
 
 def _plain(value: Any) -> str:
+    """Encode a UUID or bytes as base64 for JSON output. UUIDs use Kafka's unpadded URL-safe form."""
     if isinstance(value, UUID):
         return urlsafe_b64encode(value.bytes).rstrip(b"=").decode("ascii")
     return b64encode(value).decode("ascii")

@@ -1,4 +1,4 @@
-"""Bytes as text, numbers and hexadecimal digits, without a schema."""
+"""Schemaless decoding of bytes as text, numbers or hexadecimal."""
 
 from __future__ import annotations
 
@@ -17,19 +17,22 @@ _NO_TEXT: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
 
 
 def text_of(data: bytes) -> str:
-    """UTF-8; bytes that are none as `\\xff`."""
+    """Decode bytes as UTF-8, replacing invalid bytes with backslash escapes."""
     return data.decode("utf-8", "backslashreplace")
 
 
 def start_of(data: bytes, most: int) -> str:
-    """At most this many characters from the beginning, never half of one."""
+    """Decode at most `most` characters from the start of the data, without splitting a character."""
     piece = data[: 4 * most]
     decoder = codecs.getincrementaldecoder("utf-8")("backslashreplace")
     return decoder.decode(piece, final=len(piece) == len(data))[:most]
 
 
 def read_plain(data: bytes | None) -> Reading:
-    """The likeliest form: text or JSON where it is UTF-8, a number by its length, else text with escapes."""
+    """Decode bytes in their most likely format.
+
+    Valid UTF-8 is text or JSON, other data of 4 or 8 bytes is an integer, and the rest is text with escapes.
+    """
     if data is None:
         return NULL
     try:
@@ -45,7 +48,10 @@ def read_plain(data: bytes | None) -> Reading:
 
 
 def read_as(data: bytes, form: TextForm) -> Reading:
-    """In a form that was asked for; ValueError when the bytes cannot have it. Numbers are big-endian, as Kafka's."""
+    """Decode bytes in the requested format. Raises ValueError if they are not valid in that format.
+
+    Numbers are big-endian, as in Kafka's serializers.
+    """
     if form in _NUMBERS:
         layout = _NUMBERS[form]
         if len(data) != struct.calcsize(layout):
@@ -64,7 +70,7 @@ def read_as(data: bytes, form: TextForm) -> Reading:
 
 
 def possible_forms(data: bytes) -> tuple[TextForm, ...]:
-    """Those that the bytes can have, the plain ones first."""
+    """Return the formats in which the bytes can be shown, starting with text and hex."""
     forms = [TextForm.TEXT, TextForm.HEX]
     for form in (TextForm.JSON, *_NUMBERS, TextForm.UUID):
         try:
@@ -76,7 +82,7 @@ def possible_forms(data: bytes) -> tuple[TextForm, ...]:
 
 
 def hex_lines(data: bytes) -> list[str]:
-    """Offset, sixteen bytes and their ASCII, as hexdump -C writes them."""
+    """Format bytes like `hexdump -C`: an offset, sixteen bytes and their ASCII characters per line."""
     lines = []
     for start in range(0, len(data), _HEX_WIDTH):
         row = data[start : start + _HEX_WIDTH]
@@ -87,5 +93,5 @@ def hex_lines(data: bytes) -> list[str]:
 
 
 def _is_binary(text: str) -> bool:
-    """Whether it has control characters that no text has."""
+    """Return whether text contains control characters that indicate binary data."""
     return _NO_TEXT.search(text) is not None

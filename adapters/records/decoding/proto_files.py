@@ -1,4 +1,4 @@
-"""Protobuf's schemas in files: `.proto` with what it imports, and descriptor sets as protoc writes them."""
+"""Loading of Protobuf schemas from `.proto` files with their imports, and from protoc descriptor sets."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ from ktui.adapters.records.decoding.registry_client import PROTOBUF, Reference, 
 _LARGEST: Final = 16 << 20
 _MISSED: Final = re.compile(r"resolve name '([^']+)'")
 Parts = tuple[str, tuple[Reference, ...]]
-"""Text and references of a schema."""
+"""The text and the references of a schema."""
 
 
 def of_text(path: Path, name: str | None) -> Parts:
-    """ConfigError."""
+    """Load a `.proto` file and its imports. Raises ConfigError if it is invalid or lacks the message `name`."""
     text = read_text(path)
     missing: dict[str, None] = {}
     made, references = _with_imports(text, path, {}, missing)
     problem = _problem(made, references, name)
     if problem is not None:
-        # What is imported for options only is not needed, so it is missed here and not before.
+        # Imports used only for options are not needed, so missing imports are reported only on failure.
         lost = (
             f"; cannot find {', '.join(missing)} in the same directory or a parent directory"
             if missing
@@ -40,7 +40,10 @@ def of_text(path: Path, name: str | None) -> Parts:
 
 
 def of_descriptors(path: Path, name: str | None) -> Parts:
-    """The file that has the message, else the last one: protoc writes what it imports before it. ConfigError."""
+    """Load the file that defines the message `name` from a descriptor set, with its imports.
+
+    Falls back to the last file, because protoc writes imports first. Raises ConfigError if the set is unusable.
+    """
     try:
         files = descriptor_pb2.FileDescriptorSet.FromString(read_data(path, largest=_LARGEST)).file
     except message.DecodeError:
@@ -63,7 +66,7 @@ def of_descriptors(path: Path, name: str | None) -> Parts:
 
 
 def _with_imports(text: str, path: Path, known: dict[str, Schema], missing: dict[str, None]) -> Parts:
-    """`missing`: imports that were not found."""
+    """Parse `.proto` text and load its imports recursively, adding those that are not found to `missing`."""
     try:
         made = descriptor_of(text)
     except ValueError as error:
@@ -79,18 +82,19 @@ def _with_imports(text: str, path: Path, known: dict[str, Schema], missing: dict
             if found is None:
                 missing[name] = None
                 continue
-            known[name] = Schema(PROTOBUF, "")  # While its own imports are read: they may lead back here.
+            known[name] = Schema(PROTOBUF, "")  # A placeholder, in case of circular imports.
             known[name] = Schema(PROTOBUF, *_with_imports(read_text(found), found, known, missing))
         references.append(Reference(name, known[name]))
     return _schema(made).text, tuple(references)
 
 
 def _schema(file: Any) -> Schema:
+    """Wrap a file descriptor in a Protobuf `Schema`, serialized as base64."""
     return Schema(PROTOBUF, base64.b64encode(file.SerializeToString()).decode())
 
 
 def _problem(text: str, references: tuple[Reference, ...], name: str | None) -> str | None:
-    """Why messages cannot be read by it."""
+    """Return the reason why the schema cannot decode the message `name`, or None if it can."""
     try:
         file, _ = file_of(Schema(PROTOBUF, text, references))
         message_in(file, name)
@@ -100,19 +104,20 @@ def _problem(text: str, references: tuple[Reference, ...], name: str | None) -> 
 
 
 def _names(file: Any) -> set[str]:
-    """Of its messages, with and without the package."""
+    """Return the names of all messages in a file descriptor, with and without the package."""
     bare = set(_messages(file.message_type, ""))
     return bare | {f"{file.package}.{name}" for name in bare}
 
 
 def _messages(messages: Any, outer: str) -> Iterator[str]:
+    """Yield the dotted names of the messages and of all messages nested in them."""
     for one in messages:
         yield f"{outer}{one.name}"
         yield from _messages(one.nested_type, f"{outer}{one.name}.")
 
 
 def _in_words(problem: str, text: str = "") -> str:
-    """Protobuf names a type that it misses, and not where in the text."""
+    """Reword Protobuf's error for an unresolved type and add the line number. Other errors are unchanged."""
     name = _MISSED.search(problem)
     if name is None:
         return problem

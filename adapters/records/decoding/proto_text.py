@@ -1,8 +1,8 @@
-"""Protobuf's `.proto` text to a descriptor, for registries that give no other form; the one import of its parser.
+"""Conversion of `.proto` text to a descriptor, for registries that return no other format.
 
-Names of types are left as they stand: the pool that takes the descriptor looks them up from the inside outwards, as
-protoc does. Left out is what reading a message does not need: services, reserved names, options of others.
-Source: the language specification of proto2, proto3 and editions 2023.
+No other module imports the parser. Type names are left unresolved: the descriptor pool looks them up from the
+innermost scope outwards, as protoc does. Services, reserved names and custom options are omitted, because
+decoding does not need them. The source is the language specification of proto2, proto3 and edition 2023.
 """
 
 from __future__ import annotations
@@ -31,13 +31,13 @@ _FEATURES: Final = "features."
 
 
 def descriptor_of(text: str) -> Any:
-    """A FileDescriptorProto without a name. ValueError for what is not a `.proto` file."""
+    """Parse `.proto` text into an unnamed FileDescriptorProto. Raises ValueError if the text is invalid."""
     if len(text) > MOST_TEXT:
         raise ValueError("too long to parse")
     try:
         file = Parser(setup_lexer=_refusing, setup_parser=_refusing).parse(
             without_comments(text)
-        )  # It takes them in some places only.
+        )  # The parser accepts comments only in some positions.
     except RecursionError as error:
         raise ValueError("nested too deeply") from error
     except Exception as error:
@@ -46,7 +46,7 @@ def descriptor_of(text: str) -> Any:
 
 
 def descriptor_in(serialized: str) -> Any:
-    """The same of one in base64. ValueError."""
+    """Decode a base64-encoded FileDescriptorProto. Raises ValueError if it is invalid."""
     try:
         return descriptor_pb2.FileDescriptorProto.FromString(b64decode(serialized))
     except DecodeError:
@@ -54,25 +54,28 @@ def descriptor_in(serialized: str) -> Any:
 
 
 class _Refusing:
-    """Hears what is wrong with the text. The parser's own listener goes on, and prints."""
+    """A parser error listener that raises ValueError. The default listener prints the error and continues."""
 
     def syntaxError(
         self, _by: object, _at: object, line: int, _column: int, said: str, _error: object
     ) -> NoReturn:
+        """Raise ValueError with the line number and the parser's message."""
         raise ValueError(f"line {line}: {said}")
 
     def reportAmbiguity(self, *_: object) -> None:
-        """No error."""
+        """Ignore the report, because an ambiguity is not an error."""
 
     reportAttemptingFullContext = reportContextSensitivity = reportAmbiguity
 
 
 def _refusing(part: Any) -> None:
+    """Make a lexer or parser raise on syntax errors."""
     part.removeErrorListeners()
     part.addErrorListener(_Refusing())
 
 
 def _file(file: ast.File) -> Any:
+    """Build a FileDescriptorProto from the syntax tree of a `.proto` file."""
     made = descriptor_pb2.FileDescriptorProto()
     if file.edition:
         made.syntax, made.edition = "editions", descriptor_pb2.Edition.Value(f"EDITION_{file.edition}")
@@ -96,6 +99,7 @@ def _file(file: ast.File) -> Any:
 
 
 def _message(made: Any, message: ast.Message | ast.Group, syntax: str) -> None:
+    """Populate a message descriptor from a parsed message or group."""
     made.name = message.name
     for element in message.elements:
         match element:
@@ -117,16 +121,16 @@ def _message(made: Any, message: ast.Message | ast.Group, syntax: str) -> None:
             case ast.ExtensionRange():
                 for start, end in _ranges(element.ranges):
                     made.extension_range.add(start=start, end=end)
-            case ast.Option(name="map_entry"):  # So Confluent's serializers for Java write a map.
+            case ast.Option(name="map_entry"):  # Confluent's Java serializers write maps this way.
                 made.options.map_entry = _value(element.value) == "true"
             case ast.Option():
                 _features(made, (element,))
-    # Paths of messages count what stands in the text, and a map's entries do not: they are last.
+    # Message indexes count only the messages declared in the text, so map entries go last.
     maps = {_entry_name(element) for element in message.elements if isinstance(element, ast.MapField)}
     nested = sorted(made.nested_type, key=lambda one: one.name in maps)
     del made.nested_type[:]
     made.nested_type.extend(nested)
-    # Each optional field of proto3 is a oneof of its own, after all that are written.
+    # Each proto3 optional field gets a synthetic oneof, after all declared oneofs.
     for field in made.field:
         if field.proto3_optional:
             field.oneof_index = len(made.oneof_decl)
@@ -134,6 +138,7 @@ def _message(made: Any, message: ast.Message | ast.Group, syntax: str) -> None:
 
 
 def _field(made: Any, nested: Any, field: ast.Field | ast.MapField | ast.Group, syntax: str) -> None:
+    """Populate a field descriptor, adding a type to `nested` for a map or a group."""
     made.number = field.number
     match field:
         case ast.MapField():
@@ -158,12 +163,16 @@ def _field(made: Any, nested: Any, field: ast.Field | ast.MapField | ast.Group, 
 
 
 def _label(made: Any, cardinality: ast.FieldCardinality | None) -> None:
+    """Set the label of a field descriptor from its cardinality, which defaults to optional."""
     word = cardinality.value if cardinality is not None else "OPTIONAL"
     made.label = descriptor_pb2.FieldDescriptorProto.Label.Value(f"LABEL_{word}")
 
 
 def _type(made: Any, name: str) -> None:
-    """Whether a name means a message or an enumeration is seen by the pool."""
+    """Set the scalar type or the type name of a field descriptor.
+
+    The descriptor pool later determines whether a name refers to a message or an enum.
+    """
     if (scalar := _SCALARS.get(name)) is not None:
         made.type = scalar
     else:
@@ -171,7 +180,7 @@ def _type(made: Any, name: str) -> None:
 
 
 def _map_entry(made: Any, field: ast.MapField) -> str:
-    """A map is a list of messages with a key and a value."""
+    """Populate the key-value entry message of a map field and return its name."""
     made.name = _entry_name(field)
     made.options.map_entry = True
     for number, (name, kind) in enumerate((("key", field.key_type), ("value", field.value_type)), 1):
@@ -182,11 +191,12 @@ def _map_entry(made: Any, field: ast.MapField) -> str:
 
 
 def _entry_name(field: ast.MapField) -> str:
-    """As protoc makes it."""
+    """Return the name that protoc gives to the entry message of a map field."""
     return "".join(part[:1].upper() + part[1:] for part in field.name.split("_")) + "Entry"
 
 
 def _enum(made: Any, enum: ast.Enum) -> None:
+    """Populate an enum descriptor from a parsed enum."""
     made.name = enum.name
     for element in enum.elements:
         match element:
@@ -199,6 +209,7 @@ def _enum(made: Any, enum: ast.Enum) -> None:
 
 
 def _extension(made: Any, nested: Any, extension: ast.Extension, syntax: str) -> None:
+    """Add a field descriptor for each field of an `extend` block."""
     for element in extension.elements:
         if isinstance(element, ast.Field | ast.Group):
             field = made.add(extendee=extension.typeName)
@@ -207,7 +218,7 @@ def _extension(made: Any, nested: Any, extension: ast.Extension, syntax: str) ->
 
 
 def _ranges(texts: Sequence[str]) -> Iterator[tuple[int, int]]:
-    """`100 to 199`, `7`, `1000 to max`; the end is not included."""
+    """Yield the start and exclusive end of ranges such as `100 to 199`, `7` and `1000 to max`."""
     for text in texts:
         first, _, last = (part.strip() for part in text.partition(" to "))
         end = _MOST_NUMBER if last == "max" else int(last or first, 0) + 1
@@ -215,7 +226,10 @@ def _ranges(texts: Sequence[str]) -> Iterator[tuple[int, int]]:
 
 
 def _features(made: Any, options: Sequence[ast.Option]) -> None:
-    """Those of editions say how fields are written; others' are not known and not needed."""
+    """Copy the edition features, which affect field encoding, from options to a descriptor.
+
+    Third-party features are ignored, because decoding does not need them.
+    """
     for option in options:
         if option.name.startswith(_FEATURES):
             name = option.name.removeprefix(_FEATURES)
@@ -226,14 +240,14 @@ def _features(made: Any, options: Sequence[ast.Option]) -> None:
 
 
 def _default(made: Any, value: object) -> str:
-    """The parser leaves a string as it is written; a descriptor holds the text that is meant."""
+    """Format the default value of a field for its descriptor, unescaping strings."""
     if made.type != descriptor_pb2.FieldDescriptorProto.TYPE_STRING or not isinstance(value, str):
         return _value(value)
     return str(text_encoding.CUnescape(value).decode())
 
 
 def _value(value: object) -> str:
-    """As a descriptor writes it."""
+    """Format an option value as the text that a descriptor stores."""
     if isinstance(value, ast.Identifier):
         return value.name
     return str(value).lower() if isinstance(value, bool) else str(value)
