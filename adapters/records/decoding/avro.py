@@ -33,12 +33,12 @@ NAMED: Final = ("record", "error", "enum", "fixed")
 """The Avro types that have a name."""
 
 
-def _called_by_fastavro(read: Read) -> Callable[[Any, Any, Any], Any]:
+def _as_fastavro_reader(read: Read) -> Callable[[Any, Any, Any], Any]:
     """Adapt a logical type reader to the three-argument signature that fastavro calls."""
     return lambda data, schema, _: read(data, schema)
 
 
-LOGICAL_READERS.update({name: _called_by_fastavro(read) for name, read in READERS.items()})
+LOGICAL_READERS.update({name: _as_fastavro_reader(read) for name, read in READERS.items()})
 
 
 def parsed_schema(schema: Schema) -> tuple[Any, dict[str, Any]]:
@@ -85,9 +85,9 @@ def reader_of(schema: Schema) -> SchemaReader:
         if source.tell() != len(payload):
             raise ValueError(f"{len(payload) - source.tell()} unexpected trailing bytes")
         try:
-            return _json(content)
+            return _dump_json(content)
         except ValueError:
-            return _json(_with_names(content))
+            return _dump_json(_stringify_non_finite(content))
 
     def type_of(payload: bytes) -> str:
         if not isinstance(parsed, list):
@@ -125,19 +125,19 @@ def _layout(node: Any) -> Any:
     Nested named types are reduced to their names, so it does not matter where they are defined.
     """
     if isinstance(node, list):
-        return {"union": [_named_layout(branch) for branch in node]}
+        return {"union": [_name_or_layout(branch) for branch in node]}
     if not isinstance(node, dict):
         return node
-    made = {name: node[name] for name in ("name", "type", "symbols", "size") if name in node}
-    for inner in ("items", "values"):
-        if inner in node:
-            made[inner] = _named_layout(node[inner])
+    layout = {name: node[name] for name in ("name", "type", "symbols", "size") if name in node}
+    for key in ("items", "values"):
+        if key in node:
+            layout[key] = _name_or_layout(node[key])
     if "fields" in node:
-        made["fields"] = [[field["name"], _named_layout(field["type"])] for field in node["fields"]]
-    return made
+        layout["fields"] = [[field["name"], _name_or_layout(field["type"])] for field in node["fields"]]
+    return layout
 
 
-def _named_layout(node: Any) -> Any:
+def _name_or_layout(node: Any) -> Any:
     """Return the name of a named type, or the layout of any other type.
 
     The name is enough, because the fingerprint covers the named types separately.
@@ -154,21 +154,23 @@ def _check_arrays(node: Any, named: dict[str, Any]) -> None:
         for branch in node:
             _check_arrays(branch, named)
     elif isinstance(node, dict):
-        if "items" in node and _is_empty(node["items"], named, ()):
+        if "items" in node and _is_zero_length(node["items"], named, ()):
             raise ValueError("arrays of zero-length items are not supported")
-        for inner in ("items", "values"):
-            _check_arrays(node.get(inner), named)
+        for key in ("items", "values"):
+            _check_arrays(node.get(key), named)
         for field in node.get("fields", ()):
             _check_arrays(field["type"], named)
 
 
-def _is_empty(node: Any, named: dict[str, Any], within: tuple[str, ...]) -> bool:
+def _is_zero_length(node: Any, named: dict[str, Any], ancestors: tuple[str, ...]) -> bool:
     """Return whether values of an Avro type are encoded in zero bytes."""
     node = named.get(node, {"type": node}) if isinstance(node, str) else node
-    if isinstance(node, list) or node.get("name") in within:
+    if isinstance(node, list) or node.get("name") in ancestors:
         return False
     if "fields" in node:
-        return all(_is_empty(field["type"], named, (*within, node["name"])) for field in node["fields"])
+        return all(
+            _is_zero_length(field["type"], named, (*ancestors, node["name"])) for field in node["fields"]
+        )
     return bool(node["type"] == "null" or node.get("size") == 0)
 
 
@@ -183,28 +185,30 @@ def _parse_references(schema: Schema, named: dict[str, Any]) -> None:
 
 def _full_name(content: dict[str, Any]) -> str:
     """Return the namespace-qualified name of an Avro type definition."""
-    name, space = str(content.get("name")), content.get("namespace")
-    return name if "." in name or not space else f"{space}.{name}"
+    name, namespace = str(content.get("name")), content.get("namespace")
+    return name if "." in name or not namespace else f"{namespace}.{name}"
 
 
-def _json(content: object) -> str:
+def _dump_json(content: object) -> str:
     """Serialize decoded content as compact JSON. Raises ValueError for NaN and infinity."""
-    return json.dumps(content, ensure_ascii=False, separators=(",", ":"), default=_plain, allow_nan=False)
+    return json.dumps(
+        content, ensure_ascii=False, separators=(",", ":"), default=_json_default, allow_nan=False
+    )
 
 
-def _with_names(content: object) -> object:
+def _stringify_non_finite(content: object) -> object:
     """Replace non-finite floats with the strings `NaN`, `Infinity` and `-Infinity`."""
     match content:
         case dict():
-            return {name: _with_names(value) for name, value in content.items()}
+            return {name: _stringify_non_finite(value) for name, value in content.items()}
         case list():
-            return [_with_names(value) for value in content]
+            return [_stringify_non_finite(value) for value in content]
         case float() if not math.isfinite(content):
             return "NaN" if math.isnan(content) else "Infinity" if content > 0 else "-Infinity"
     return content
 
 
-def _plain(value: object) -> object:
+def _json_default(value: object) -> object:
     """Convert a value that JSON cannot represent.
 
     Bytes become text if they are valid UTF-8, and a base64 object otherwise. Other values become strings.

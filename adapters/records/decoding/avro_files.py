@@ -13,7 +13,7 @@ from ktui.adapters.common.text_files import read_text, without_comments
 from ktui.adapters.records.decoding.avro import FAILURES, UnknownType, parsed_schema
 from ktui.adapters.records.decoding.registry_client import Reference, Schema
 
-_MOST_FILES: Final = 1_000
+_MAX_FILES: Final = 1_000
 """The maximum number of sibling files to search for a type."""
 
 
@@ -32,42 +32,42 @@ def with_references(text: str, path: Path, within: tuple[Path, ...] = ()) -> Sch
             name = error.name
             if not isinstance(name, str) or name in references:
                 raise ConfigError(f"{path}: {name} is not an Avro type") from None
-            where = _line(text, name)
-            references[name] = Reference(name, _defining(name, path, where, (*within, path)))
+            location = _line_suffix(text, name)
+            references[name] = Reference(name, _load_defining_schema(name, path, location, (*within, path)))
         except FAILURES as error:
             raise ConfigError(f"{path}: invalid Avro schema: {str(error) or type(error).__name__}") from None
         else:
             return schema
 
 
-def _defining(name: str, path: Path, where: str, within: tuple[Path, ...]) -> Schema:
+def _load_defining_schema(name: str, path: Path, location: str, within: tuple[Path, ...]) -> Schema:
     """Load the schema of the sibling file that defines the type `name`.
 
     Raises ConfigError if no file defines it, if definitions conflict, or if the files refer to each other.
     """
-    found = {text: other for other, text in _others(path, name) if _defines(text, name)}
+    found = {text: other for other, text in _candidate_files(path, name) if _defines_type(text, name)}
     if not found:
         raise ConfigError(
-            f"{path}{where}: type {name} is not defined in any .avsc file in the same directory"
+            f"{path}{location}: type {name} is not defined in any .avsc file in the same directory"
         )
     if len(found) > 1:
-        several = " and ".join(sorted(other.name for other in found.values()))
-        raise ConfigError(f"{path}{where}: type {name} has conflicting definitions in {several}")
+        file_names = " and ".join(sorted(other.name for other in found.values()))
+        raise ConfigError(f"{path}{location}: type {name} has conflicting definitions in {file_names}")
     ((text, other),) = found.items()
     if other in within:
-        raise ConfigError(f"{path}{where}: {path.name} and {other.name} refer to each other")
+        raise ConfigError(f"{path}{location}: {path.name} and {other.name} refer to each other")
     return with_references(text, other, within)
 
 
-def _others(path: Path, name: str) -> Iterator[tuple[Path, str]]:
+def _candidate_files(path: Path, name: str) -> Iterator[tuple[Path, str]]:
     """Yield the path and text of each sibling file that may define the type `name`.
 
     If files are named after the type, only those are candidates.
     """
     short = name.rpartition(".")[2]
-    places = [path.parent / f"{called}.avsc" for called in (name, short)]
-    named = [place for place in places if place.is_file() and place != path]
-    for other in named or sorted(path.parent.glob("*.[aA][vV][sS][cC]"))[:_MOST_FILES]:
+    paths = [path.parent / f"{stem}.avsc" for stem in (name, short)]
+    named = [candidate for candidate in paths if candidate.is_file() and candidate != path]
+    for other in named or sorted(path.parent.glob("*.[aA][vV][sS][cC]"))[:_MAX_FILES]:
         if other != path:
             try:
                 yield other, without_comments(read_text(other))
@@ -75,30 +75,34 @@ def _others(path: Path, name: str) -> Iterator[tuple[Path, str]]:
                 continue  # Nothing indicates that the schema refers to this unreadable file.
 
 
-def _defines(text: str, name: str) -> bool:
+def _defines_type(text: str, name: str) -> bool:
     """Return whether the schema text defines a type with this full name."""
     try:
-        return name in _named(json.loads(text), "")
+        return name in _defined_names(json.loads(text), "")
     except (ValueError, RecursionError):
         return False
 
 
-def _named(schema: Any, space: str) -> Iterator[str]:
+def _defined_names(schema: Any, namespace: str) -> Iterator[str]:
     """Yield the full names of the types that a schema defines."""
     if isinstance(schema, list):
         for part in schema:
-            yield from _named(part, space)
+            yield from _defined_names(part, namespace)
     elif isinstance(schema, dict):
         if isinstance(schema.get("name"), str) and schema.get("type") in ("record", "error", "enum", "fixed"):
-            own = schema.get("namespace", space)
-            full = schema["name"] if "." in schema["name"] or not own else f"{own}.{schema['name']}"
-            yield full
-            space = full.rpartition(".")[0]
-        for inner in ("type", "items", "values", "fields"):
-            yield from _named(schema.get(inner), space)
+            own_namespace = schema.get("namespace", namespace)
+            full_name = (
+                schema["name"]
+                if "." in schema["name"] or not own_namespace
+                else f"{own_namespace}.{schema['name']}"
+            )
+            yield full_name
+            namespace = full_name.rpartition(".")[0]
+        for key in ("type", "items", "values", "fields"):
+            yield from _defined_names(schema.get(key), namespace)
 
 
-def _line(text: str, name: str) -> str:
+def _line_suffix(text: str, name: str) -> str:
     """Return a suffix such as `: line 7` for the first mention of a type, or an empty string if there is none."""
-    written = re.search(rf'"(?:{re.escape(name)}|{re.escape(name.rpartition(".")[2])})"', text)
-    return "" if written is None else f": line {text.count(chr(10), 0, written.start()) + 1}"
+    mention = re.search(rf'"(?:{re.escape(name)}|{re.escape(name.rpartition(".")[2])})"', text)
+    return "" if mention is None else f": line {text.count(chr(10), 0, mention.start()) + 1}"

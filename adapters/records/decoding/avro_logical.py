@@ -33,18 +33,18 @@ fastavro rejects a schema whose default does not match its field, but registries
 """
 FLOAT: Final = f"{OURS}float"
 """The logical type given to every `float`, so that it is shown with fewer digits than the double it is read as."""
-_REPLACED: Final = ("default", "logicalType")
+_REPLACED_KEYS: Final = ("default", "logicalType")
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _EPOCH_DAY: Final = date(1970, 1, 1).toordinal()
 _MILLISECOND: Final = timedelta(milliseconds=1)
 _MICROSECOND: Final = timedelta(microseconds=1)
 _DAY: Final = timedelta(days=1)
-_MOST_DIGITS: Final = 4_000
+_MAX_DIGITS: Final = 4_000
 """The maximum number of digits in a decimal. Longer numbers take seconds to format and do not occur in practice."""
-_MORE_DIGITS: Final = re.compile(r"[.,]\d{6}(\d+)")
+_SUB_MICROSECOND_DIGITS: Final = re.compile(r"[.,]\d{6}(\d+)")
 """Matches the fractional digits of a second after the sixth, which Python drops."""
-_TO_MICROSECONDS: Final = len("2026-01-31 12:00:00.000000")
-_PARTS: Final = ("months", "days", "milliseconds")
+_MICROSECONDS_END: Final = len("2026-01-31 12:00:00.000000")
+_DURATION_FIELDS: Final = ("months", "days", "milliseconds")
 _DURATION_BYTES: Final = 12
 _UUID_BYTES: Final = 16
 
@@ -66,43 +66,43 @@ def prepared(schema: Any) -> Any:
         return {"type": "float", "logicalType": FLOAT}
     if not isinstance(schema, dict):
         return schema
-    made = _with_default(schema)
-    for inner in ("items", "values"):
-        if inner in schema:
-            made[inner] = prepared(schema[inner])
+    result = _move_default(schema)
+    for key in ("items", "values"):
+        if key in schema:
+            result[key] = prepared(schema[key])
     if isinstance(schema.get("fields"), list):
-        made["fields"] = [_prepared_field(field) for field in schema["fields"]]
+        result["fields"] = [_prepare_field(field) for field in schema["fields"]]
     kind, logical = schema.get("type"), schema.get("logicalType")
     if not isinstance(kind, str):
-        made["type"] = prepared(kind)
+        result["type"] = prepared(kind)
     elif kind == "float":
-        made["logicalType"] = FLOAT
-    elif isinstance(logical, str) and _is_valid(kind, logical, schema):
-        made["logicalType"] = OURS + logical
-    return made
+        result["logicalType"] = FLOAT
+    elif isinstance(logical, str) and _is_valid_logical_type(kind, logical, schema):
+        result["logicalType"] = OURS + logical
+    return result
 
 
-def _prepared_field(field: Any) -> Any:
+def _prepare_field(field: Any) -> Any:
     """Return a copy of a record field with its default moved to the private key and its type prepared."""
-    return {**_with_default(field), "type": prepared(field.get("type"))} if isinstance(field, dict) else field
+    return {**_move_default(field), "type": prepared(field.get("type"))} if isinstance(field, dict) else field
 
 
-def _with_default(schema: Content) -> Content:
+def _move_default(schema: Content) -> Content:
     """Return a copy of a schema node with its default under the private key and without its logical type."""
-    made = {name: part for name, part in schema.items() if name not in _REPLACED}
-    return made | ({DEFAULT: schema["default"]} if "default" in schema else {})
+    result = {name: part for name, part in schema.items() if name not in _REPLACED_KEYS}
+    return result | ({DEFAULT: schema["default"]} if "default" in schema else {})
 
 
-def _is_valid(kind: str, logical: str, schema: Content) -> bool:
+def _is_valid_logical_type(kind: str, logical: str, schema: Content) -> bool:
     """Return whether a logical type is supported for the underlying type and has valid attributes."""
     if (kind, logical) not in LOGICAL_TYPES:
         return False
     if logical == "decimal":
-        return _is_decimal(kind, schema)
+        return _is_valid_decimal(kind, schema)
     return kind != "fixed" or schema.get("size") == (_UUID_BYTES if logical == "uuid" else _DURATION_BYTES)
 
 
-def _is_decimal(kind: str, schema: Content) -> bool:
+def _is_valid_decimal(kind: str, schema: Content) -> bool:
     """Return whether the precision and scale of a decimal are valid for its underlying type."""
     precision, scale = schema.get("precision"), schema.get("scale", 0)
     if type(precision) is not int or type(scale) is not int or not 0 <= scale <= precision:
@@ -119,7 +119,7 @@ def _read_decimal(data: bytes, schema: Content) -> object:
     A number that is too long to format is returned as bytes.
     """
     scale = schema.get("scale", 0)
-    if max(scale, len(data) * 5 // 2) > _MOST_DIGITS:
+    if max(scale, len(data) * 5 // 2) > _MAX_DIGITS:
         return data
     unscaled = int.from_bytes(data, "big", signed=True)
     digits = str(abs(unscaled)).rjust(scale + 1, "0")
@@ -127,12 +127,12 @@ def _read_decimal(data: bytes, schema: Content) -> object:
     return f"-{text}" if unscaled < 0 else text
 
 
-def _digits(written: object) -> tuple[int, str, int]:
+def _split_decimal(value: object) -> tuple[int, str, int]:
     """Return the sign, digits and exponent of a finite decimal number. Raises ValueError for any other value."""
-    if isinstance(written, bool) or not isinstance(written, str | int | float):
+    if isinstance(value, bool) or not isinstance(value, str | int | float):
         raise ValueError
     try:
-        number = Decimal(str(written))
+        number = Decimal(str(value))
     except InvalidOperation:
         raise ValueError from None
     sign, digits, exponent = number.as_tuple()
@@ -141,9 +141,9 @@ def _digits(written: object) -> tuple[int, str, int]:
     return -1 if sign else 1, "".join(map(str, digits)).lstrip("0"), exponent
 
 
-def _write_decimal(written: object, schema: Content) -> bytes:
+def _write_decimal(value: object, schema: Content) -> bytes:
     """Encode a number as an Avro decimal. Raises ValueError if it exceeds the precision or scale."""
-    sign, text, exponent = _digits(written)
+    sign, text, exponent = _split_decimal(value)
     shift = exponent + schema.get("scale", 0)
     if text and shift < 0:
         if text[shift:].strip("0"):
@@ -166,15 +166,15 @@ def _read_big_decimal(data: bytes, _: Content) -> object:
         scale, end = uvarint(data, start + doubled // 2)
     except (IndexError, ValueError):
         return data
-    if not doubled or doubled % 2 or end != len(data) or len(data) * 5 // 2 > _MOST_DIGITS:
+    if not doubled or doubled % 2 or end != len(data) or len(data) * 5 // 2 > _MAX_DIGITS:
         return data
     unscaled = int.from_bytes(data[start : start + doubled // 2], "big", signed=True)
     return str(Decimal(f"{unscaled}E{-(scale >> 1 ^ -(scale & 1))}"))
 
 
-def _write_big_decimal(written: object, _: Content) -> bytes:
+def _write_big_decimal(value: object, _: Content) -> bytes:
     """Encode a number as an Avro big-decimal."""
-    sign, text, exponent = _digits(written)
+    sign, text, exponent = _split_decimal(value)
     if abs(exponent) >= 1 << 31:
         raise ValueError
     unscaled, scale = sign * int(text or 0), -exponent
@@ -185,14 +185,14 @@ def _write_big_decimal(written: object, _: Content) -> bytes:
 def _read_duration(data: bytes, _: Content) -> object:
     """Decode an Avro duration to a dict of months, days and milliseconds."""
     parts = (int.from_bytes(data[start : start + 4], "little") for start in (0, 4, 8))
-    return dict(zip(_PARTS, parts, strict=True))
+    return dict(zip(_DURATION_FIELDS, parts, strict=True))
 
 
-def _write_duration(written: object, _: Content) -> bytes:
+def _write_duration(value: object, _: Content) -> bytes:
     """Encode a dict of months, days and milliseconds as an Avro duration."""
-    if not isinstance(written, dict) or written.keys() != set(_PARTS):
+    if not isinstance(value, dict) or value.keys() != set(_DURATION_FIELDS):
         raise ValueError
-    parts = [written[name] for name in _PARTS]
+    parts = [value[name] for name in _DURATION_FIELDS]
     if not all(type(part) is int and 0 <= part < 1 << 32 for part in parts):
         raise ValueError
     return b"".join(part.to_bytes(4, "little") for part in parts)
@@ -206,7 +206,7 @@ def _read_date(days: int, _: Content) -> object:
         return days
 
 
-def _moment(unit: timedelta | None, *, is_local: bool) -> LogicalType:
+def _timestamp_type(unit: timedelta | None, *, is_local: bool) -> LogicalType:
     """Create the logical type for timestamps in `unit`, where None means nanoseconds.
 
     Input without a time zone is taken as UTC. Local timestamps must not have a time zone.
@@ -217,52 +217,52 @@ def _moment(unit: timedelta | None, *, is_local: bool) -> LogicalType:
         if unit is None:  # Show all nine digits. Nanoseconds in a long always fit Python's datetime range.
             microseconds, rest = divmod(count, 1_000)
             text = (epoch + microseconds * _MICROSECOND).isoformat(" ", "microseconds")
-            return f"{text[:_TO_MICROSECONDS]}{rest:03}{text[_TO_MICROSECONDS:]}"
+            return f"{text[:_MICROSECONDS_END]}{rest:03}{text[_MICROSECONDS_END:]}"
         try:
             return str(epoch + count * unit)
         except OverflowError:
             return count
 
-    def write(written: str, _: Content) -> int:
-        moment = datetime.fromisoformat(written)
-        if is_local and moment.tzinfo is not None:
+    def write(value: str, _: Content) -> int:
+        parsed = datetime.fromisoformat(value)
+        if is_local and parsed.tzinfo is not None:
             raise ValueError
-        rest = _beyond_microseconds(written, 0 if unit else 3)
-        count = _whole(moment.replace(tzinfo=moment.tzinfo or UTC) - _EPOCH, unit or _MICROSECOND)
+        rest = _parse_sub_microseconds(value, 0 if unit else 3)
+        count = _divide_exactly(parsed.replace(tzinfo=parsed.tzinfo or UTC) - _EPOCH, unit or _MICROSECOND)
         return count if unit else 1_000 * count + rest
 
     return LogicalType(read, write, "2026-01-31T12:00:00.250" + ("" if is_local else "Z"))
 
 
-def _time(unit: timedelta) -> LogicalType:
+def _time_of_day_type(unit: timedelta) -> LogicalType:
     """Create the logical type for a time of day in `unit`."""
 
     def read(count: int, _: Content) -> object:
         return str((_EPOCH + count * unit).time()) if 0 <= count < _DAY // unit else count
 
-    def write(written: str, _: Content) -> int:
-        moment = time.fromisoformat(written)
-        if moment.tzinfo is not None:
+    def write(value: str, _: Content) -> int:
+        parsed = time.fromisoformat(value)
+        if parsed.tzinfo is not None:
             raise ValueError
-        _beyond_microseconds(written, 0)
-        return _whole(datetime.combine(_EPOCH.date(), moment, UTC) - _EPOCH, unit)
+        _parse_sub_microseconds(value, 0)
+        return _divide_exactly(datetime.combine(_EPOCH.date(), parsed, UTC) - _EPOCH, unit)
 
     return LogicalType(read, write, "12:00:00.250")
 
 
-def _beyond_microseconds(written: str, places: int) -> int:
+def _parse_sub_microseconds(value: str, places: int) -> int:
     """Return the `places` fractional digits that follow the microseconds, as an integer.
 
     Raises ValueError if any later digit is not zero.
     """
-    found = _MORE_DIGITS.search(written)
+    found = _SUB_MICROSECOND_DIGITS.search(value)
     digits = "" if found is None else found[1]
     if digits[places:].strip("0"):
         raise ValueError
     return int(digits[:places].ljust(places, "0") or 0)
 
 
-def _whole(span: timedelta, unit: timedelta) -> int:
+def _divide_exactly(span: timedelta, unit: timedelta) -> int:
     """Return the number of units in `span`. Raises ValueError if there is a remainder."""
     count, rest = divmod(span, unit)
     if rest:
@@ -270,7 +270,7 @@ def _whole(span: timedelta, unit: timedelta) -> int:
     return count
 
 
-def _shortest(number: float, _: Content) -> float:
+def _shortest_float(number: float, _: Content) -> float:
     """Round a 32-bit float to the fewest digits that identify it, such as 20.49, as Java prints it."""
     for digits in range(6, 10):
         short = float(f"{number:.{digits}g}")
@@ -298,14 +298,14 @@ LOGICAL_TYPES: Final[dict[tuple[str, str], LogicalType]] = {
     ("int", "date"): LogicalType(
         _read_date, lambda text, _: date.fromisoformat(text).toordinal() - _EPOCH_DAY, "2026-01-31"
     ),
-    ("int", "time-millis"): _time(_MILLISECOND),
-    ("long", "time-micros"): _time(_MICROSECOND),
-    ("long", "timestamp-millis"): _moment(_MILLISECOND, is_local=False),
-    ("long", "timestamp-micros"): _moment(_MICROSECOND, is_local=False),
-    ("long", "timestamp-nanos"): _moment(None, is_local=False),
-    ("long", "local-timestamp-millis"): _moment(_MILLISECOND, is_local=True),
-    ("long", "local-timestamp-micros"): _moment(_MICROSECOND, is_local=True),
-    ("long", "local-timestamp-nanos"): _moment(None, is_local=True),
+    ("int", "time-millis"): _time_of_day_type(_MILLISECOND),
+    ("long", "time-micros"): _time_of_day_type(_MICROSECOND),
+    ("long", "timestamp-millis"): _timestamp_type(_MILLISECOND, is_local=False),
+    ("long", "timestamp-micros"): _timestamp_type(_MICROSECOND, is_local=False),
+    ("long", "timestamp-nanos"): _timestamp_type(None, is_local=False),
+    ("long", "local-timestamp-millis"): _timestamp_type(_MILLISECOND, is_local=True),
+    ("long", "local-timestamp-micros"): _timestamp_type(_MICROSECOND, is_local=True),
+    ("long", "local-timestamp-nanos"): _timestamp_type(None, is_local=True),
 }
 """The supported logical types, keyed by underlying and logical type name.
 
@@ -319,7 +319,7 @@ def logical_type(node: Content) -> LogicalType | None:
 
 
 READERS: Final[dict[str, Read]] = {
-    f"float-{FLOAT}": _shortest,
-    **{f"{kind}-{OURS}{logical}": each.read for (kind, logical), each in LOGICAL_TYPES.items()},
+    f"float-{FLOAT}": _shortest_float,
+    **{f"{kind}-{OURS}{logical}": codec.read for (kind, logical), codec in LOGICAL_TYPES.items()},
 }
 """The logical type readers, keyed by the names that fastavro looks up."""

@@ -24,7 +24,7 @@ _MODULES: Final = {
     "AVRO": (TextForm.AVRO, "ktui.adapters.records.decoding.avro"),
     PROTOBUF: (TextForm.PROTOBUF, "ktui.adapters.records.decoding.protobuf"),
 }
-_MISSING: Final = "needs kafka-ktui[registry]"
+_MISSING_EXTRA: Final = "needs kafka-ktui[registry]"
 
 
 class Decoder:
@@ -56,21 +56,21 @@ class Decoder:
         """
         if data is None:
             return NULL
-        written = self._written(data, topic, part, headers)
+        reference = self._find_schema(data, topic, part, headers)
         if not self.is_masked(topic, part, headers):
-            return self._unmasked(data, written, most)
+            return self._decode_unmasked(data, reference, most)
         if len(data) > LARGEST:
             note = "too large to mask individual fields"
             return Reading(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
-        return self._masks.applied(self._unmasked(data, written), topic, part, headers)
+        return self._masks.applied(self._decode_unmasked(data, reference), topic, part, headers)
 
     def part_of(self, record: Record, part: RecordPart, most: int | None = None) -> Reading:
         """Decode and mask the key or value of a record, including records of Kafka's internal topics."""
-        own = read_own(record, part)
-        if own is None:
+        internal = read_own(record, part)
+        if internal is None:
             data = record.key if part is RecordPart.KEY else record.value
             return self.read(data, record.topic, part, most, record.headers)
-        return self._masks.applied(own, record.topic, part)
+        return self._masks.applied(internal, record.topic, part)
 
     def is_decoded(self, record: Record, part: RecordPart) -> bool:
         """Return whether the key or value has a schema or is in a known internal Kafka format."""
@@ -84,14 +84,14 @@ class Decoder:
         configured.
         """
         data = record.key if part is RecordPart.KEY else record.value
-        return None if data is None else self._written(data, record.topic, part, record.headers)
+        return None if data is None else self._find_schema(data, record.topic, part, record.headers)
 
     def schema_of(self, record: Record, part: RecordPart) -> SchemaId | None:
         """Return the registry ID of the schema of the key or value, or None if it uses no registry schema."""
-        written = self.written_by(record, part)
-        if written is None or isinstance(written.schema, SchemaFile):
+        reference = self.written_by(record, part)
+        if reference is None or isinstance(reference.schema, SchemaFile):
             return None
-        return written.schema.number if isinstance(written.schema, IdFor) else written.schema
+        return reference.schema.number if isinstance(reference.schema, IdFor) else reference.schema
 
     def is_plain(self, topic: str, headers: Headers = ()) -> bool:
         """Return whether values of the topic are neither schema-decoded nor masked.
@@ -114,52 +114,56 @@ class Decoder:
         self, data: bytes, part: RecordPart = RecordPart.VALUE, headers: Headers = (), topic: str = ""
     ) -> bool:
         """Return whether a schema file, a header or an ID prefix identifies a schema for the data."""
-        return self._written(data, topic, part, headers) is not None
+        return self._find_schema(data, topic, part, headers) is not None
 
     async def prepare(self, records: Iterable[Record]) -> None:
         """Wait until every schema that these records use has loaded or failed to load."""
         if self._registry is None:
             return
         parts = (
-            self._written(data, record.topic, part, record.headers)
+            self._find_schema(data, record.topic, part, record.headers)
             for record in records
             for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value))
             if data is not None
         )
-        await self._registry.ready({written.schema for written in parts if written is not None})
+        await self._registry.ready({reference.schema for reference in parts if reference is not None})
 
-    def _written(self, data: bytes, topic: str, part: RecordPart, headers: Headers) -> WrittenSchema | None:
+    def _find_schema(
+        self, data: bytes, topic: str, part: RecordPart, headers: Headers
+    ) -> WrittenSchema | None:
         """Return the reference to the data's schema, or None if it has none or no schemas are configured."""
         return None if self._registry is None else found_by(self._registry, data, topic, part, headers)
 
-    def _unmasked(self, data: bytes, written: WrittenSchema | None, most: int | None = None) -> Reading:
+    def _decode_unmasked(
+        self, data: bytes, reference: WrittenSchema | None, most: int | None = None
+    ) -> Reading:
         """Decode data without masking it, falling back to plain text with a note if the schema cannot be used."""
-        if written is None or self._registry is None:
-            return _beginning(data, most)
-        found = self._registry.get(written.schema, self.on_change)
+        if reference is None or self._registry is None:
+            return _read_prefix(data, most)
+        found = self._registry.get(reference.schema, self.on_change)
         if isinstance(found, NoSchema):
-            return _noted(data, found.reason, most)
+            return _read_with_note(data, found.reason, most)
         if len(data) > LARGEST:
-            return _noted(data, f"too large to decode with schema {written.schema}", most)
-        reader = self._reader_of(found)
+            return _read_with_note(data, f"too large to decode with schema {reference.schema}", most)
+        reader = self._get_reader(found)
         if isinstance(reader, str):
-            return _noted(data, f"schema {written.schema}: {reader}")
+            return _read_with_note(data, f"schema {reference.schema}: {reader}")
         form, read = reader
-        complaints = []
-        for content in _contents(data, written, found.kind):
+        errors = []
+        for content in _candidate_payloads(data, reference, found.kind):
             try:
                 return Reading(
                     read(content),
                     form,
-                    schema=f"schema {written.schema}",
+                    schema=f"schema {reference.schema}",
                     type_name=read.type_of(content),
                     fingerprint=read.fingerprint,
                 )
-            except _failures(form) as error:
-                complaints.append(_short(error))
-        return _noted(data, f"cannot decode with schema {written.schema}: {complaints[0]}")
+            except _decode_errors(form) as error:
+                errors.append(_summarize_error(error))
+        return _read_with_note(data, f"cannot decode with schema {reference.schema}: {errors[0]}")
 
-    def _reader_of(self, schema: Schema) -> tuple[TextForm, SchemaReader] | str:
+    def _get_reader(self, schema: Schema) -> tuple[TextForm, SchemaReader] | str:
         """Return the cached format and reader for a schema, or a short error message if it is unusable."""
         reader = self._readers.get(schema)
         if reader is None:
@@ -167,47 +171,47 @@ class Decoder:
         return reader
 
 
-def _contents(data: bytes, written: WrittenSchema, kind: str) -> Iterator[bytes]:
+def _candidate_payloads(data: bytes, reference: WrittenSchema, kind: str) -> Iterator[bytes]:
     """Yield the payloads to try decoding.
 
     With a schema file, the data may or may not start with a schema ID, so both forms are candidates.
     """
-    content = data[written.start :]
-    yield written.message_path + content if kind == PROTOBUF else content
-    if isinstance(written.schema, SchemaFile) and schema_id(data) is not None:
+    content = data[reference.start :]
+    yield reference.message_path + content if kind == PROTOBUF else content
+    if isinstance(reference.schema, SchemaFile) and schema_id(data) is not None:
         yield data[PREFIX:]
 
 
 def _make_reader(schema: Schema) -> tuple[TextForm, SchemaReader] | str:
     """Create the format and reader for a schema, or return a short error message if it is unusable."""
     if schema.kind == JSON:
-        return TextForm.JSON_SCHEMA, SchemaReader(_json)
+        return TextForm.JSON_SCHEMA, SchemaReader(_read_json)
     if schema.kind not in _MODULES:
         return f"unsupported schema type {schema.kind}"
     form, name = _MODULES[schema.kind]
     try:
         module = importlib.import_module(name)
     except ImportError:
-        return f"{form} {_MISSING}"
+        return f"{form} {_MISSING_EXTRA}"
     try:
         return form, module.reader_of(schema)
     except module.FAILURES as error:
-        return _short(error)
+        return _summarize_error(error)
 
 
-def _json(payload: bytes) -> str:
+def _read_json(payload: bytes) -> str:
     """Return a payload as text after validating it as JSON. Raises ValueError if it is invalid."""
     text = payload.decode()
-    json.loads(text, parse_constant=_no_constant)
+    json.loads(text, parse_constant=_reject_constant)
     return text
 
 
-def _no_constant(name: str) -> NoReturn:
+def _reject_constant(name: str) -> NoReturn:
     """Raise ValueError for `NaN` and `Infinity`, which Python's JSON parser would accept."""
     raise ValueError(f"{name} is not valid JSON")
 
 
-def _failures(form: TextForm) -> tuple[type[BaseException], ...]:
+def _decode_errors(form: TextForm) -> tuple[type[BaseException], ...]:
     """Return the exception types that the reader for this format raises for bad data."""
     for known, name in _MODULES.values():
         if known is form:
@@ -216,22 +220,22 @@ def _failures(form: TextForm) -> tuple[type[BaseException], ...]:
     return (ValueError, RecursionError)
 
 
-def _beginning(data: bytes, most: int | None) -> Reading:
+def _read_prefix(data: bytes, limit: int | None) -> Reading:
     """Decode data without a schema, truncated to `most` characters if a limit is given."""
     return (
         read_plain(data)
-        if most is None or len(data) <= most
-        else Reading(start_of(data, most), TextForm.TEXT)
+        if limit is None or len(data) <= limit
+        else Reading(start_of(data, limit), TextForm.TEXT)
     )
 
 
-def _noted(data: bytes, note: str, most: int | None = None) -> Reading:
+def _read_with_note(data: bytes, note: str, most: int | None = None) -> Reading:
     """Decode data without a schema and attach a note that explains why."""
-    plain = _beginning(data, most)
+    plain = _read_prefix(data, most)
     return Reading(plain.text, plain.form, note)
 
 
-def _short(error: BaseException) -> str:
+def _summarize_error(error: BaseException) -> str:
     """Return the first line of an error message, truncated to 80 characters."""
     text = str(error).partition("\n")[0] or type(error).__name__
     return text if len(text) <= 80 else text[:79] + "…"

@@ -47,7 +47,7 @@ def read_key(topic: str, key: bytes) -> KeyFields | None:
     with decoding(kind.name):
         wire = WireReader(key, is_flexible=False)
         number = wire.int16()
-        fields = _struct(wire, kind.key, 0)
+        fields = _read_struct(wire, kind.key, 0)
         wire.end()
     return KeyFields(number, kind, fields)
 
@@ -60,7 +60,7 @@ def read_value(kind: RecordKind, value: bytes) -> Fields:
     with decoding(kind.name):
         version = int.from_bytes(value[:2], "big", signed=True)
         wire = WireReader(value, is_flexible=version >= kind.flexible_from, position=2)
-        fields = _struct(wire, kind.value, version)
+        fields = _read_struct(wire, kind.value, version)
         wire.end()
     return fields
 
@@ -75,30 +75,30 @@ def read_embedded(name: str, data: bytes | None) -> Any:
     wire = WireReader(data, is_flexible=False, position=2)
     try:
         with decoding(name):
-            return _struct(wire, EMBEDDED[name], 0)["topics"]
+            return _read_struct(wire, EMBEDDED[name], 0)["topics"]
     except ProtocolError:
         return data
 
 
-def _struct(wire: WireReader, shapes: Mapping[str, Shape], version: int) -> Fields:
+def _read_struct(wire: WireReader, shapes: Mapping[str, Shape], version: int) -> Fields:
     """Read the fields of a struct that exist in this version, including its tagged fields."""
-    found: Fields = {}
+    values: Fields = {}
     tagged: dict[int, tuple[str, Shape]] = {}
     for name, shape in shapes.items():
         if isinstance(shape, Tagged):
             tagged[shape.tag] = (name, shape.shape)
         elif not isinstance(shape, SinceVersion):
-            found[name] = _read(wire, shape, version)
+            values[name] = _read_field(wire, shape, version)
         elif shape.first <= version <= shape.last:
-            found[name] = _read(wire, shape.shape, version)
+            values[name] = _read_field(wire, shape.shape, version)
     if wire.is_flexible:
-        found |= _tagged(wire, tagged, version)
-    return found
+        values |= _read_tagged_fields(wire, tagged, version)
+    return values
 
 
-def _tagged(wire: WireReader, known: Mapping[int, tuple[str, Shape]], version: int) -> Fields:
+def _read_tagged_fields(wire: WireReader, known: Mapping[int, tuple[str, Shape]], version: int) -> Fields:
     """Read the tagged fields of a struct, skipping unknown tags."""
-    found: Fields = {}
+    values: Fields = {}
     count, wire.position = uvarint(wire.data, wire.position)
     for _ in range(count):
         tag, wire.position = uvarint(wire.data, wire.position)
@@ -106,23 +106,23 @@ def _tagged(wire: WireReader, known: Mapping[int, tuple[str, Shape]], version: i
         content = WireReader(wire.take(size), is_flexible=True)
         if tag in known:
             name, shape = known[tag]
-            found[name] = _read(content, shape, version)
-    return found
+            values[name] = _read_field(content, shape, version)
+    return values
 
 
-def _read(wire: WireReader, shape: Shape, version: int) -> Any:
+def _read_field(wire: WireReader, shape: Shape, version: int) -> Any:
     """Read one value of the given shape from the wire."""
     if isinstance(shape, str):
-        return _primitive(wire, shape)
+        return _read_primitive(wire, shape)
     if isinstance(shape, list):
-        return [_read(wire, shape[0], version) for _ in range(wire.array_length(item_bytes=1))]
+        return [_read_field(wire, shape[0], version) for _ in range(wire.array_length(item_bytes=1))]
     if isinstance(shape, Nullable):
-        return _struct(wire, shape.shape, version) if wire.take(1) == b"\x01" else None
+        return _read_struct(wire, shape.shape, version) if wire.take(1) == b"\x01" else None
     assert isinstance(shape, Mapping)
-    return _struct(wire, shape, version)
+    return _read_struct(wire, shape, version)
 
 
-def _primitive(wire: WireReader, name: str) -> Any:
+def _read_primitive(wire: WireReader, name: str) -> Any:
     """Read an integer, string, UUID or byte array, selected by its Kafka type name."""
     if name in _INTEGERS:
         return int.from_bytes(wire.take(_INTEGERS[name]), "big", signed=name != "uint16")

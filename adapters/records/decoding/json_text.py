@@ -9,10 +9,10 @@ from typing import Final
 
 LARGEST: Final = 256 << 10
 """The maximum length of text that is formatted as JSON. Longer text would block the caller."""
-_DEEPEST: Final = 200
+_MAX_INDENT_DEPTH: Final = 200
 _INDENT: Final = "  "
 _TOKEN: Final = re.compile(r'"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s{}\[\],:"]+')
-_PAIRS: Final = {"{": "}", "[": "]"}
+_BRACKETS: Final = {"{": "}", "[": "]"}
 
 
 def is_json(text: str) -> bool:
@@ -20,7 +20,7 @@ def is_json(text: str) -> bool:
 
     JSON scalars do not count, because they are already readable.
     """
-    if text.lstrip(" \t\r\n")[:1] not in _PAIRS or len(text) > LARGEST:
+    if text.lstrip(" \t\r\n")[:1] not in _BRACKETS or len(text) > LARGEST:
         return False
     try:
         json.loads(text)
@@ -37,14 +37,14 @@ def laid_out(text: str) -> list[str]:
     """
     lines: list[str] = []
     current, depth = "", 0
-    for token, following in _with_next(_TOKEN.findall(text)):
-        if token in _PAIRS:
-            if following == _PAIRS[token]:
+    for token, following in _pair_with_next(_TOKEN.findall(text)):
+        if token in _BRACKETS:
+            if following == _BRACKETS[token]:
                 current += token
                 continue
             lines.append(current + token)
             depth += 1
-            current = _margin(depth)
+            current = _indentation(depth)
         elif token in ("}", "]"):
             if current.endswith(("{", "[")) and current.strip():
                 current += token
@@ -52,10 +52,10 @@ def laid_out(text: str) -> list[str]:
             depth -= 1
             if current.strip():
                 lines.append(current)
-            current = _margin(depth) + token
+            current = _indentation(depth) + token
         elif token == ",":
             lines.append(current + token)
-            current = _margin(depth)
+            current = _indentation(depth)
         else:
             current += ": " if token == ":" else token
     return [*lines, current]
@@ -63,15 +63,15 @@ def laid_out(text: str) -> list[str]:
 
 def on_one_line(text: str, *, has_blanks: bool) -> str:
     """Format JSON on one line, with a space after each comma and colon if `has_blanks` is set."""
-    blank = " " * has_blanks
-    return "".join(token + blank if token in (",", ":") else token for token in _TOKEN.findall(text))
+    space = " " * has_blanks
+    return "".join(token + space if token in (",", ":") else token for token in _TOKEN.findall(text))
 
 
-def _with_next(tokens: list[str]) -> Iterator[tuple[str, str]]:
+def _pair_with_next(tokens: list[str]) -> Iterator[tuple[str, str]]:
     """Pair each token with the token after it, and the last token with an empty string."""
     return zip(tokens, [*tokens[1:], ""], strict=True)
 
 
-def _margin(depth: int) -> str:
+def _indentation(depth: int) -> str:
     """Return the leading spaces for a nesting depth, up to the maximum depth."""
-    return _INDENT * min(depth, _DEEPEST)
+    return _INDENT * min(depth, _MAX_INDENT_DEPTH)

@@ -21,15 +21,15 @@ class JsonValues:
     """
 
     def __init__(self, registry: SchemaRegistry, tell: Callable[[str], object], topic: str = "") -> None:
-        self._decoder = _Decoded(registry, topic)
-        self._tell = tell
+        self._decoder = _NonBlockingDecoder(registry, topic)
+        self._report = tell
 
     def __call__(self, value: bytes | None, headers: Headers = ()) -> object:
         reading = self._decoder.reading(value, RecordPart.VALUE, headers)
         if reading is None:
             return json_of(value)
         if not reading.is_by_schema:
-            self._tell(
+            self._report(
                 f"Some values could not be decoded, so field conditions do not match them: {reading.note}."
             )
             return ABSENT
@@ -47,15 +47,17 @@ class KeyTexts:
     _PART = RecordPart.KEY
 
     def __init__(self, registry: SchemaRegistry, tell: Callable[[str], object], topic: str = "") -> None:
-        self._decoder = _Decoded(registry, topic)
-        self._tell = tell
+        self._decoder = _NonBlockingDecoder(registry, topic)
+        self._report = tell
 
     def __call__(self, key: bytes | None, headers: Headers = ()) -> str | None:
         reading = self._decoder.reading(key, self._PART, headers)
         if reading is None:
             return None
         if not reading.is_by_schema:
-            self._tell(f"Some {self._PART}s could not be decoded and are compared as bytes: {reading.note}.")
+            self._report(
+                f"Some {self._PART}s could not be decoded and are compared as bytes: {reading.note}."
+            )
             return None
         return key_text(reading)
 
@@ -79,7 +81,7 @@ def key_text(reading: Reading) -> str:
     return text
 
 
-class _Decoded:
+class _NonBlockingDecoder:
     """A decoder for one topic that requests missing schemas without waiting for them."""
 
     def __init__(self, registry: SchemaRegistry, topic: str) -> None:
@@ -89,10 +91,10 @@ class _Decoded:
 
     def reading(self, data: bytes | None, part: RecordPart, headers: Headers) -> Reading | None:
         """Decode a key or value, or return None if it has no schema. Raises `NotYet` while the schema is loading."""
-        written = None if data is None else found_by(self._registry, data, self._topic, part, headers)
-        if written is None:
+        reference = None if data is None else found_by(self._registry, data, self._topic, part, headers)
+        if reference is None:
             return None
-        found = self._registry.get(written.schema, lambda: None)
+        found = self._registry.get(reference.schema, lambda: None)
         if isinstance(found, NoSchema) and found.again_at is None:
-            raise NotYet(partial(self._registry.ready, (written.schema,)))
+            raise NotYet(partial(self._registry.ready, (reference.schema,)))
         return self._decoder.read(data, self._topic, part, headers=headers)

@@ -37,23 +37,25 @@ def read_own(record: Record, part: RecordPart) -> Reading | None:
     if record.topic not in OWN_TOPICS or record.key is None or data is None or record.cut:
         return None
     try:
-        told = read_key(record.topic, record.key)
-        if told is None:
+        key = read_key(record.topic, record.key)
+        if key is None:
             return None
-        kind = told.kind
+        kind = key.kind
         fields = (
-            {**told.fields, "type": kind.name} if part is RecordPart.KEY else _named(read_value(kind, data))
+            {**key.fields, "type": kind.name}
+            if part is RecordPart.KEY
+            else _expand_fields(read_value(kind, data))
         )
     except ProtocolError:
         return None
     return Reading(
-        json.dumps(fields, ensure_ascii=False, default=_plain, separators=(",", ":")),
+        json.dumps(fields, ensure_ascii=False, default=_json_default, separators=(",", ":")),
         TextForm.KAFKA,
         schema=kind.name,
     )
 
 
-def _named(fields: Fields) -> Fields:
+def _expand_fields(fields: Fields) -> Fields:
     """Decode the subscriptions and assignments of classic group members, and name the transaction state."""
     if fields.get("protocolType") == "consumer":
         for member in fields["members"]:
@@ -62,7 +64,7 @@ def _named(fields: Fields) -> Fields:
     return fields | {_STATUS: _STATUSES[status]} if 0 <= status < len(_STATUSES) else fields
 
 
-def _plain(value: Any) -> str:
+def _json_default(value: Any) -> str:
     """Encode a UUID or bytes as base64 for JSON output. UUIDs use Kafka's unpadded URL-safe form."""
     if isinstance(value, UUID):
         return urlsafe_b64encode(value.bytes).rstrip(b"=").decode("ascii")

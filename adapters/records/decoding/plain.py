@@ -13,7 +13,7 @@ from ktui.adapters.records.decoding.json_text import is_json
 
 _NUMBERS: Final = {TextForm.INT32: ">i", TextForm.INT64: ">q", TextForm.FLOAT32: ">f", TextForm.FLOAT64: ">d"}
 _HEX_WIDTH: Final = 16
-_NO_TEXT: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
+_CONTROL_CHARACTERS: Final = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]")
 
 
 def text_of(data: bytes) -> str:
@@ -87,11 +87,11 @@ def hex_lines(data: bytes) -> list[str]:
     for start in range(0, len(data), _HEX_WIDTH):
         row = data[start : start + _HEX_WIDTH]
         left, right = row[:8].hex(" "), row[8:].hex(" ")
-        shown = "".join(chr(byte) if 0x20 <= byte < 0x7F else "." for byte in row)
-        lines.append(f"{start:08x}  {left:<23}  {right:<23}  {shown}")
+        printable = "".join(chr(byte) if 0x20 <= byte < 0x7F else "." for byte in row)
+        lines.append(f"{start:08x}  {left:<23}  {right:<23}  {printable}")
     return lines
 
 
 def _is_binary(text: str) -> bool:
     """Return whether text contains control characters that indicate binary data."""
-    return _NO_TEXT.search(text) is not None
+    return _CONTROL_CHARACTERS.search(text) is not None

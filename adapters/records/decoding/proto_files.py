@@ -16,8 +16,8 @@ from ktui.adapters.records.decoding.proto_text import descriptor_of
 from ktui.adapters.records.decoding.protobuf import FAILURES, WELL_KNOWN, file_of, message_in
 from ktui.adapters.records.decoding.registry_client import PROTOBUF, Reference, Schema
 
-_LARGEST: Final = 16 << 20
-_MISSED: Final = re.compile(r"resolve name '([^']+)'")
+_MAX_FILE_BYTES: Final = 16 << 20
+_UNRESOLVED_NAME: Final = re.compile(r"resolve name '([^']+)'")
 Parts = tuple[str, tuple[Reference, ...]]
 """The text and the references of a schema."""
 
@@ -26,17 +26,17 @@ def of_text(path: Path, name: str | None) -> Parts:
     """Load a `.proto` file and its imports. Raises ConfigError if it is invalid or lacks the message `name`."""
     text = read_text(path)
     missing: dict[str, None] = {}
-    made, references = _with_imports(text, path, {}, missing)
-    problem = _problem(made, references, name)
+    serialized, references = _parse_with_imports(text, path, {}, missing)
+    problem = _validation_error(serialized, references, name)
     if problem is not None:
         # Imports used only for options are not needed, so missing imports are reported only on failure.
-        lost = (
+        hint = (
             f"; cannot find {', '.join(missing)} in the same directory or a parent directory"
             if missing
             else ""
         )
-        raise ConfigError(f"{path}: {_in_words(problem, text)}{lost}")
-    return made, references
+        raise ConfigError(f"{path}: {_format_error(problem, text)}{hint}")
+    return serialized, references
 
 
 def of_descriptors(path: Path, name: str | None) -> Parts:
@@ -45,55 +45,57 @@ def of_descriptors(path: Path, name: str | None) -> Parts:
     Falls back to the last file, because protoc writes imports first. Raises ConfigError if the set is unusable.
     """
     try:
-        files = descriptor_pb2.FileDescriptorSet.FromString(read_data(path, largest=_LARGEST)).file
+        files = descriptor_pb2.FileDescriptorSet.FromString(read_data(path, largest=_MAX_FILE_BYTES)).file
     except message.DecodeError:
         files = ()
     if not files or not all(file.name for file in files):
         raise ConfigError(f"{path} is not an .avsc, .json or .proto file, or a Protobuf descriptor set")
-    main = next((file for file in files if name is not None and name in _names(file)), files[-1])
+    main = next((file for file in files if name is not None and name in _message_names(file)), files[-1])
     needed = set(main.dependency)
     for file in reversed(files):
         if file.name in needed:
             needed.update(file.dependency)
-    references = tuple(Reference(file.name, _schema(file)) for file in files if file.name in needed)
-    text = _schema(main).text
-    problem = _problem(text, references, name)
+    references = tuple(
+        Reference(file.name, _descriptor_to_schema(file)) for file in files if file.name in needed
+    )
+    text = _descriptor_to_schema(main).text
+    problem = _validation_error(text, references, name)
     if problem is not None:
         missing = sorted(needed - {file.name for file in files} - WELL_KNOWN)
         advice = f"; run protoc with --include_imports to include {', '.join(missing)}" if missing else ""
-        raise ConfigError(f"{path}: {_in_words(problem)}{advice}")
+        raise ConfigError(f"{path}: {_format_error(problem)}{advice}")
     return text, references
 
 
-def _with_imports(text: str, path: Path, known: dict[str, Schema], missing: dict[str, None]) -> Parts:
+def _parse_with_imports(text: str, path: Path, known: dict[str, Schema], missing: dict[str, None]) -> Parts:
     """Parse `.proto` text and load its imports recursively, adding those that are not found to `missing`."""
     try:
-        made = descriptor_of(text)
+        descriptor = descriptor_of(text)
     except ValueError as error:
         raise ConfigError(f"{path}: {error}") from None
     references = []
-    for name in made.dependency:
+    for name in descriptor.dependency:
         if name in WELL_KNOWN:
             continue
         if name not in known:
             found = next(
-                (above / name for above in path.absolute().parents if (above / name).is_file()), None
+                (parent / name for parent in path.absolute().parents if (parent / name).is_file()), None
             )
             if found is None:
                 missing[name] = None
                 continue
             known[name] = Schema(PROTOBUF, "")  # A placeholder, in case of circular imports.
-            known[name] = Schema(PROTOBUF, *_with_imports(read_text(found), found, known, missing))
+            known[name] = Schema(PROTOBUF, *_parse_with_imports(read_text(found), found, known, missing))
         references.append(Reference(name, known[name]))
-    return _schema(made).text, tuple(references)
+    return _descriptor_to_schema(descriptor).text, tuple(references)
 
 
-def _schema(file: Any) -> Schema:
+def _descriptor_to_schema(file: Any) -> Schema:
     """Wrap a file descriptor in a Protobuf `Schema`, serialized as base64."""
     return Schema(PROTOBUF, base64.b64encode(file.SerializeToString()).decode())
 
 
-def _problem(text: str, references: tuple[Reference, ...], name: str | None) -> str | None:
+def _validation_error(text: str, references: tuple[Reference, ...], name: str | None) -> str | None:
     """Return the reason why the schema cannot decode the message `name`, or None if it can."""
     try:
         file, _ = file_of(Schema(PROTOBUF, text, references))
@@ -103,22 +105,22 @@ def _problem(text: str, references: tuple[Reference, ...], name: str | None) -> 
     return None
 
 
-def _names(file: Any) -> set[str]:
+def _message_names(file: Any) -> set[str]:
     """Return the names of all messages in a file descriptor, with and without the package."""
-    bare = set(_messages(file.message_type, ""))
+    bare = set(_walk_message_names(file.message_type, ""))
     return bare | {f"{file.package}.{name}" for name in bare}
 
 
-def _messages(messages: Any, outer: str) -> Iterator[str]:
+def _walk_message_names(messages: Any, prefix: str) -> Iterator[str]:
     """Yield the dotted names of the messages and of all messages nested in them."""
-    for one in messages:
-        yield f"{outer}{one.name}"
-        yield from _messages(one.nested_type, f"{outer}{one.name}.")
+    for descriptor in messages:
+        yield f"{prefix}{descriptor.name}"
+        yield from _walk_message_names(descriptor.nested_type, f"{prefix}{descriptor.name}.")
 
 
-def _in_words(problem: str, text: str = "") -> str:
+def _format_error(problem: str, text: str = "") -> str:
     """Reword Protobuf's error for an unresolved type and add the line number. Other errors are unchanged."""
-    name = _MISSED.search(problem)
+    name = _UNRESOLVED_NAME.search(problem)
     if name is None:
         return problem
     used = re.search(rf"(?<![\w.]){re.escape(name[1])}(?![\w.])", text)

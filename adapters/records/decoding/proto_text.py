@@ -26,7 +26,7 @@ _SCALARS: Final = {
 }
 _GROUP: Final = descriptor_pb2.FieldDescriptorProto.TYPE_GROUP
 _REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
-_MOST_NUMBER: Final = 1 << 29
+_FIELD_NUMBER_LIMIT: Final = 1 << 29
 _FEATURES: Final = "features."
 
 
@@ -35,14 +35,14 @@ def descriptor_of(text: str) -> Any:
     if len(text) > MOST_TEXT:
         raise ValueError("too long to parse")
     try:
-        file = Parser(setup_lexer=_refusing, setup_parser=_refusing).parse(
+        file = Parser(setup_lexer=_install_error_listener, setup_parser=_install_error_listener).parse(
             without_comments(text)
         )  # The parser accepts comments only in some positions.
     except RecursionError as error:
         raise ValueError("nested too deeply") from error
     except Exception as error:
         raise ValueError(f"not a valid .proto file: {str(error).partition(chr(10))[0]}") from error
-    return _file(file)
+    return _build_file(file)
 
 
 def descriptor_in(serialized: str) -> Any:
@@ -53,7 +53,7 @@ def descriptor_in(serialized: str) -> Any:
         raise ValueError("not a .proto file or a Protobuf descriptor") from None
 
 
-class _Refusing:
+class _RaisingErrorListener:
     """A parser error listener that raises ValueError. The default listener prints the error and continues."""
 
     def syntaxError(
@@ -68,164 +68,173 @@ class _Refusing:
     reportAttemptingFullContext = reportContextSensitivity = reportAmbiguity
 
 
-def _refusing(part: Any) -> None:
+def _install_error_listener(recognizer: Any) -> None:
     """Make a lexer or parser raise on syntax errors."""
-    part.removeErrorListeners()
-    part.addErrorListener(_Refusing())
+    recognizer.removeErrorListeners()
+    recognizer.addErrorListener(_RaisingErrorListener())
 
 
-def _file(file: ast.File) -> Any:
+def _build_file(file: ast.File) -> Any:
     """Build a FileDescriptorProto from the syntax tree of a `.proto` file."""
-    made = descriptor_pb2.FileDescriptorProto()
+    descriptor = descriptor_pb2.FileDescriptorProto()
     if file.edition:
-        made.syntax, made.edition = "editions", descriptor_pb2.Edition.Value(f"EDITION_{file.edition}")
+        descriptor.syntax, descriptor.edition = (
+            "editions",
+            descriptor_pb2.Edition.Value(f"EDITION_{file.edition}"),
+        )
     elif file.syntax:
-        made.syntax = file.syntax
+        descriptor.syntax = file.syntax
     for element in file.file_elements:
         match element:
             case ast.Package():
-                made.package = element.name
+                descriptor.package = element.name
             case ast.Import():
-                made.dependency.append(element.name)
+                descriptor.dependency.append(element.name)
             case ast.Message():
-                _message(made.message_type.add(), element, made.syntax)
+                _fill_message(descriptor.message_type.add(), element, descriptor.syntax)
             case ast.Enum():
-                _enum(made.enum_type.add(), element)
+                _fill_enum(descriptor.enum_type.add(), element)
             case ast.Extension():
-                _extension(made.extension, made.message_type, element, made.syntax)
+                _add_extension_fields(
+                    descriptor.extension, descriptor.message_type, element, descriptor.syntax
+                )
             case ast.Option():
-                _features(made, (element,))
-    return made
+                _apply_features(descriptor, (element,))
+    return descriptor
 
 
-def _message(made: Any, message: ast.Message | ast.Group, syntax: str) -> None:
+def _fill_message(descriptor: Any, message: ast.Message | ast.Group, syntax: str) -> None:
     """Populate a message descriptor from a parsed message or group."""
-    made.name = message.name
+    descriptor.name = message.name
     for element in message.elements:
         match element:
             case ast.Field() | ast.MapField() | ast.Group():
-                _field(made.field.add(), made.nested_type, element, syntax)
+                _fill_field(descriptor.field.add(), descriptor.nested_type, element, syntax)
             case ast.OneOf():
-                made.oneof_decl.add().name = element.name
+                descriptor.oneof_decl.add().name = element.name
                 for part in element.elements:
                     if isinstance(part, ast.Field | ast.Group):
-                        field = made.field.add()
-                        _field(field, made.nested_type, part, syntax)
-                        field.oneof_index = len(made.oneof_decl) - 1
+                        field = descriptor.field.add()
+                        _fill_field(field, descriptor.nested_type, part, syntax)
+                        field.oneof_index = len(descriptor.oneof_decl) - 1
             case ast.Message():
-                _message(made.nested_type.add(), element, syntax)
+                _fill_message(descriptor.nested_type.add(), element, syntax)
             case ast.Enum():
-                _enum(made.enum_type.add(), element)
+                _fill_enum(descriptor.enum_type.add(), element)
             case ast.Extension():
-                _extension(made.extension, made.nested_type, element, syntax)
+                _add_extension_fields(descriptor.extension, descriptor.nested_type, element, syntax)
             case ast.ExtensionRange():
-                for start, end in _ranges(element.ranges):
-                    made.extension_range.add(start=start, end=end)
+                for start, end in _parse_ranges(element.ranges):
+                    descriptor.extension_range.add(start=start, end=end)
             case ast.Option(name="map_entry"):  # Confluent's Java serializers write maps this way.
-                made.options.map_entry = _value(element.value) == "true"
+                descriptor.options.map_entry = _format_option_value(element.value) == "true"
             case ast.Option():
-                _features(made, (element,))
+                _apply_features(descriptor, (element,))
     # Message indexes count only the messages declared in the text, so map entries go last.
-    maps = {_entry_name(element) for element in message.elements if isinstance(element, ast.MapField)}
-    nested = sorted(made.nested_type, key=lambda one: one.name in maps)
-    del made.nested_type[:]
-    made.nested_type.extend(nested)
+    maps = {_map_entry_name(element) for element in message.elements if isinstance(element, ast.MapField)}
+    nested = sorted(descriptor.nested_type, key=lambda nested_type: nested_type.name in maps)
+    del descriptor.nested_type[:]
+    descriptor.nested_type.extend(nested)
     # Each proto3 optional field gets a synthetic oneof, after all declared oneofs.
-    for field in made.field:
+    for field in descriptor.field:
         if field.proto3_optional:
-            field.oneof_index = len(made.oneof_decl)
-            made.oneof_decl.add().name = f"_{field.name}"
+            field.oneof_index = len(descriptor.oneof_decl)
+            descriptor.oneof_decl.add().name = f"_{field.name}"
 
 
-def _field(made: Any, nested: Any, field: ast.Field | ast.MapField | ast.Group, syntax: str) -> None:
+def _fill_field(
+    descriptor: Any, nested: Any, field: ast.Field | ast.MapField | ast.Group, syntax: str
+) -> None:
     """Populate a field descriptor, adding a type to `nested` for a map or a group."""
-    made.number = field.number
+    descriptor.number = field.number
     match field:
         case ast.MapField():
-            made.name, made.label = field.name, _REPEATED
-            made.type_name = _map_entry(nested.add(), field)
+            descriptor.name, descriptor.label = field.name, _REPEATED
+            descriptor.type_name = _fill_map_entry(nested.add(), field)
         case ast.Group():
-            made.name, made.type, made.type_name = field.name.lower(), _GROUP, field.name
-            _label(made, field.cardinality)
-            _message(nested.add(), field, syntax)
+            descriptor.name, descriptor.type, descriptor.type_name = field.name.lower(), _GROUP, field.name
+            _set_label(descriptor, field.cardinality)
+            _fill_message(nested.add(), field, syntax)
             return
         case ast.Field():
-            made.name = field.name
-            _label(made, field.cardinality)
-            _type(made, field.type)
-            made.proto3_optional = syntax == "proto3" and field.cardinality is ast.FieldCardinality.OPTIONAL
+            descriptor.name = field.name
+            _set_label(descriptor, field.cardinality)
+            _set_type(descriptor, field.type)
+            descriptor.proto3_optional = (
+                syntax == "proto3" and field.cardinality is ast.FieldCardinality.OPTIONAL
+            )
     for option in field.options:
         if option.name == "default":
-            made.default_value = _default(made, option.value)
+            descriptor.default_value = _format_default(descriptor, option.value)
         elif option.name == "json_name":
-            made.json_name = _value(option.value)
-    _features(made, field.options)
+            descriptor.json_name = _format_option_value(option.value)
+    _apply_features(descriptor, field.options)
 
 
-def _label(made: Any, cardinality: ast.FieldCardinality | None) -> None:
+def _set_label(descriptor: Any, cardinality: ast.FieldCardinality | None) -> None:
     """Set the label of a field descriptor from its cardinality, which defaults to optional."""
     word = cardinality.value if cardinality is not None else "OPTIONAL"
-    made.label = descriptor_pb2.FieldDescriptorProto.Label.Value(f"LABEL_{word}")
+    descriptor.label = descriptor_pb2.FieldDescriptorProto.Label.Value(f"LABEL_{word}")
 
 
-def _type(made: Any, name: str) -> None:
+def _set_type(descriptor: Any, name: str) -> None:
     """Set the scalar type or the type name of a field descriptor.
 
     The descriptor pool later determines whether a name refers to a message or an enum.
     """
     if (scalar := _SCALARS.get(name)) is not None:
-        made.type = scalar
+        descriptor.type = scalar
     else:
-        made.type_name = name
+        descriptor.type_name = name
 
 
-def _map_entry(made: Any, field: ast.MapField) -> str:
+def _fill_map_entry(descriptor: Any, field: ast.MapField) -> str:
     """Populate the key-value entry message of a map field and return its name."""
-    made.name = _entry_name(field)
-    made.options.map_entry = True
+    descriptor.name = _map_entry_name(field)
+    descriptor.options.map_entry = True
     for number, (name, kind) in enumerate((("key", field.key_type), ("value", field.value_type)), 1):
-        entry = made.field.add(name=name, number=number)
-        _label(entry, None)
-        _type(entry, kind)
-    return str(made.name)
+        entry = descriptor.field.add(name=name, number=number)
+        _set_label(entry, None)
+        _set_type(entry, kind)
+    return str(descriptor.name)
 
 
-def _entry_name(field: ast.MapField) -> str:
+def _map_entry_name(field: ast.MapField) -> str:
     """Return the name that protoc gives to the entry message of a map field."""
     return "".join(part[:1].upper() + part[1:] for part in field.name.split("_")) + "Entry"
 
 
-def _enum(made: Any, enum: ast.Enum) -> None:
+def _fill_enum(descriptor: Any, enum: ast.Enum) -> None:
     """Populate an enum descriptor from a parsed enum."""
-    made.name = enum.name
+    descriptor.name = enum.name
     for element in enum.elements:
         match element:
             case ast.EnumValue():
-                made.value.add(name=element.name, number=element.number)
+                descriptor.value.add(name=element.name, number=element.number)
             case ast.Option() if element.name == "allow_alias":
-                made.options.allow_alias = _value(element.value) == "true"
+                descriptor.options.allow_alias = _format_option_value(element.value) == "true"
             case ast.Option():
-                _features(made, (element,))
+                _apply_features(descriptor, (element,))
 
 
-def _extension(made: Any, nested: Any, extension: ast.Extension, syntax: str) -> None:
+def _add_extension_fields(descriptor: Any, nested: Any, extension: ast.Extension, syntax: str) -> None:
     """Add a field descriptor for each field of an `extend` block."""
     for element in extension.elements:
         if isinstance(element, ast.Field | ast.Group):
-            field = made.add(extendee=extension.typeName)
-            _field(field, nested, element, syntax)
+            field = descriptor.add(extendee=extension.typeName)
+            _fill_field(field, nested, element, syntax)
             field.ClearField("proto3_optional")
 
 
-def _ranges(texts: Sequence[str]) -> Iterator[tuple[int, int]]:
+def _parse_ranges(texts: Sequence[str]) -> Iterator[tuple[int, int]]:
     """Yield the start and exclusive end of ranges such as `100 to 199`, `7` and `1000 to max`."""
     for text in texts:
         first, _, last = (part.strip() for part in text.partition(" to "))
-        end = _MOST_NUMBER if last == "max" else int(last or first, 0) + 1
+        end = _FIELD_NUMBER_LIMIT if last == "max" else int(last or first, 0) + 1
         yield int(first, 0), end
 
 
-def _features(made: Any, options: Sequence[ast.Option]) -> None:
+def _apply_features(descriptor: Any, options: Sequence[ast.Option]) -> None:
     """Copy the edition features, which affect field encoding, from options to a descriptor.
 
     Third-party features are ignored, because decoding does not need them.
@@ -235,18 +244,18 @@ def _features(made: Any, options: Sequence[ast.Option]) -> None:
             name = option.name.removeprefix(_FEATURES)
             known = descriptor_pb2.FeatureSet.DESCRIPTOR.fields_by_name.get(name)
             if known is not None and known.enum_type is not None:
-                number = known.enum_type.values_by_name[_value(option.value)].number
-                setattr(made.options.features, name, number)
+                number = known.enum_type.values_by_name[_format_option_value(option.value)].number
+                setattr(descriptor.options.features, name, number)
 
 
-def _default(made: Any, value: object) -> str:
+def _format_default(descriptor: Any, value: object) -> str:
     """Format the default value of a field for its descriptor, unescaping strings."""
-    if made.type != descriptor_pb2.FieldDescriptorProto.TYPE_STRING or not isinstance(value, str):
-        return _value(value)
+    if descriptor.type != descriptor_pb2.FieldDescriptorProto.TYPE_STRING or not isinstance(value, str):
+        return _format_option_value(value)
     return str(text_encoding.CUnescape(value).decode())
 
 
-def _value(value: object) -> str:
+def _format_option_value(value: object) -> str:
     """Format an option value as the text that a descriptor stores."""
     if isinstance(value, ast.Identifier):
         return value.name
