@@ -1,7 +1,7 @@
-"""Protobuf by descriptors that the registry gives, of the extra `registry`.
+"""Protobuf decoding with descriptors from the registry. Requires the `registry` extra.
 
-Wire format: after the schema's id the path of the message in its file, as varints (zigzag): how many steps, then the
-index at each; a single zero stands for the first message. Source: Confluent's wire format, "Protobuf".
+On the wire, the schema ID is followed by the path of the message in its file as zigzag varints: the number of
+indexes, then each index. A single zero means the first message. See "Protobuf" in Confluent's wire format.
 """
 
 from __future__ import annotations
@@ -24,15 +24,18 @@ from ktui.adapters.records.decoding.registry_client import Schema
 FAILURES = (
     message.DecodeError, json_format.Error, ValueError, TypeError, LookupError, RecursionError, MemoryError,
 )  # fmt: skip
-"""What protobuf raises for descriptors and bytes that do not fit each other."""
+"""The exceptions that protobuf raises for an invalid descriptor, or for data that does not match it."""
 WELL_KNOWN: Final = frozenset(KNOWN)
-"""Files that every schema may import."""
+"""The names of the files that any schema may import."""
 _MOST_STEPS: Final = 32
 _FIRST: Final = (0,)
 
 
 def file_of(schema: Schema) -> tuple[Any, Any]:
-    """The descriptor of the schema's file, and the pool that has it. One of FAILURES."""
+    """Load a schema into a new descriptor pool and return its file descriptor and the pool.
+
+    Raises one of `FAILURES` if the schema is invalid.
+    """
     pool = descriptor_pool.DescriptorPool()
     for serialized in KNOWN.values():
         pool.AddSerializedFile(serialized)
@@ -40,7 +43,10 @@ def file_of(schema: Schema) -> tuple[Any, Any]:
 
 
 def reader_of(schema: Schema) -> SchemaReader:
-    """One of FAILURES for what is not a schema."""
+    """Create a reader that decodes Protobuf payloads to JSON text.
+
+    Raises one of `FAILURES` if the schema is invalid.
+    """
     file, pool = file_of(schema)
     writer = JsonWriter(pool)
     messages = list(file.message_types_by_name.values())
@@ -74,7 +80,10 @@ def reader_of(schema: Schema) -> SchemaReader:
 
 
 def message_in(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
-    """The message of this name, with or without the package, and its path; None: the first. ValueError."""
+    """Return the index path and descriptor of the named message, or of the first message if `name` is None.
+
+    The name may omit the package. Raises ValueError if there is no such message.
+    """
     listed = list(_messages(file.message_types_by_name.values(), ()))
     for path, found in listed:
         if name in (None, found.full_name, found.full_name.removeprefix(f"{file.package}.")):
@@ -84,11 +93,12 @@ def message_in(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
 
 
 def message_names(file: Any) -> tuple[str, ...]:
-    """With the package."""
+    """Return the fully qualified names of all messages in a file."""
     return tuple(str(found.full_name) for _, found in _messages(file.message_types_by_name.values(), ()))
 
 
 def _messages(kinds: Iterable[Any], path: tuple[int, ...]) -> Iterator[tuple[tuple[int, ...], Any]]:
+    """Yield the index path and descriptor of each message recursively, skipping map entries."""
     for index, kind in enumerate(kinds):
         if not kind.GetOptions().map_entry:
             yield (*path, index), kind
@@ -96,7 +106,10 @@ def _messages(kinds: Iterable[Any], path: tuple[int, ...]) -> Iterator[tuple[tup
 
 
 def message_path(payload: bytes) -> tuple[tuple[int, ...], int]:
-    """Indexes from the file down to the message, and where the message begins. ValueError."""
+    """Parse the message indexes at the start of a payload, and return them with the offset of the message.
+
+    Raises ValueError if they are malformed.
+    """
     count, at = _zigzag(payload, 0)
     if not 0 <= count <= _MOST_STEPS:
         raise ValueError("invalid Protobuf message index")
@@ -112,7 +125,7 @@ def message_path(payload: bytes) -> tuple[tuple[int, ...], int]:
 
 
 def _add(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
-    """Put the file and those that it imports into the pool; returns its name."""
+    """Add a schema and its imports to the descriptor pool, and return its file name."""
     for reference in schema.references:
         if reference.name not in known:
             known.add(reference.name)
@@ -123,7 +136,7 @@ def _add(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
         raise ValueError("this registry does not return Protobuf descriptors (format=serialized)") from None
     file = descriptor_pb2.FileDescriptorProto.FromString(data)
     file.name = name
-    # Some imports are for options only, as those that registries bring themselves: what is needed and absent is told.
+    # Drop missing imports, which may only define options. The pool reports any type that is really missing.
     present = [imported for imported in file.dependency if imported in known]
     for field in ("dependency", "public_dependency", "weak_dependency", "option_dependency"):
         file.ClearField(field)
@@ -133,6 +146,7 @@ def _add(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
 
 
 def _zigzag(data: bytes, at: int) -> tuple[int, int]:
+    """Read a zigzag varint and return its value and the next position. Raises ValueError if it is malformed."""
     value = 0
     for shift in range(0, 35, 7):
         if at >= len(data):

@@ -1,7 +1,8 @@
-"""Messages of Protobuf as JSON, also where one value in them has no JSON.
+"""Conversion of Protobuf messages to JSON, even if some of their values have no JSON form.
 
-Protobuf refuses a whole message for a Timestamp after 9999 or before year 1, a NaN in a Value, or an Any of a type that
-the schema does not have. Only these are written by their plain fields here. Source: Protobuf's "ProtoJSON Format".
+Protobuf rejects a whole message for a Timestamp outside the years 1 to 9999, a NaN in a Value, or an Any whose
+type is not in the schema. Only such values are written as their raw fields instead. See Protobuf's "ProtoJSON
+Format".
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ _REFUSALS: Final = (json_format.Error, ValueError, TypeError)
 
 
 class JsonWriter:
-    """By the types of one pool."""
+    """A converter from Protobuf messages to JSON values, using the types of one descriptor pool."""
 
     def __init__(self, pool: Any) -> None:
         self._pool = pool
@@ -31,22 +32,24 @@ class JsonWriter:
         }
 
     def json_of(self, content: Any) -> Any:
-        """What `json.dumps` takes."""
+        """Convert a message to a value that `json.dumps` accepts."""
         try:
             return self._quickly(content)
         except _REFUSALS:
             return self._slowly(content)
 
     def _quickly(self, content: Any) -> Any:
+        """Convert a message with Protobuf's own JSON mapping, which raises if any value has no JSON form."""
         return json_format.MessageToDict(
             content,
-            always_print_fields_with_no_presence=True,  # They are 0, false or empty, and conditions ask for that too.
+            # Conditions can also match 0, false and empty values.
+            always_print_fields_with_no_presence=True,
             preserving_proto_field_name=True,
             descriptor_pool=self._pool,
         )
 
     def _slowly(self, content: Any) -> Any:
-        """Each message in it by itself."""
+        """Convert each nested message separately, using fallbacks for values that have no JSON form."""
         own = self._own.get(content.DESCRIPTOR.full_name)
         if own is None:
             return self._by_fields(content)
@@ -56,6 +59,7 @@ class JsonWriter:
             return own(content)
 
     def _by_fields(self, content: Any) -> object:
+        """Convert the message-typed fields one at a time, and all other fields with the standard mapping."""
         rest = type(content)()
         rest.CopyFrom(content)
         inner: dict[str, Any] = {}
@@ -70,15 +74,17 @@ class JsonWriter:
             else:
                 inner[field.name] = [self._slowly(one) for one in value]
         plain = self._quickly(rest)
-        return {**plain, **inner} if inner else plain  # A StringValue and its like are not objects.
+        return {**plain, **inner} if inner else plain  # Wrappers such as StringValue do not map to objects.
 
     def _map(self, content: Any) -> dict[str, Any]:
+        """Convert a map with message values to a dict with string keys."""
         return {
             str(key).lower() if isinstance(key, bool) else str(key): self._slowly(value)
             for key, value in content.items()
         }
 
     def _value(self, value: Any) -> object:
+        """Convert a `google.protobuf.Value` that the standard mapping rejects, writing NaN and infinity as strings."""
         kind = value.WhichOneof("kind")
         if kind == "number_value":
             number = value.number_value
@@ -86,7 +92,7 @@ class JsonWriter:
         return self._slowly(getattr(value, kind))
 
     def _any(self, packed: Any) -> object:
-        """Of a type that is not known here the bytes stay in base64."""
+        """Convert a `google.protobuf.Any`, keeping its bytes as base64 if the type is unknown or parsing fails."""
         named = {"@type": packed.type_url}
         try:
             descriptor = self._pool.FindMessageTypeByName(packed.type_url.rpartition("/")[2])
@@ -105,9 +111,10 @@ class JsonWriter:
 
 
 def _has_plain_values(kind: Any) -> bool:
-    """Whether it is the entry of a map from numbers and texts to numbers and texts."""
+    """Return whether a descriptor is the entry type of a map whose values are not messages."""
     return bool(kind.GetOptions().map_entry) and kind.fields_by_name["value"].message_type is None
 
 
 def _seconds(moment: Any) -> object:
+    """Return the seconds and nanos of a Timestamp or Duration as a dict."""
     return {"seconds": str(moment.seconds), "nanos": moment.nanos}

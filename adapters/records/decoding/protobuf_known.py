@@ -1,7 +1,8 @@
-"""Files that schemas of Protobuf import without a reference: Confluent's registry and serializers have them built in.
+"""The files that Protobuf schemas import without a reference, because Confluent's registry and serializers
+include them.
 
-Kafka Connect writes dates, times and decimals by these. `confluent/meta.proto` is for options only, which nothing here
-reads. The fields of each message are numbered from 1, in this order.
+Kafka Connect uses them for dates, times and decimals. `confluent/meta.proto` is omitted, because it only
+defines options, which are not read. The fields of each message are numbered from 1 in the order listed.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ _OF_PROTOBUF: Final = (
     any_pb2, duration_pb2, empty_pb2, field_mask_pb2, struct_pb2, timestamp_pb2, wrappers_pb2, descriptor_pb2,
     source_context_pb2, type_pb2, api_pb2,
 )  # fmt: skip
-"""Each after those that it imports."""
+"""The standard Protobuf modules, each listed after its imports."""
 _IMPORTED: Final = tuple(module.DESCRIPTOR.name for module in (duration_pb2, timestamp_pb2, wrappers_pb2))
 
 _MESSAGES: Final = {
@@ -79,6 +80,7 @@ _SCALARS: Final = {
 
 
 def _made(path: str) -> Any:
+    """Build the FileDescriptorProto of a built-in file from the message and enum tables."""
     file = descriptor_pb2.FileDescriptorProto(
         name=f"{path}.proto", package=path.rpartition("/")[0].replace("/", "."), syntax="proto3"
     )
@@ -96,6 +98,7 @@ def _made(path: str) -> Any:
 
 
 def _fill(message: Any, fields: str) -> None:
+    """Add fields to a message descriptor from a comma-separated list of `[repeated] type name [of oneof]`."""
     for number, written in enumerate(fields.split(", "), 1):
         declared, _, choice = written.partition(" of ")
         *repeated, kind, name = declared.split()
@@ -114,4 +117,4 @@ KNOWN: Final[dict[str, bytes]] = {
     **{module.DESCRIPTOR.name: module.DESCRIPTOR.serialized_pb for module in _OF_PROTOBUF},
     **{f"{path}.proto": _made(path).SerializeToString() for path in (*_MESSAGES, *_ENUMS)},
 }
-"""Serialized descriptors by the name under which they are imported, each after those that it imports itself."""
+"""The serialized descriptors keyed by import name, each listed after its own imports."""

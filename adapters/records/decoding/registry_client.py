@@ -1,10 +1,12 @@
-"""The HTTP API of a Confluent-compatible registry: any question, and schemas with those that they refer to.
+"""An HTTP client for Confluent-compatible schema registries.
 
-`GET /schemas/ids/{id}`, `/schemas/guids/{guid}` (Confluent 8 and later), `/subjects/{subject}/versions/{version}`;
-the last with `deleted=true`, since records outlive the subjects that their schemas refer to.
-With `format=serialized` a Protobuf schema comes as a serialized FileDescriptorProto, in base64; some registries give
-its `.proto` text all the same. For other kinds the parameter is an internal error in many releases of Confluent's
-registry, so each schema is asked for without it first.
+Schemas are fetched with `GET /schemas/ids/{id}`, `/schemas/guids/{guid}` (Confluent 8 and later) and
+`/subjects/{subject}/versions/{version}`. The last uses `deleted=true`, because records outlive the subjects
+that their schemas refer to.
+
+With `format=serialized`, a Protobuf schema is returned as a base64 FileDescriptorProto, although some
+registries still return the `.proto` text. For other schema types, that parameter causes an internal error in
+many releases of Confluent's registry, so each schema is requested without it first.
 """
 
 from __future__ import annotations
@@ -27,7 +29,7 @@ from ktui.adapters.routes.web_server import WebServer, reason_of
 from ktui.frozen import frozen
 
 SchemaId = int | UUID
-"""Registries of Confluent 8 and later know GUIDs too."""
+"""A numeric schema ID, or a GUID in Confluent 8 and later."""
 Query = tuple[tuple[str, str], ...]
 JSON: Final = "JSON"
 PROTOBUF: Final = "PROTOBUF"
@@ -41,7 +43,7 @@ _BYTE_ORDER_MARK: Final = "\ufeff"
 
 
 class IdFor(NamedTuple):
-    """An id as the records of a subject have it: in another context of the registry the same id is another schema."""
+    """A schema ID qualified by its subject, because the same ID is a different schema in another registry context."""
 
     number: int
     subject: str
@@ -52,7 +54,7 @@ class IdFor(NamedTuple):
 
 @frozen
 class Reference:
-    """Another schema that this one uses, under the name by which it does."""
+    """A schema that another schema imports, and the name under which it is imported."""
 
     name: str
     schema: Schema
@@ -60,87 +62,98 @@ class Reference:
 
 @frozen
 class Schema:
-    """A schema as the registry gives it; `kind` is AVRO, PROTOBUF (a descriptor in base64) or JSON."""
+    """A schema as returned by the registry.
+
+    `kind` is AVRO, JSON or PROTOBUF. For PROTOBUF, `text` is a base64 descriptor.
+    """
 
     kind: str
     text: str
     references: tuple[Reference, ...] = ()
     message: str | None = None
-    """Of Protobuf: the one that is meant where nothing else is said; None: the first."""
+    """The default Protobuf message, or None for the first message."""
     writing_rules: tuple[str, ...] = ()
-    """As of `Newest`; known only of one that was asked for whole."""
+    """The rules that producers must apply. Only set if the schema was fetched with `is_whole`."""
 
 
 class Failed(Exception):
-    """Has a short reason for people; `said` is the registry's own, where it gave one."""
+    """A registry request failed.
+
+    The message is a short reason for the user, and `said` is the registry's own message, if any.
+    """
 
     def __init__(self, reason: str, said: str = "", *, is_silent: bool = False) -> None:
         super().__init__(reason)
         self.said = said
         self.is_silent = is_silent
-        """Whether it did not answer at all: it would not answer another question either."""
+        """True if the registry did not respond at all, so other requests would fail too."""
 
 
 class Unanswered(Failed):
-    """The question was sent, and no answer came that can be read: whether something changed is not known."""
+    """The request was sent but no readable response arrived, so its outcome is unknown."""
 
 
 class Declined(Failed):
-    """The registry answered with an error."""
+    """The registry responded with an error status."""
 
 
 class Forbidden(Declined):
-    """This login may not have it."""
+    """The registry denied access to these credentials (HTTP 403)."""
 
 
 class Absent(Failed):
-    """The registry answered that it does not have this."""
+    """The registry does not have the requested schema, subject or version."""
 
 
 class NoSuchPath(Declined):
-    """The server answered that it knows no such question: an older registry, or none at all."""
+    """The server does not know the endpoint: it is an older registry, or not a registry."""
 
 
 class Newest(NamedTuple):
-    """The newest version of a subject."""
+    """The latest version of a subject."""
 
     number: int
-    """The schema's id."""
+    """The schema ID."""
     guid: UUID | None
-    """Registries before Confluent 8 have none."""
+    """The schema GUID, or None before Confluent 8."""
     writing_rules: tuple[str, ...] = ()
-    """What whoever writes by it has to do besides, such as encrypt fields: the registry itself does none of it."""
+    """The rules that producers must apply, such as field encryption. The registry does not apply them."""
 
 
 class RegistryClient:
-    """Asks and waits; for a thread. What it is asked for raises Failed."""
+    """A blocking Schema Registry client, meant to run in a thread. Failed requests raise `Failed`."""
 
     def __init__(
         self, url: str, timeout_s: float, via: Route | None = None, tls: TlsSettings | None = None
     ) -> None:
-        """ConfigError for what is not an http or https address. A name and password may stand in it.
+        """Create a client. Raises ConfigError if `url` is not an HTTP or HTTPS URL.
 
-        Several addresses with commas between them are servers of one registry.
-        `tls`: which authorities are trusted beside those of the system.
+        The URL may contain a username and password. Several comma-separated URLs are servers of one registry.
+        `tls` gives the CAs to trust in addition to the system's.
         """
         context = web_context_of(tls)
         self._servers = [WebServer(one, timeout_s, via, context, kind=_KIND) for one in addresses_of(url)]
         self.url = ",".join(server.url for server in self._servers)
-        """Without logins."""
+        """The server URLs without credentials."""
 
     def schema(self, wanted: SchemaId | IdFor, *, is_whole: bool = False) -> Schema:
-        """`is_whole`: also with what a JSON Schema refers to, which only writing needs."""
+        """Fetch a schema and its references by ID or GUID.
+
+        `is_whole` also fetches the references of a JSON Schema, which only encoding needs.
+        """
         kind = "guids" if isinstance(wanted, UUID) else "ids"
         what, path = f"schema {wanted}", f"/schemas/{kind}/{wanted}"
         if isinstance(wanted, IdFor):
-            # Confluent's looks in all contexts for the subject, then for the id alone. Others do the first only, and
-            # who may not read that subject is refused. After any other error the id alone may be another schema's.
+            # Confluent's registry searches all contexts for the subject and then tries the ID alone. Others do only
+            # the former, and deny users who cannot read the subject. After any other error, the bare ID may be a
+            # different schema.
             with suppress(Absent, NoSuchPath, Forbidden):
                 query = (("subject", wanted.subject),)
                 return self._schema(what, path, [_MOST_REFERENCES], query, is_whole=is_whole)
         return self._schema(what, path, [_MOST_REFERENCES], is_whole=is_whole)
 
     def newest(self, subject: str) -> Newest:
+        """Fetch the schema ID, GUID and producer rules of the latest version of a subject."""
         path = f"/subjects/{urllib.parse.quote(subject, safe='')}/versions/latest"
         answer = self.ask_object(f"subject {subject}", path)
         try:
@@ -153,6 +166,10 @@ class RegistryClient:
     def _schema(
         self, what: str, path: str, left: list[int], query: Query = (), *, is_whole: bool = False
     ) -> Schema:
+        """Fetch the schema at `path` and its references recursively.
+
+        `remaining` holds the number of schemas that may still be fetched.
+        """
         left[0] -= 1
         if left[0] < 0:
             raise Failed(f"the schema has more than {_MOST_REFERENCES} references")
@@ -161,7 +178,7 @@ class RegistryClient:
         if not isinstance(kind, str):
             raise Failed("the registry's response contains no schema")
         if kind == JSON and not is_whole:
-            return Schema(kind, text)  # JSON is read without its schema, so what that refers to may be gone.
+            return Schema(kind, text)  # Decoding JSON needs no schema, and its references may be gone.
         if kind == PROTOBUF:
             text = self._descriptor(what, path, query, text)
         references = []
@@ -175,7 +192,7 @@ class RegistryClient:
         return Schema(kind, text, tuple(references), writing_rules=rules)
 
     def _descriptor(self, what: str, path: str, query: Query, text: str) -> str:
-        """A serialized descriptor in base64: the registry's, or made of the text that it gave."""
+        """Fetch a base64 Protobuf descriptor, or compile one from `text` if the registry returns none."""
         try:
             serialized = _text_of(self.ask_object(what, path, (*query, ("format", "serialized"))))
         except Failed:
@@ -183,6 +200,7 @@ class RegistryClient:
         return serialized if is_base64(serialized) else _made_descriptor(text)
 
     def ask_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
+        """Send a request and return its JSON object. Raises `Failed` if the response is not an object."""
         answer = self.ask(what, path, query, sent)
         if not isinstance(answer, dict):
             raise Failed("the registry's response is not a JSON object")
@@ -191,7 +209,11 @@ class RegistryClient:
     def ask(
         self, what: str, path: str, query: Query = (), sent: object = None, method: str | None = None
     ) -> object:
-        """The JSON that stands at this path; `what` names it for people. What is `sent` is posted, unless told else."""
+        """Send a request and return the parsed JSON response.
+
+        `what` names the resource in error messages. `sent` is the JSON body, which is POSTed unless `method` is
+        given.
+        """
         asked = f"?{urllib.parse.urlencode(query)}" if query else ""
         data = None if sent is None else json.dumps(sent).encode()
         try:
@@ -209,7 +231,11 @@ class RegistryClient:
             raise Unanswered("the registry's response is not valid JSON") from None
 
     def _answer(self, path: str, data: bytes | None, method: str | None) -> bytes:
-        """A server that does not answer goes last. Only a question that was not sent goes on to the next one."""
+        """Send a request to the first reachable server and return the response body.
+
+        An unresponsive server moves to the end of the list. A request is retried on the next server only if it
+        was never sent.
+        """
         servers = self._servers
         for place, server in enumerate(servers, 1):
             try:
@@ -224,7 +250,10 @@ class RegistryClient:
 
 
 def _writing_rules(rules: dict[str, Any]) -> Iterator[str]:
-    """Source: Confluent's `Rule`: of a mode READ only readers run it; those between versions are for readers too."""
+    """Yield the name and type of each enabled rule in a rule set that producers must apply.
+
+    According to Confluent's `Rule`, only consumers run migration rules and rules in READ mode.
+    """
     for several in ("domainRules", "encodingRules"):
         for rule in rules.get(several) or ():
             if rule.get("mode") != "READ" and not rule.get("disabled"):
@@ -232,7 +261,11 @@ def _writing_rules(rules: dict[str, Any]) -> Iterator[str]:
 
 
 def _refusal(what: str, error: urllib.error.HTTPError) -> Failed:
-    """Of what it does not have a registry says 40403 and the like; of a path that it does not know, 404 or nothing."""
+    """Convert an HTTP error to the matching registry exception.
+
+    A registry reports a missing resource with an error code such as 40403, and an unknown endpoint with 404 or
+    no code.
+    """
     try:
         answer = json.loads(error.read())
         code, said = answer.get("error_code"), str(answer.get("message") or "")
@@ -255,6 +288,7 @@ def _refusal(what: str, error: urllib.error.HTTPError) -> Failed:
 
 
 def _text_of(answer: dict[str, Any]) -> str:
+    """Return the schema text of a response without a byte order mark. Raises `Failed` if there is none."""
     text = answer.get("schema")
     if not isinstance(text, str):
         raise Failed("the registry's response contains no schema")
@@ -264,17 +298,20 @@ def _text_of(answer: dict[str, Any]) -> str:
 def is_base64(text: str) -> bool:
     try:
         base64.b64decode(text, validate=True)
-    except ValueError:  # Also for text beyond ASCII.
+    except ValueError:  # Also raised for non-ASCII text.
         return False
     return True
 
 
 def _made_descriptor(text: str) -> str:
-    """Of `.proto` text; here, in the thread that fetches: it takes some tenths of a second."""
+    """Compile `.proto` text to a base64 descriptor.
+
+    This takes several tenths of a second, so it runs in the fetching thread.
+    """
     try:
         from ktui.adapters.records.decoding.proto_text import descriptor_of
     except ImportError:
-        return text  # Without the extra nothing is read by it; that is told where it would be.
+        return text  # Without the extra, the schema is unusable. The decoder reports that.
     try:
         return base64.b64encode(descriptor_of(text).SerializeToString()).decode()
     except ValueError as error:
@@ -282,10 +319,10 @@ def _made_descriptor(text: str) -> str:
 
 
 def parsed(url: str) -> WebAddress:
-    """The first of its addresses. ConfigError."""
+    """Return the first address in a list of registry URLs. Raises ConfigError if any URL is invalid."""
     return addresses_of(url)[0]
 
 
 def addresses_of(url: str) -> tuple[WebAddress, ...]:
-    """ConfigError for what is not an http or https address, or a list of them."""
+    """Parse comma-separated registry URLs. Raises ConfigError unless all are HTTP or HTTPS URLs."""
     return parse_web_addresses((url,), "--schema-registry: expected a URL such as http://registry:8081")

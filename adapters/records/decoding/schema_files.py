@@ -1,4 +1,4 @@
-"""Schemas from files: Avro, JSON Schema, `.proto` and descriptor sets, with the files that they refer to."""
+"""Loading of Avro, JSON Schema, `.proto` and descriptor set files, together with the files they refer to."""
 
 from __future__ import annotations
 
@@ -14,13 +14,16 @@ from ktui.adapters.common.text_files import quote_complaint, read_text, without_
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Reference, Schema
 
 _AVRO_ONLY: Final = ("record", "enum", "fixed", "error")
-"""Types that no JSON Schema has."""
+"""The type names that exist in Avro but not in JSON Schema."""
 _PROTO: Final = ".proto"
 _JSON_NAMES: Final = (".avsc", ".json")
 
 
 def read_schema(file: SchemaFile) -> Schema:
-    """For a thread. ConfigError names the file, the line where there is one, and what is wrong."""
+    """Load a schema file. This blocks, so call it in a thread.
+
+    Raises ConfigError with the file name, the line if known, and the problem.
+    """
     path = Path(file.path)
     kind = path.suffix.lower()
     try:
@@ -36,7 +39,8 @@ def read_schema(file: SchemaFile) -> Schema:
 
 
 def _of_json(path: Path, *, is_avro: bool) -> Schema:
-    text = without_comments(read_text(path))  # Avro's own parser takes them.
+    """Load a JSON file as an Avro schema or a JSON Schema, depending on `is_avro` and its content."""
+    text = without_comments(read_text(path))  # Avro's own parser accepts comments.
     content = json_in(text, path)
     if is_avro or is_avro_only(content):
         from ktui.adapters.records.decoding.avro_files import with_references
@@ -46,12 +50,12 @@ def _of_json(path: Path, *, is_avro: bool) -> Schema:
 
 
 def is_avro_only(content: object) -> bool:
-    """Whether it cannot be a JSON Schema: a union, or a type with a name."""
+    """Return whether parsed JSON can only be an Avro schema, because it is a union or a named type."""
     return isinstance(content, list) or (isinstance(content, dict) and content.get("type") in _AVRO_ONLY)
 
 
 def _with_files(text: str, path: Path, name: str, seen: set[str]) -> Schema:
-    """With those that a JSON Schema refers to; each is called as seen from the first one."""
+    """Build a JSON Schema with the local files it refers to, each named relative to the root schema."""
     references = []
     for reference in _references(json_in(text, path)):
         place = reference.partition("#")[0]
@@ -63,6 +67,7 @@ def _with_files(text: str, path: Path, name: str, seen: set[str]) -> Schema:
 
 
 def _references(content: Any) -> Iterator[str]:
+    """Yield every `$ref` value in a JSON Schema."""
     if isinstance(content, dict):
         if isinstance(content.get("$ref"), str):
             yield content["$ref"]
@@ -72,7 +77,7 @@ def _references(content: Any) -> Iterator[str]:
 
 
 def json_in(text: str, path: Path) -> Any:
-    """ConfigError."""
+    """Parse the JSON text of a schema file. Raises ConfigError with the path and line if it is invalid."""
     try:
         return json.loads(text)
     except json.JSONDecodeError as error:

@@ -1,4 +1,4 @@
-"""Schemas of a registry: fetched off the loop, kept, and never waited for by a screen."""
+"""A schema cache that fetches in background threads, so that screens never wait for a schema."""
 
 from __future__ import annotations
 
@@ -36,21 +36,27 @@ __all__ = [
 _MOST_KEPT: Final = 10_000
 _TIMEOUT_S: Final = 3.0
 _RETRY_S: Final = 15.0
-"""A schema that could not be had is asked for again after this long."""
+"""The delay before a failed schema is requested again."""
 _MOST_MISSED: Final = 20
-"""Schemas of one subject that are asked for while none is found: its records may begin as others with a schema do."""
+"""The maximum number of IDs to look up for a subject while none is found.
+
+Records without a schema can start with bytes that look like a schema ID.
+"""
 
 
 @frozen
 class NoSchema:
-    """Why there is none, in a few words, and when to ask again (monotonic; None: it is being asked for)."""
+    """A placeholder for a schema that is still loading or failed to load.
+
+    `again_at` is the monotonic time of the next attempt, or None while the schema is loading.
+    """
 
     reason: str
     again_at: float | None = None
 
 
 def checked_address(url: str) -> str:
-    """The address; ConfigError for what is not an http or https address."""
+    """Return `url` unchanged. Raises ConfigError if it is not an HTTP or HTTPS URL."""
     parsed(url)
     return url
 
@@ -59,7 +65,10 @@ Wanted = SchemaId | IdFor | SchemaFile
 
 
 class SchemaRegistry:
-    """Schemas of one registry, and of files. Used from one loop; each is read once, however many records wait."""
+    """A cache of the schemas from one registry and from schema files.
+
+    Use it from a single event loop. Each schema is loaded once, however many records are waiting for it.
+    """
 
     def __init__(
         self,
@@ -71,38 +80,42 @@ class SchemaRegistry:
         timeout_s: float = _TIMEOUT_S,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        """ConfigError for what is not an http or https address. A name and password may stand in it.
+        """Create the cache. Raises ConfigError if `url` is not an HTTP or HTTPS URL.
 
-        `files`: for topics that have no schemas in the registry; without a `url` there are only these.
+        The URL may contain a username and password. `files` are for topics that have no schemas in the
+        registry. Without a `url`, only the files are used.
         """
         self._client = None if url is None else RegistryClient(url, timeout_s, via, tls)
         self._files = tuple(files)
         self._clock = clock
         self._kept: dict[Wanted, Schema | NoSchema] = {}
         self._waiting: dict[Wanted, set[Callable[[], object]]] = {}
-        """Whom to tell when a schema that is being read has come, or has not."""
+        """The callbacks to call when each pending schema has loaded or failed."""
         self._met: set[str] = set()
-        """Subjects of which a schema was found."""
+        """The subjects for which a schema has been found."""
         self._missed: dict[str, list[float]] = {}
-        """Of the others: when one was not in the registry, of late."""
+        """The times of recent failed lookups, for subjects with no schema found yet."""
         self._silent: NoSchema | None = None
-        """While the registry does not answer: for every schema."""
+        """The result for every schema while the registry is not responding."""
 
     @property
     def knows_ids(self) -> bool:
-        """Whether there is a registry to ask."""
+        """Return whether a registry is configured, so that schema IDs can be resolved."""
         return self._client is not None
 
     def may_know(self, topic: str) -> bool:
-        """Whether there may be a schema for its records."""
+        """Return whether a registry or a schema file may provide a schema for the topic."""
         return self.knows_ids or any(matches(file.topic, topic) for file in self._files)
 
     def file_of(self, topic: str, part: RecordPart) -> SchemaFile | None:
-        """What the keys or values of this topic are written by; None: no file says it."""
+        """Return the schema file configured for the topic's keys or values, or None."""
         return file_of(self._files, topic, part)
 
     def get(self, wanted: Wanted, on_change: Callable[[], object]) -> Schema | NoSchema:
-        """What is known now. Where nothing is, it is asked for, and `on_change` is called when that is over."""
+        """Return the cached schema or the reason it is unavailable, without waiting.
+
+        A missing schema is loaded in the background, and `on_change` is called when that finishes.
+        """
         kept = self._kept.get(wanted)
         if isinstance(kept, Schema) or (kept is not None and self._clock() < (kept.again_at or 0)):
             return kept
@@ -119,7 +132,11 @@ class SchemaRegistry:
         return NoSchema(f"loading schema {wanted}")
 
     def _why_not_asked(self, wanted: SchemaId | IdFor, on_change: Callable[[], object]) -> NoSchema | None:
-        """None: it is worth a question."""
+        """Return the reason to skip a registry request for now, or None if the request should be sent.
+
+        Requests are skipped while the registry is unresponsive, and when too many IDs of a subject are pending
+        or were not found.
+        """
         now = self._clock()
         if self._silent is not None and now < (self._silent.again_at or 0):
             return self._silent
@@ -138,7 +155,7 @@ class SchemaRegistry:
         return NoSchema(f"loading schema {wanted}")
 
     async def ready(self, wanted: Iterable[Wanted]) -> None:
-        """Until all of these are there, or it is known why not; for those who cannot be told later."""
+        """Wait until each of the schemas has loaded or failed to load."""
         for one in wanted:
             came = asyncio.Event()
             while isinstance(found := self.get(one, came.set), NoSchema) and found.again_at is None:
@@ -146,6 +163,7 @@ class SchemaRegistry:
                 came.clear()
 
     def _read(self, wanted: Wanted) -> Schema:
+        """Load a schema from its file or from the registry, blocking until it is done."""
         if isinstance(wanted, SchemaFile):
             from ktui.adapters.records.decoding.schema_files import read_schema
 
@@ -155,6 +173,7 @@ class SchemaRegistry:
         return self._client.schema(wanted)
 
     def _take(self, wanted: Wanted, outcome: Schema | Exception) -> None:
+        """Cache a loaded schema or its failure, and call the waiting callbacks."""
         if len(self._kept) >= _MOST_KEPT:
             self._kept.clear()
         if isinstance(outcome, Exception):
@@ -177,5 +196,5 @@ class SchemaRegistry:
 def schemas_of(
     url: str | None, via: Route | None, tls: TlsSettings | None, files: Sequence[SchemaFile]
 ) -> SchemaRegistry | None:
-    """None: nothing is known of schemas."""
+    """Create a schema cache, or return None if neither a registry URL nor schema files are configured."""
     return SchemaRegistry(url, via, tls, files=files) if url or files else None

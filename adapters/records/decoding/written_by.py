@@ -1,8 +1,8 @@
-"""Which schema bytes were written by: a header of the record says it, or the beginning of the bytes does.
+"""Detection of the schema that a key or value was written with, from a record header or an ID prefix.
 
-The headers are `__key_schema_id` and `__value_schema_id`, of Confluent 8 and later: a one and the schema's GUID in
-sixteen bytes, or a zero and its id in four. The key or value then has nothing before its content, and for Protobuf the
-path of the message stands in the header too.
+Confluent 8 and later use the headers `__key_schema_id` and `__value_schema_id`. They hold either the byte 1 and
+a 16-byte GUID, or the byte 0 and a 4-byte ID. The key or value then has no prefix, and the Protobuf message
+indexes are in the header too.
 """
 
 from __future__ import annotations
@@ -24,18 +24,21 @@ _FIRST_MESSAGE: Final = b"\0"
 
 
 class WrittenSchema(NamedTuple):
-    """By which schema, and where in the bytes the content begins."""
+    """A reference to the schema that data was written with, and the offset at which the payload starts."""
 
     schema: Wanted
     start: int
     message_path: bytes = b""
-    """Of Protobuf, where a header has it; the content begins with it otherwise."""
+    """The Protobuf message indexes from the header. If empty, the payload starts with them."""
 
 
 def found_by(
     registry: SchemaRegistry, data: bytes, topic: str, part: RecordPart, headers: Headers = ()
 ) -> WrittenSchema | None:
-    """The same where a file may be named for the topic: its records do not say what they were written by."""
+    """Return the schema reference for a key or value, or None if it has no schema.
+
+    A schema file configured for the topic takes precedence over headers and ID prefixes.
+    """
     file = registry.file_of(topic, part)
     if file is not None:
         return WrittenSchema(file, 0, _FIRST_MESSAGE)
@@ -46,7 +49,7 @@ def found_by(
 
 
 def written_by(data: bytes, part: RecordPart, headers: Headers = ()) -> WrittenSchema | None:
-    """None: nothing says that a schema was used. Where a header does, the bytes are not looked at."""
+    """Return the schema reference from the headers or else from the ID prefix, or None if there is none."""
     if headers and (found := _in_headers(ID_HEADERS[part], headers)) is not None:
         return found
     number = schema_id(data)
@@ -54,12 +57,15 @@ def written_by(data: bytes, part: RecordPart, headers: Headers = ()) -> WrittenS
 
 
 def guid_header(guid: UUID, message_path: bytes) -> bytes:
-    """What such a header holds."""
+    """Build the value of a schema ID header from a GUID and Protobuf message indexes."""
     return bytes([_GUID]) + guid.bytes + message_path
 
 
 def _in_headers(wanted: str, headers: Headers) -> WrittenSchema | None:
-    """The last one counts, as for Confluent's deserializers."""
+    """Parse the schema reference in the named header, or return None if it is missing or invalid.
+
+    The last header with that name wins, as in Confluent's deserializers.
+    """
     told = next((value for name, value in reversed(headers) if name == wanted), None)
     if told is None:
         return None

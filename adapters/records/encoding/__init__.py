@@ -1,4 +1,5 @@
-"""JSON to the bytes of keys and values by a schema: what `decoding/` undoes.
+"""Encoding of JSON to record keys and values with a schema: the inverse of `decoding/`.
 
-`topic_encoders.py` asks a registry for the schemas of a topic. What does not fit is a Misfit, which says where.
+Start with `topic_encoders.py`, which fetches the schemas of a topic from the registry. Data that does not match
+its schema raises `Misfit`, which names the field.
 """

@@ -1,4 +1,8 @@
-"""JSON to Avro: as `ktui tail` shows records, or as Avro's own JSON, which names the branch of a union."""
+"""Encoding of JSON to Avro.
+
+Accepts both the JSON that `ktui tail` prints and Avro's own JSON encoding, which names the branch of each
+union.
+"""
 
 from __future__ import annotations
 
@@ -28,11 +32,14 @@ _ALIKE: Final[dict[type, tuple[str, ...]]] = {
     NoneType: ("null",), str: ("string", "enum"), int: ("int", "long"), WrittenNumber: ("double",),
     list: ("array",), dict: ("record", "map"),
 }  # fmt: skip
-"""The branches of a union that are tried first, by what stands in the JSON."""
+"""The union branches to try first for each type of JSON value."""
 
 
 def encoder_of(schema: Schema) -> Encoder:
-    """One of `decoding.avro.FAILURES` for what is not a schema. `schema.message`: one type of those that it has."""
+    """Create an Avro encoder. `schema.message` selects one branch of a top-level union.
+
+    Raises one of `decoding.avro.FAILURES` if the schema is invalid.
+    """
     parsed, named = parsed_schema(schema)
     branches = parsed if isinstance(parsed, list) else [parsed]
     types = tuple(filter(None, (type_name(branch, named) for branch in branches)))
@@ -58,23 +65,24 @@ def encoder_of(schema: Schema) -> Encoder:
 
 
 class _Ambiguous(Misfit):
-    """Several types of a union fit, and only one was meant."""
+    """A value matches more than one branch of a union."""
 
 
 class _Fitting:
-    """JSON as fastavro takes it, with the branches of unions chosen."""
+    """A converter that validates JSON and turns it into fastavro's representation, choosing union branches."""
 
     def __init__(self, named: dict[str, Any], *, is_default: bool = False, is_strict: bool = False) -> None:
-        """`is_default`: defaults in a schema are plain, with bytes as ISO-8859-1.
+        """Create a converter.
 
-        `is_strict`: nothing is chosen where several types of a union fit, and not only of records.
+        `is_default` is for schema defaults, which use underlying types and ISO-8859-1 for bytes. `is_strict`
+        rejects any value that matches several union branches, not only values that match several records.
         """
         self._named = named
         self._is_default = is_default
         self._is_strict = is_strict
 
     def of(self, schema: Any, content: object, path: str) -> object:
-        """Misfit."""
+        """Convert a JSON value according to `schema`. Raises `Misfit` if it does not match."""
         if isinstance(schema, list):
             return self._in_union(schema, content, path)
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
@@ -93,6 +101,10 @@ class _Fitting:
             raise expected(f"{_name(node)}{room} such as {logical.example}", path, content) from None
 
     def _in_union(self, branches: list[Any], content: object, path: str) -> object:
+        """Choose the union branch that matches a value, and return the branch name and the converted value.
+
+        Raises `Misfit` if no branch matches or the choice is ambiguous.
+        """
         if isinstance(content, dict) and len(content) == 1:
             ((name, inside),) = content.items()
             for branch in branches:
@@ -100,7 +112,7 @@ class _Fitting:
                     try:
                         return name, self.of(branch, inside, path)
                     except Misfit:
-                        break  # A record with a field of this name, then.
+                        break  # It may be a record with a field of this name.
         alike = _ALIKE.get(type(content), ())
         complaints: list[Misfit] = []
         fitting: list[tuple[str, object]] = []
@@ -126,12 +138,12 @@ class _Fitting:
             )
         if fitting:
             return fitting[0]
-        if len(complaints) == 1:  # It says more, such as which field of a record.
+        if len(complaints) == 1:  # This error is more specific: it may name a record field.
             raise complaints[0]
         raise expected(" or ".join(map(_name, branches)), path, content)
 
     def _plain_type(self, schema: Any) -> str | None:
-        """None for one that stands for something else, as a date."""
+        """Return the Avro type name of a schema, or None if it has a logical type such as a date."""
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
         return None if "logicalType" in node else str(node["type"])
 
@@ -146,12 +158,14 @@ class _Fitting:
         return content
 
     def _integer(self, node: Any, content: object, path: str) -> object:
+        """Return the value if it is an integer in the range of the Avro type, or raise `Misfit`."""
         bits = _BITS[node["type"]]
         if type(content) is not int or not -(1 << bits) <= content < 1 << bits:
             raise expected(_name(node), path, content)
         return content
 
     def _number(self, node: Any, content: object, path: str) -> object:
+        """Convert a number, or a string such as `NaN`, to a float in the range of the Avro type."""
         if content in _NO_NUMBERS:
             return float(str(content))
         if isinstance(content, bool) or not isinstance(content, int | float):
@@ -169,12 +183,13 @@ class _Fitting:
         return content
 
     def bytes_of(self, content: object) -> bytes:
-        """Where they are the whole."""
+        """Convert the value for a schema whose top-level type is `bytes`."""
         data = self._bytes({"type": "bytes"}, content, "")
         assert isinstance(data, bytes)
         return data
 
     def _bytes(self, node: Any, content: object, path: str) -> object:
+        """Convert text or a base64 object to bytes, checking the size of a `fixed` type."""
         data = (
             content
             if isinstance(content, bytes)
@@ -187,6 +202,7 @@ class _Fitting:
         return data
 
     def _enum(self, node: Any, content: object, path: str) -> object:
+        """Return the value if it is a symbol of the enum, or raise `Misfit`."""
         if content not in node["symbols"]:
             raise expected(f"one of {', '.join(node['symbols'])}", path, content)
         return content
@@ -202,6 +218,7 @@ class _Fitting:
         return {name: self.of(node["values"], one, inner(path, name)) for name, one in content.items()}
 
     def _record(self, node: Any, content: object, path: str) -> object:
+        """Convert a JSON object to an Avro record, rejecting unknown fields and filling in defaults."""
         if not isinstance(content, dict):
             raise expected(_name(node), path, content)
         fields = {field["name"]: field for field in node["fields"]}
@@ -211,6 +228,7 @@ class _Fitting:
         return {name: self._field(field, content, inner(path, name)) for name, field in fields.items()}
 
     def _field(self, field: Any, content: dict[str, object], path: str) -> object:
+        """Convert one field of a record, using its default if the field is missing."""
         if field["name"] in content:
             return self.of(field["type"], content[field["name"]], path)
         if DEFAULT not in field:
@@ -229,14 +247,14 @@ _BY_TYPE: Final[dict[str, _Fit]] = {
 
 
 def _label(branch: Any) -> str:
-    """What a branch of a union is called: a named type by its name."""
+    """Return the name of a union branch: the name of a named type, or else the type itself."""
     if not isinstance(branch, dict):
         return str(branch)
     return str(branch["name"] if branch["type"] in NAMED else branch["type"])
 
 
 def _name(schema: Any) -> str:
-    """A type in a complaint."""
+    """Return the name of an Avro type, with its logical type, for use in an error message."""
     if not isinstance(schema, dict):
         return str(schema)
     logical = schema.get("logicalType")

@@ -1,4 +1,4 @@
-"""What each kind of schema gives to write records by."""
+"""The encoder interface that every schema type implements."""
 
 from __future__ import annotations
 
@@ -10,25 +10,30 @@ from typing import NamedTuple
 from ktui.adapters.common.decoded_text import SchemaReader
 
 Encode = Callable[[object], bytes]
-"""From JSON to the content of a key or value. Misfit says which field does not fit."""
+"""A function that encodes JSON to a payload. It raises `Misfit` for a field that does not match."""
 
 
 class Encoder(NamedTuple):
-    """By one schema."""
+    """The functions and metadata for encoding JSON with one schema."""
 
     encode: Encode
     path: bytes = b""
-    """Of Protobuf, which message of the schema it is: stands before the content, or in a header."""
+    """The Protobuf message indexes, which precede the payload or go in a header."""
     reader: SchemaReader | None = None
-    """Of what was written, with its path."""
+    """The reader that decodes an encoded payload, preceded by `path`."""
     encode_read: Encode | None = None
-    """For JSON that was made of bytes: refuses what may stand for several types. None: there is no such JSON."""
+    """A stricter encoder for previously decoded JSON, which rejects ambiguous values. None if the format has no
+    ambiguity.
+    """
     types: tuple[str, ...] = ()
-    """The names of those that it may write; empty where types have no names."""
+    """The names of the types that can be encoded. Empty if the types have no names."""
 
 
 def bytes_in(content: object, encoding: str = "utf-8") -> bytes | None:
-    """Of text, or of what is not text in base64, as `ktui tail` writes them; None for other JSON."""
+    """Convert a string or a `{"base64": ...}` object, as `ktui tail` writes them, to bytes.
+
+    Returns None for any other JSON value.
+    """
     match content:
         case str():
             try:

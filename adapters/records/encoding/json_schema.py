@@ -1,4 +1,7 @@
-"""JSON that fits a JSON Schema, by jsonschema, of the extra `registry`; the one import of it."""
+"""Validation and encoding of JSON with a JSON Schema.
+
+jsonschema is part of the `registry` extra, and no other module imports it.
+"""
 
 from __future__ import annotations
 
@@ -25,11 +28,13 @@ _LONGEST: Final = 200
 
 
 def _pattern(validator: Any, pattern: str, instance: Any, _: Any) -> Iterator[ValidationError]:
+    """Validate the `pattern` keyword, using JSON Schema's regular expression syntax."""
     if validator.is_type(instance, "string") and not is_found_by_schema(pattern, instance):
         yield ValidationError(f"{instance!r} does not match {pattern!r}")
 
 
 def _by_patterns(validator: Any, patterns: Any, instance: Any, _: Any) -> Iterator[ValidationError]:
+    """Validate the `patternProperties` keyword, using JSON Schema's regular expression syntax."""
     for name in instance if validator.is_type(instance, "object") else ():
         for pattern, schema in patterns.items():
             if is_found_by_schema(pattern, name):
@@ -37,6 +42,9 @@ def _by_patterns(validator: Any, patterns: Any, instance: Any, _: Any) -> Iterat
 
 
 def _additional(validator: Any, allowed: Any, instance: Any, schema: Any) -> Iterator[ValidationError]:
+    """Validate the `additionalProperties` keyword, using JSON Schema's regular expression syntax for property
+    patterns.
+    """
     if validator.is_type(instance, "object"):
         named, patterns = dict(schema.get("properties", {})), schema.get("patternProperties", ())
         named |= {name: True for name in instance if any(is_found_by_schema(one, name) for one in patterns)}
@@ -49,7 +57,10 @@ _KEYWORDS: Final = {
     "patternProperties": _by_patterns,
     "additionalProperties": _additional,
 }
-"""The library takes patterns for Python's. With a version each of these stands for its `$schema` from now on."""
+"""Replacements for the keywords whose patterns jsonschema treats as Python regular expressions.
+
+Extending a validator with a `version` registers it globally for that `$schema`.
+"""
 _DRAFTS: Final = {
     draft: extend(getattr(jsonschema, f"Draft{draft}Validator"), _KEYWORDS, version=f"draft{draft}")
     for draft in (4, 6, 7, 201909, 202012)
@@ -57,9 +68,12 @@ _DRAFTS: Final = {
 
 
 def encoder_of(schema: Schema) -> Encoder:
-    """The content is JSON too. What jsonschema raises for what is not a schema."""
+    """Create an encoder that validates JSON against the schema and serializes it.
+
+    Raises jsonschema's own exceptions if the schema is invalid.
+    """
     content = json.loads(schema.text)
-    kind = validator_for(content, default=_DRAFTS[7])  # As registries take one that does not say.
+    kind = validator_for(content, default=_DRAFTS[7])  # Registries default to draft 7.
     kind.check_schema(content, format_checker=None)
     validator = kind(content, registry=_known(schema))
 
@@ -86,7 +100,7 @@ def encoder_of(schema: Schema) -> Encoder:
 
 
 def _known(schema: Schema) -> Any:
-    """Nothing is fetched: what is referred to has come with the schema, under the name that it has there."""
+    """Build a registry that resolves `$ref` from the schema's own references, without fetching anything."""
     named = {
         name: Resource.from_contents(json.loads(text), default_specification=DRAFT7)
         for name, text in _referred(schema)
@@ -102,12 +116,14 @@ def _known(schema: Schema) -> Any:
 
 
 def _referred(schema: Schema) -> Iterator[tuple[str, str]]:
+    """Yield the name and text of each referenced schema recursively."""
     for reference in schema.references:
         yield reference.name, reference.schema.text
         yield from _referred(reference.schema)
 
 
 def _misfit(error: ValidationError) -> Misfit:
+    """Convert a jsonschema validation error to a `Misfit` with the field path."""
     path = ""
     for step in error.absolute_path:
         path = f"{path}[{step}]" if isinstance(step, int) else inner(path, step)

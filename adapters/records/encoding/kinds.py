@@ -1,4 +1,4 @@
-"""The way from JSON to bytes by a schema of any kind."""
+"""Creation of an encoder for a schema of any supported type."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ _MODULES: Final = {"AVRO": "avro", PROTOBUF: "protobuf", JSON: "json_schema"}
 
 
 def encoder_of(schema: Schema, what: str) -> Encoder:
-    """`what` names the schema for people. ConfigError for one that cannot be used."""
+    """Create the encoder for an Avro, Protobuf or JSON schema.
+
+    `what` names the schema in error messages. Raises ConfigError if the schema cannot be used.
+    """
     if schema.kind not in _MODULES:
         raise ConfigError(f"{what}: unsupported schema type {schema.kind}")
     try:
@@ -31,7 +34,7 @@ def encoder_of(schema: Schema, what: str) -> Encoder:
 
 
 def _complaining(encode: Encode) -> Encode:
-    """What no library says in a way of its own."""
+    """Wrap an encode function so that unpaired surrogates and excessive nesting raise `Misfit`."""
 
     def checked(content: object) -> bytes:
         try:

@@ -1,4 +1,4 @@
-"""Content that does not fit its schema."""
+"""The error for data that does not match its schema, and helpers that build it."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ _LONGEST: Final = 60
 
 
 class Misfit(ValueError):
-    """Says which field, and what is wrong with it: `items[1].price: expected double, not "abc"`."""
+    """Data does not match its schema.
+
+    The message names the field and the problem: `items[1].price: expected double, got "abc"`.
+    """
 
     def __init__(self, path: str, complaint: str) -> None:
         super().__init__(f"{path}: {complaint}" if path else complaint)
@@ -26,5 +29,5 @@ def expected(what: str, path: str, content: object) -> Misfit:
 
 
 def inner(path: str, name: str) -> str:
-    """The path of a field in what stands at `path`."""
+    """Return the dotted path of the field `name` inside `path`."""
     return f"{path}.{name}" if path else name

@@ -1,4 +1,4 @@
-"""Keys or values of one topic by one schema: of JSON, and of lines that tell of bytes which are there already."""
+"""Encoding of the keys or values of one topic, from JSON or from exported records that include their original bytes."""
 
 from __future__ import annotations
 
@@ -16,28 +16,35 @@ from ktui.frozen import frozen
 
 @frozen
 class PartEncoder:
-    """Of keys or values."""
+    """An encoder for the keys or the values of a topic, which also adds the schema ID."""
 
     encode: Encode
     before: bytes = b""
-    """What stands before the content."""
+    """The prefix that precedes the payload."""
     header: bytes | None = None
-    """What names the schema in a header in its place."""
+    """The header value that identifies the schema, used instead of a prefix."""
     encoder: Encoder | None = None
-    """The same with what reads it again, for lines that tell of bytes."""
+    """The underlying encoder, whose reader checks the original bytes of exported records."""
     by_type: Callable[[str], PartEncoder] | None = None
-    """The same for another type of its schema. ValueError where it has none of this name, and says which it has."""
+    """A function that returns the encoder for another type in the schema.
+
+    It raises ValueError, listing the available types, if the name is unknown.
+    """
 
     @property
     def names_schema(self) -> bool:
+        """Return whether encoded records identify their schema with a prefix or a header."""
         return bool(self.before) or self.header is not None
 
     def of(self, content: object) -> bytes:
-        """Misfit."""
+        """Encode JSON and prepend the schema prefix. Raises `Misfit` if it does not match the schema."""
         return self.before + self.encode(content)
 
     def for_line(self, given: Mapping[str, Any], part: RecordPart, headers: Headers = ()) -> PartEncoder:
-        """For the type that the line names, if it names one. ValueError."""
+        """Return the encoder for the type that an exported record names, or this encoder if it names none.
+
+        Raises ValueError if the schema has no such type.
+        """
         decoded = _decoded(given)
         name = decoded.get(f"{part}_type")
         if self.by_type is None or part not in decoded:
@@ -53,7 +60,10 @@ class PartEncoder:
             raise ValueError(f"the {part} {error}; {advice}") from None
 
     def _by_path(self, data: bytes | None, part: RecordPart, headers: Headers) -> PartEncoder | None:
-        """Files of older releases name no types, and bytes of Protobuf say which message of their schema they are."""
+        """Return the encoder selected by the Protobuf message indexes in the original bytes, or None.
+
+        Exports from older releases do not include type names.
+        """
         written = None if data is None else written_by(data, part, headers)
         if data is None or written is None or self.by_type is None:
             return None
@@ -65,9 +75,10 @@ class PartEncoder:
             return None
 
     def of_document(self, given: Mapping[str, Any], part: RecordPart, headers: Headers = ()) -> bytes | None:
-        """Of a line as `ktui tail --json` writes it, or with any JSON as key or value. ValueError.
+        """Encode the key or value of a `ktui tail --json` line, or of a document with any JSON as key or value.
 
-        The bytes that a line tells of are taken as they are where they still mean what `decoded` says.
+        The original bytes are reused if they still decode to the content of `decoded`. Raises ValueError if the
+        document cannot be encoded.
         """
         decoded = _decoded(given)
         problem = decoded.get(f"{part}_not_decoded")
@@ -96,7 +107,10 @@ class PartEncoder:
             raise ValueError(f"invalid {part}: {error}") from None
 
     def _of_content_or_text(self, content: object) -> bytes:
-        """A text may hold the JSON that fits: so records without a schema are copied to a topic that has one."""
+        """Encode a JSON value, or else the JSON inside a string.
+
+        This allows records without a schema to be copied to a topic that has a schema.
+        """
         try:
             return self.of(content)
         except Misfit:
@@ -107,11 +121,12 @@ class PartEncoder:
     def _again(
         self, data: bytes, content: object, fingerprint: object, part: RecordPart, headers: Headers
     ) -> bytes:
+        """Reuse the original payload if it still decodes to `content`, and otherwise encode `content`."""
         if self.encoder is None or self.encoder.reader is None:
             return self.of(content)
         reader = self.encoder.reader
         if fingerprint is None and self.before and data.startswith(self.before):
-            fingerprint = reader.fingerprint  # Older releases wrote none. The same id is the same schema.
+            fingerprint = reader.fingerprint  # Older exports have none, but the same ID is the same schema.
         if reader.fingerprint not in ("", fingerprint):
             payloads: Iterable[bytes] = ()
         else:
@@ -121,7 +136,7 @@ class PartEncoder:
                 original = last_of_each(reader(self.encoder.path + payload))
             except Exception:  # noqa: BLE001 - each library has errors of its own for bytes that do not fit
                 continue
-            is_same = repr(content) == repr(original)  # As a rule, and found at once.
+            is_same = repr(content) == repr(original)  # The common case, and cheap to check.
             content = original if is_same else restored(content, original)
             if content is original:
                 return self.before + payload if self.names_schema else data
@@ -129,7 +144,7 @@ class PartEncoder:
 
 
 def _payloads(data: bytes, part: RecordPart, headers: Headers, *, has_path: bool) -> Iterator[bytes]:
-    """What may be the content: bytes begin with a schema's id, or a header or a file named the schema."""
+    """Yield the possible payloads of the data: first without its schema prefix, then unchanged."""
     written = written_by(data, part, headers)
     if written is not None:
         payload = data[written.start :]
@@ -145,5 +160,6 @@ def _payloads(data: bytes, part: RecordPart, headers: Headers, *, has_path: bool
 
 
 def _decoded(given: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the `decoded` object of an exported record, or an empty dict."""
     decoded = given.get("decoded")
     return decoded if isinstance(decoded, dict) else {}

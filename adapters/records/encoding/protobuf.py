@@ -1,4 +1,4 @@
-"""JSON to Protobuf, by Protobuf's own rules ("ProtoJSON Format")."""
+"""Encoding of JSON to Protobuf, following Protobuf's "ProtoJSON Format"."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ _EXAMPLES: Final = {
 
 
 def encoder_of(schema: Schema) -> Encoder:
-    """One of `decoding.protobuf.FAILURES` for what is not a schema, or has no such message."""
+    """Create a Protobuf encoder.
+
+    Raises one of `decoding.protobuf.FAILURES` if the schema is invalid or lacks the selected message.
+    """
     file, pool = file_of(schema)
     steps, descriptor = message_in(file, schema.message)
     path = b"\0" if steps == (0,) else b"".join(map(_zigzag, (len(steps), *steps)))
@@ -37,11 +40,13 @@ def encoder_of(schema: Schema) -> Encoder:
 
 
 class _Writer:
+    """A builder that populates Protobuf messages from JSON and locates the field that causes an error."""
+
     def __init__(self, pool: Any) -> None:
         self._pool = pool
 
     def fill(self, message: Any, content: object) -> None:
-        """Misfit."""
+        """Populate a message from JSON. Raises `Misfit` if a field is invalid or a required field is missing."""
         misfit = _no_object(message.DESCRIPTOR, content, "")
         if misfit is not None:
             raise misfit
@@ -54,7 +59,7 @@ class _Writer:
             raise Misfit(missing[0], "required field is missing")
 
     def _misfit(self, kind: Any, content: object, path: str) -> Misfit | None:
-        """Which field is to blame: the one that does not fit alone. None: each does."""
+        """Return the error for the first field that fails to parse on its own, or None if every field parses."""
         if _has_own_json(kind) or not isinstance(content, dict):
             example = _EXAMPLES.get(kind.full_name)
             return expected(f"{kind.full_name}{f' such as {example}' if example else ''}", path, content)
@@ -68,7 +73,7 @@ class _Writer:
         return None
 
     def _misfit_in(self, kind: Any, field: Any, name: str, value: object, path: str) -> Misfit:
-        """Of one field: in an element of it, where it has several."""
+        """Return the error for an invalid field, narrowed to one element if the field is repeated or a map."""
         if not _is_repeated(field):
             return self._misfit_of(field, value, path)
         what, is_several = f"array of {_type(field)}", isinstance(value, list)
@@ -86,10 +91,12 @@ class _Writer:
         return expected(what, path, value)
 
     def _misfit_of(self, field: Any, value: object, path: str) -> Misfit:
+        """Return the error for one invalid value, narrowed to a nested field if the value is a message."""
         found = None if field.message_type is None else self._misfit(field.message_type, value, path)
         return found or expected(_type(field), path, value)
 
     def _fits(self, kind: Any, name: str, value: object) -> bool:
+        """Return whether a message with only this field parses."""
         try:
             json_format.ParseDict(
                 {name: value}, message_factory.GetMessageClass(kind)(), descriptor_pool=self._pool
@@ -100,7 +107,10 @@ class _Writer:
 
 
 def _no_object(kind: Any, content: object, path: str) -> Misfit | None:
-    """Where a message is not an object: Protobuf takes an empty text or list for an empty message."""
+    """Return an error for the first message that is not given as a JSON object, or None.
+
+    Protobuf itself accepts an empty string or list as an empty message.
+    """
     if _has_own_json(kind):
         return None
     if not isinstance(content, dict):
@@ -121,15 +131,17 @@ def _no_object(kind: Any, content: object, path: str) -> Misfit | None:
 
 
 def _has_own_json(kind: Any) -> bool:
+    """Return whether a message is a `google.protobuf` type, which has its own JSON mapping."""
     return bool(kind.full_name.startswith("google.protobuf."))
 
 
 def _field(kind: Any, name: str) -> Any:
+    """Return the field with this name or JSON name, or None."""
     return next((field for field in kind.fields if name in (field.json_name, field.name)), None)
 
 
 def _alone(several: Any, path: str) -> Iterator[tuple[str, object, object]]:
-    """Each element with its path, and as if it were the only one."""
+    """Yield the path and value of each element of a list or map, and a collection of only that element."""
     if isinstance(several, dict):
         yield from ((inner(path, key), value, {key: value}) for key, value in several.items())
     else:
@@ -137,6 +149,7 @@ def _alone(several: Any, path: str) -> Iterator[tuple[str, object, object]]:
 
 
 def _zigzag(number: int) -> bytes:
+    """Encode a non-negative integer as a zigzag varint."""
     number, encoded = number << 1, bytearray()
     while number > 0x7F:
         encoded.append(number & 0x7F | 0x80)
@@ -149,13 +162,16 @@ def _is_map(field: Any) -> bool:
 
 
 def _is_repeated(field: Any) -> bool:
-    """Older releases of protobuf have a label only, which newer ones are about to drop."""
+    """Return whether a field is repeated.
+
+    Older protobuf releases only have `label`, which newer releases deprecate.
+    """
     told = getattr(field, "is_repeated", None)
     return bool(field.label == _REPEATED if told is None else told)
 
 
 def _type(field: Any) -> str:
-    """As a `.proto` file writes it."""
+    """Return the `.proto` type name of a field, or the allowed values of an enum, for an error message."""
     if field.message_type is not None:
         return str(field.message_type.full_name)
     if field.enum_type is not None:
