@@ -27,8 +27,8 @@ FAILURES = (
 """The exceptions that protobuf raises for an invalid descriptor, or for data that does not match it."""
 WELL_KNOWN: Final = frozenset(KNOWN)
 """The names of the files that any schema may import."""
-_MOST_STEPS: Final = 32
-_FIRST: Final = (0,)
+_MAX_PATH_LENGTH: Final = 32
+_FIRST_MESSAGE_PATH: Final = (0,)
 
 
 def file_of(schema: Schema) -> tuple[Any, Any]:
@@ -39,7 +39,7 @@ def file_of(schema: Schema) -> tuple[Any, Any]:
     pool = descriptor_pool.DescriptorPool()
     for serialized in KNOWN.values():
         pool.AddSerializedFile(serialized)
-    return pool.FindFileByName(_add(schema, "ktui-main.proto", pool, set(WELL_KNOWN))), pool
+    return pool.FindFileByName(_add_to_pool(schema, "ktui-main.proto", pool, set(WELL_KNOWN))), pool
 
 
 def reader_of(schema: Schema) -> SchemaReader:
@@ -50,7 +50,7 @@ def reader_of(schema: Schema) -> SchemaReader:
     file, pool = file_of(schema)
     writer = JsonWriter(pool)
     messages = list(file.message_types_by_name.values())
-    usual = _FIRST if schema.message is None else message_in(file, schema.message)[0]
+    default_path = _FIRST_MESSAGE_PATH if schema.message is None else message_in(file, schema.message)[0]
 
     @cache
     def class_at(path: tuple[int, ...]) -> Any:
@@ -62,14 +62,14 @@ def reader_of(schema: Schema) -> SchemaReader:
     @cache
     def path_of(name: str) -> tuple[int, ...]:
         """Apicurio names a nested message without those that it stands in."""
-        nested = (path for path, found in _messages(messages, ()) if found.name == name)
+        nested = (path for path, found in _walk_messages(messages, ()) if found.name == name)
         return min(nested, key=len, default=None) or message_in(file, name)[0]
 
     def kind_of(payload: bytes) -> tuple[Any, int]:
         if reference := type_reference(payload):
             return class_at(path_of(reference[3:].decode())), len(reference)
         path, start = message_path(payload)
-        return class_at(usual if path == _FIRST else path), start
+        return class_at(default_path if path == _FIRST_MESSAGE_PATH else path), start
 
     def read(payload: bytes) -> str:
         kind, start = kind_of(payload)
@@ -84,7 +84,7 @@ def message_in(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
 
     The name may omit the package. Raises ValueError if there is no such message.
     """
-    listed = list(_messages(file.message_types_by_name.values(), ()))
+    listed = list(_walk_messages(file.message_types_by_name.values(), ()))
     for path, found in listed:
         if name in (None, found.full_name, found.full_name.removeprefix(f"{file.package}.")):
             return path, found
@@ -94,15 +94,17 @@ def message_in(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
 
 def message_names(file: Any) -> tuple[str, ...]:
     """Return the fully qualified names of all messages in a file."""
-    return tuple(str(found.full_name) for _, found in _messages(file.message_types_by_name.values(), ()))
+    return tuple(str(found.full_name) for _, found in _walk_messages(file.message_types_by_name.values(), ()))
 
 
-def _messages(kinds: Iterable[Any], path: tuple[int, ...]) -> Iterator[tuple[tuple[int, ...], Any]]:
+def _walk_messages(
+    descriptors: Iterable[Any], path: tuple[int, ...]
+) -> Iterator[tuple[tuple[int, ...], Any]]:
     """Yield the index path and descriptor of each message recursively, skipping map entries."""
-    for index, kind in enumerate(kinds):
-        if not kind.GetOptions().map_entry:
-            yield (*path, index), kind
-        yield from _messages(kind.nested_types, (*path, index))
+    for index, descriptor in enumerate(descriptors):
+        if not descriptor.GetOptions().map_entry:
+            yield (*path, index), descriptor
+        yield from _walk_messages(descriptor.nested_types, (*path, index))
 
 
 def message_path(payload: bytes) -> tuple[tuple[int, ...], int]:
@@ -110,26 +112,26 @@ def message_path(payload: bytes) -> tuple[tuple[int, ...], int]:
 
     Raises ValueError if they are malformed.
     """
-    count, at = _zigzag(payload, 0)
-    if not 0 <= count <= _MOST_STEPS:
+    count, position = _read_zigzag(payload, 0)
+    if not 0 <= count <= _MAX_PATH_LENGTH:
         raise ValueError("invalid Protobuf message index")
     if count == 0:
-        return _FIRST, at
+        return _FIRST_MESSAGE_PATH, position
     steps = []
     for _ in range(count):
-        step, at = _zigzag(payload, at)
+        step, position = _read_zigzag(payload, position)
         if step < 0:
             raise ValueError("invalid Protobuf message index")
         steps.append(step)
-    return tuple(steps), at
+    return tuple(steps), position
 
 
-def _add(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
+def _add_to_pool(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
     """Add a schema and its imports to the descriptor pool, and return its file name."""
     for reference in schema.references:
         if reference.name not in known:
             known.add(reference.name)
-            _add(reference.schema, reference.name, pool, known)
+            _add_to_pool(reference.schema, reference.name, pool, known)
     try:
         data = base64.b64decode(schema.text, validate=True)
     except binascii.Error:
@@ -145,15 +147,15 @@ def _add(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
     return name
 
 
-def _zigzag(data: bytes, at: int) -> tuple[int, int]:
+def _read_zigzag(data: bytes, position: int) -> tuple[int, int]:
     """Read a zigzag varint and return its value and the next position. Raises ValueError if it is malformed."""
     value = 0
     for shift in range(0, 35, 7):
-        if at >= len(data):
+        if position >= len(data):
             raise ValueError("truncated Protobuf message index")
-        byte = data[at]
-        at += 1
+        byte = data[position]
+        position += 1
         value |= (byte & 0x7F) << shift
         if byte < 0x80:
-            return (value >> 1) ^ -(value & 1), at
+            return (value >> 1) ^ -(value & 1), position
     raise ValueError("invalid Protobuf message index")

@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from google.protobuf import json_format, message, message_factory
 
-_REFUSALS: Final = (json_format.Error, ValueError, TypeError)
+_CONVERSION_ERRORS: Final = (json_format.Error, ValueError, TypeError)
 
 
 class JsonWriter:
@@ -21,24 +21,26 @@ class JsonWriter:
 
     def __init__(self, pool: Any) -> None:
         self._pool = pool
-        self._own: dict[str, Callable[[Any], object]] = {
-            "google.protobuf.Timestamp": _seconds,
-            "google.protobuf.Duration": _seconds,
+        self._fallbacks: dict[str, Callable[[Any], object]] = {
+            "google.protobuf.Timestamp": _raw_time_fields,
+            "google.protobuf.Duration": _raw_time_fields,
             "google.protobuf.FieldMask": lambda mask: ",".join(mask.paths),
-            "google.protobuf.Struct": lambda struct: self._map(struct.fields),
-            "google.protobuf.ListValue": lambda several: [self._slowly(value) for value in several.values],
-            "google.protobuf.Value": self._value,
-            "google.protobuf.Any": self._any,
+            "google.protobuf.Struct": lambda struct: self._convert_map(struct.fields),
+            "google.protobuf.ListValue": lambda list_value: [
+                self._convert_leniently(value) for value in list_value.values
+            ],
+            "google.protobuf.Value": self._convert_value,
+            "google.protobuf.Any": self._convert_any,
         }
 
     def json_of(self, content: Any) -> Any:
         """Convert a message to a value that `json.dumps` accepts."""
         try:
-            return self._quickly(content)
-        except _REFUSALS:
-            return self._slowly(content)
+            return self._convert_standard(content)
+        except _CONVERSION_ERRORS:
+            return self._convert_leniently(content)
 
-    def _quickly(self, content: Any) -> Any:
+    def _convert_standard(self, content: Any) -> Any:
         """Convert a message with Protobuf's own JSON mapping, which raises if any value has no JSON form."""
         return json_format.MessageToDict(
             content,
@@ -48,50 +50,50 @@ class JsonWriter:
             descriptor_pool=self._pool,
         )
 
-    def _slowly(self, content: Any) -> Any:
+    def _convert_leniently(self, content: Any) -> Any:
         """Convert each nested message separately, using fallbacks for values that have no JSON form."""
-        own = self._own.get(content.DESCRIPTOR.full_name)
-        if own is None:
-            return self._by_fields(content)
+        fallback = self._fallbacks.get(content.DESCRIPTOR.full_name)
+        if fallback is None:
+            return self._convert_by_field(content)
         try:
-            return self._quickly(content)
-        except _REFUSALS:
-            return own(content)
+            return self._convert_standard(content)
+        except _CONVERSION_ERRORS:
+            return fallback(content)
 
-    def _by_fields(self, content: Any) -> object:
+    def _convert_by_field(self, content: Any) -> object:
         """Convert the message-typed fields one at a time, and all other fields with the standard mapping."""
         rest = type(content)()
         rest.CopyFrom(content)
-        inner: dict[str, Any] = {}
+        nested: dict[str, Any] = {}
         for field, value in content.ListFields():
-            if field.message_type is None or field.is_extension or _has_plain_values(field.message_type):
+            if field.message_type is None or field.is_extension or _is_scalar_map_entry(field.message_type):
                 continue
             rest.ClearField(field.name)
             if isinstance(value, message.Message):
-                inner[field.name] = self._slowly(value)
+                nested[field.name] = self._convert_leniently(value)
             elif field.message_type.GetOptions().map_entry:
-                inner[field.name] = self._map(value)
+                nested[field.name] = self._convert_map(value)
             else:
-                inner[field.name] = [self._slowly(one) for one in value]
-        plain = self._quickly(rest)
-        return {**plain, **inner} if inner else plain  # Wrappers such as StringValue do not map to objects.
+                nested[field.name] = [self._convert_leniently(item) for item in value]
+        plain = self._convert_standard(rest)
+        return {**plain, **nested} if nested else plain  # Wrappers such as StringValue do not map to objects.
 
-    def _map(self, content: Any) -> dict[str, Any]:
+    def _convert_map(self, content: Any) -> dict[str, Any]:
         """Convert a map with message values to a dict with string keys."""
         return {
-            str(key).lower() if isinstance(key, bool) else str(key): self._slowly(value)
+            str(key).lower() if isinstance(key, bool) else str(key): self._convert_leniently(value)
             for key, value in content.items()
         }
 
-    def _value(self, value: Any) -> object:
+    def _convert_value(self, value: Any) -> object:
         """Convert a `google.protobuf.Value` that the standard mapping rejects, writing NaN and infinity as strings."""
         kind = value.WhichOneof("kind")
         if kind == "number_value":
             number = value.number_value
             return "NaN" if number != number else "Infinity" if number > 0 else "-Infinity"
-        return self._slowly(getattr(value, kind))
+        return self._convert_leniently(getattr(value, kind))
 
-    def _any(self, packed: Any) -> object:
+    def _convert_any(self, packed: Any) -> object:
         """Convert a `google.protobuf.Any`, keeping its bytes as base64 if the type is unknown or parsing fails."""
         named = {"@type": packed.type_url}
         try:
@@ -99,22 +101,22 @@ class JsonWriter:
             content = message_factory.GetMessageClass(descriptor).FromString(packed.value)
         except (KeyError, message.DecodeError):
             return {**named, "value": b64encode(packed.value).decode()}
-        inner = self._slowly(content)
+        inner = self._convert_leniently(content)
         return {
             **named,
             **(
                 inner
-                if isinstance(inner, dict) and descriptor.full_name not in self._own
+                if isinstance(inner, dict) and descriptor.full_name not in self._fallbacks
                 else {"value": inner}
             ),
         }
 
 
-def _has_plain_values(kind: Any) -> bool:
+def _is_scalar_map_entry(descriptor: Any) -> bool:
     """Return whether a descriptor is the entry type of a map whose values are not messages."""
-    return bool(kind.GetOptions().map_entry) and kind.fields_by_name["value"].message_type is None
+    return bool(descriptor.GetOptions().map_entry) and descriptor.fields_by_name["value"].message_type is None
 
 
-def _seconds(moment: Any) -> object:
+def _raw_time_fields(value: Any) -> object:
     """Return the seconds and nanos of a Timestamp or Duration as a dict."""
-    return {"seconds": str(moment.seconds), "nanos": moment.nanos}
+    return {"seconds": str(value.seconds), "nanos": value.nanos}

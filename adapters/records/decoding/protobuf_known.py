@@ -23,7 +23,7 @@ from google.protobuf import (
     wrappers_pb2,
 )
 
-_OF_PROTOBUF: Final = (
+_STANDARD_MODULES: Final = (
     any_pb2, duration_pb2, empty_pb2, field_mask_pb2, struct_pb2, timestamp_pb2, wrappers_pb2, descriptor_pb2,
     source_context_pb2, type_pb2, api_pb2,
 )  # fmt: skip
@@ -79,7 +79,7 @@ _SCALARS: Final = {
 }
 
 
-def _made(path: str) -> Any:
+def _build_file(path: str) -> Any:
     """Build the FileDescriptorProto of a built-in file from the message and enum tables."""
     file = descriptor_pb2.FileDescriptorProto(
         name=f"{path}.proto", package=path.rpartition("/")[0].replace("/", "."), syntax="proto3"
@@ -87,8 +87,10 @@ def _made(path: str) -> Any:
     file.dependency.extend(_IMPORTED)
     for name, fields in _MESSAGES.get(path, {}).items():
         outer, _, inner = name.rpartition(".")
-        within = next((one.nested_type for one in file.message_type if one.name == outer), file.message_type)
-        _fill(within.add(name=inner), fields)
+        container = next(
+            (message.nested_type for message in file.message_type if message.name == outer), file.message_type
+        )
+        _add_fields(container.add(name=inner), fields)
     if path in _ENUMS:
         name, values = _ENUMS[path]
         enum = file.enum_type.add(name=name)
@@ -97,24 +99,24 @@ def _made(path: str) -> Any:
     return file
 
 
-def _fill(message: Any, fields: str) -> None:
+def _add_fields(message: Any, fields: str) -> None:
     """Add fields to a message descriptor from a comma-separated list of `[repeated] type name [of oneof]`."""
-    for number, written in enumerate(fields.split(", "), 1):
-        declared, _, choice = written.partition(" of ")
+    for number, definition in enumerate(fields.split(", "), 1):
+        declared, _, oneof = definition.partition(" of ")
         *repeated, kind, name = declared.split()
         field = message.field.add(name=name, number=number, label=3 if repeated else 1)
         if kind in _SCALARS:
             field.type = _SCALARS[kind]
         else:
             field.type_name = kind
-        if choice:
+        if oneof:
             if not message.oneof_decl:
-                message.oneof_decl.add(name=choice)
+                message.oneof_decl.add(name=oneof)
             field.oneof_index = 0
 
 
 KNOWN: Final[dict[str, bytes]] = {
-    **{module.DESCRIPTOR.name: module.DESCRIPTOR.serialized_pb for module in _OF_PROTOBUF},
-    **{f"{path}.proto": _made(path).SerializeToString() for path in (*_MESSAGES, *_ENUMS)},
+    **{module.DESCRIPTOR.name: module.DESCRIPTOR.serialized_pb for module in _STANDARD_MODULES},
+    **{f"{path}.proto": _build_file(path).SerializeToString() for path in (*_MESSAGES, *_ENUMS)},
 }
 """The serialized descriptors keyed by import name, each listed after its own imports."""

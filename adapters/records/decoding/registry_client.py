@@ -33,11 +33,11 @@ SchemaId = int | UUID
 Query = tuple[tuple[str, str], ...]
 JSON: Final = "JSON"
 PROTOBUF: Final = "PROTOBUF"
-_EVEN_DELETED: Final = (("deleted", "true"),)
-_KIND: Final = "application/vnd.schemaregistry.v1+json"
-_MOST_REFERENCES: Final = 100
+_INCLUDE_DELETED: Final = (("deleted", "true"),)
+_CONTENT_TYPE: Final = "application/vnd.schemaregistry.v1+json"
+_MAX_REFERENCES: Final = 100
 _FORBIDDEN: Final = 403
-_UNKNOWN: Final = 404
+_NOT_FOUND: Final = 404
 _SLASH: Final = "%2F"
 _BYTE_ORDER_MARK: Final = "\ufeff"
 
@@ -132,7 +132,9 @@ class RegistryClient:
         `tls` gives the CAs to trust in addition to the system's.
         """
         context = web_context_of(tls)
-        self._servers = [WebServer(one, timeout_s, via, context, kind=_KIND) for one in addresses_of(url)]
+        self._servers = [
+            WebServer(address, timeout_s, via, context, kind=_CONTENT_TYPE) for address in addresses_of(url)
+        ]
         self.url = ",".join(server.url for server in self._servers)
         """The server URLs without credentials."""
 
@@ -149,62 +151,62 @@ class RegistryClient:
             # different schema.
             with suppress(Absent, NoSuchPath, Forbidden):
                 query = (("subject", wanted.subject),)
-                return self._schema(what, path, [_MOST_REFERENCES], query, is_whole=is_whole)
-        return self._schema(what, path, [_MOST_REFERENCES], is_whole=is_whole)
+                return self._fetch_schema(what, path, [_MAX_REFERENCES], query, is_whole=is_whole)
+        return self._fetch_schema(what, path, [_MAX_REFERENCES], is_whole=is_whole)
 
     def newest(self, subject: str) -> Newest:
         """Fetch the schema ID, GUID and producer rules of the latest version of a subject."""
         path = f"/subjects/{urllib.parse.quote(subject, safe='')}/versions/latest"
-        answer = self.ask_object(f"subject {subject}", path)
+        response = self.ask_object(f"subject {subject}", path)
         try:
-            guid = answer.get("guid")
-            rules = tuple(_writing_rules(answer.get("ruleSet") or {}))
-            return Newest(int(answer["id"]), None if guid is None else UUID(guid), rules)
+            guid = response.get("guid")
+            rules = tuple(_producer_rules(response.get("ruleSet") or {}))
+            return Newest(int(response["id"]), None if guid is None else UUID(guid), rules)
         except (LookupError, TypeError, ValueError, AttributeError):
             raise Failed("the registry's response contains no schema ID") from None
 
-    def _schema(
-        self, what: str, path: str, left: list[int], query: Query = (), *, is_whole: bool = False
+    def _fetch_schema(
+        self, what: str, path: str, remaining: list[int], query: Query = (), *, is_whole: bool = False
     ) -> Schema:
         """Fetch the schema at `path` and its references recursively.
 
         `remaining` holds the number of schemas that may still be fetched.
         """
-        left[0] -= 1
-        if left[0] < 0:
-            raise Failed(f"the schema has more than {_MOST_REFERENCES} references")
-        answer = self.ask_object(what, path, query)
-        kind, text = answer.get("schemaType") or "AVRO", _text_of(answer)
+        remaining[0] -= 1
+        if remaining[0] < 0:
+            raise Failed(f"the schema has more than {_MAX_REFERENCES} references")
+        response = self.ask_object(what, path, query)
+        kind, text = response.get("schemaType") or "AVRO", _schema_text(response)
         if not isinstance(kind, str):
             raise Failed("the registry's response contains no schema")
         if kind == JSON and not is_whole:
             return Schema(kind, text)  # Decoding JSON needs no schema, and its references may be gone.
         if kind == PROTOBUF:
-            text = self._descriptor(what, path, query, text)
+            text = self._fetch_descriptor(what, path, query, text)
         references = []
-        for named in answer.get("references") or ():
-            subject = urllib.parse.quote(str(named.get("subject")), safe="")
-            path = f"/subjects/{subject}/versions/{int(named.get('version', 0))}"
+        for reference in response.get("references") or ():
+            subject = urllib.parse.quote(str(reference.get("subject")), safe="")
+            path = f"/subjects/{subject}/versions/{int(reference.get('version', 0))}"
             what = "a referenced schema"
-            further = self._schema(what, path, left, _EVEN_DELETED, is_whole=is_whole)
-            references.append(Reference(str(named.get("name")), further))
-        rules = tuple(_writing_rules(answer.get("ruleSet") or {})) if is_whole else ()
+            referenced = self._fetch_schema(what, path, remaining, _INCLUDE_DELETED, is_whole=is_whole)
+            references.append(Reference(str(reference.get("name")), referenced))
+        rules = tuple(_producer_rules(response.get("ruleSet") or {})) if is_whole else ()
         return Schema(kind, text, tuple(references), writing_rules=rules)
 
-    def _descriptor(self, what: str, path: str, query: Query, text: str) -> str:
+    def _fetch_descriptor(self, what: str, path: str, query: Query, text: str) -> str:
         """Fetch a base64 Protobuf descriptor, or compile one from `text` if the registry returns none."""
         try:
-            serialized = _text_of(self.ask_object(what, path, (*query, ("format", "serialized"))))
+            serialized = _schema_text(self.ask_object(what, path, (*query, ("format", "serialized"))))
         except Failed:
             serialized = text
-        return serialized if is_base64(serialized) else _made_descriptor(text)
+        return serialized if is_base64(serialized) else _compile_descriptor(text)
 
     def ask_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
         """Send a request and return its JSON object. Raises `Failed` if the response is not an object."""
-        answer = self.ask(what, path, query, sent)
-        if not isinstance(answer, dict):
+        response = self.ask(what, path, query, sent)
+        if not isinstance(response, dict):
             raise Failed("the registry's response is not a JSON object")
-        return answer
+        return response
 
     def ask(
         self, what: str, path: str, query: Query = (), sent: object = None, method: str | None = None
@@ -214,13 +216,13 @@ class RegistryClient:
         `what` names the resource in error messages. `sent` is the JSON body, which is POSTed unless `method` is
         given.
         """
-        asked = f"?{urllib.parse.urlencode(query)}" if query else ""
+        query_string = f"?{urllib.parse.urlencode(query)}" if query else ""
         data = None if sent is None else json.dumps(sent).encode()
         try:
-            return json.loads(self._answer(f"{path}{asked}", data, method))
+            return json.loads(self._send_with_failover(f"{path}{query_string}", data, method))
         except urllib.error.HTTPError as error:
             with error:
-                raise _refusal(what, error) from None
+                raise _convert_http_error(what, error) from None
         except urllib.error.URLError as error:
             raise Failed(
                 f"no response from the registry: {reason_of(error.reason)}", is_silent=True
@@ -230,52 +232,52 @@ class RegistryClient:
         except (ValueError, RecursionError):
             raise Unanswered("the registry's response is not valid JSON") from None
 
-    def _answer(self, path: str, data: bytes | None, method: str | None) -> bytes:
+    def _send_with_failover(self, path: str, data: bytes | None, method: str | None) -> bytes:
         """Send a request to the first reachable server and return the response body.
 
         An unresponsive server moves to the end of the list. A request is retried on the next server only if it
         was never sent.
         """
         servers = self._servers
-        for place, server in enumerate(servers, 1):
+        for attempt, server in enumerate(servers, 1):
             try:
                 return server.ask(path, data, method)
             except urllib.error.HTTPError:
                 raise
             except (OSError, http.client.HTTPException) as error:
-                self._servers = [*servers[place:], *servers[:place]]
-                if place == len(servers) or not isinstance(error, urllib.error.URLError):
+                self._servers = [*servers[attempt:], *servers[:attempt]]
+                if attempt == len(servers) or not isinstance(error, urllib.error.URLError):
                     raise
         raise AssertionError("there is at least one address")
 
 
-def _writing_rules(rules: dict[str, Any]) -> Iterator[str]:
+def _producer_rules(rules: dict[str, Any]) -> Iterator[str]:
     """Yield the name and type of each enabled rule in a rule set that producers must apply.
 
     According to Confluent's `Rule`, only consumers run migration rules and rules in READ mode.
     """
-    for several in ("domainRules", "encodingRules"):
-        for rule in rules.get(several) or ():
+    for category in ("domainRules", "encodingRules"):
+        for rule in rules.get(category) or ():
             if rule.get("mode") != "READ" and not rule.get("disabled"):
                 yield f"{rule.get('name')} ({rule.get('type')})"
 
 
-def _refusal(what: str, error: urllib.error.HTTPError) -> Failed:
+def _convert_http_error(what: str, error: urllib.error.HTTPError) -> Failed:
     """Convert an HTTP error to the matching registry exception.
 
     A registry reports a missing resource with an error code such as 40403, and an unknown endpoint with 404 or
     no code.
     """
     try:
-        answer = json.loads(error.read())
-        code, said = answer.get("error_code"), str(answer.get("message") or "")
+        response = json.loads(error.read())
+        code, message = response.get("error_code"), str(response.get("message") or "")
     except (ValueError, RecursionError, AttributeError):
-        code, said = None, ""
-    if error.code != _UNKNOWN:
-        kind = Forbidden if error.code == _FORBIDDEN else Declined
-        return kind(f"the registry returned HTTP {error.code}", said)
-    if isinstance(code, int) and code // 100 == _UNKNOWN:
-        return Absent(f"{what} is not in the registry", said)
+        code, message = None, ""
+    if error.code != _NOT_FOUND:
+        error_class = Forbidden if error.code == _FORBIDDEN else Declined
+        return error_class(f"the registry returned HTTP {error.code}", message)
+    if isinstance(code, int) and code // 100 == _NOT_FOUND:
+        return Absent(f"{what} is not in the registry", message)
     if "/guids/" in error.url:
         return NoSuchPath(
             "the registry does not support schema GUIDs, or the path in its URL is wrong (HTTP 404)"
@@ -287,9 +289,9 @@ def _refusal(what: str, error: urllib.error.HTTPError) -> Failed:
     return NoSuchPath("no Schema Registry at this path (HTTP 404); check the URL")
 
 
-def _text_of(answer: dict[str, Any]) -> str:
+def _schema_text(response: dict[str, Any]) -> str:
     """Return the schema text of a response without a byte order mark. Raises `Failed` if there is none."""
-    text = answer.get("schema")
+    text = response.get("schema")
     if not isinstance(text, str):
         raise Failed("the registry's response contains no schema")
     return text.removeprefix(_BYTE_ORDER_MARK)
@@ -303,7 +305,7 @@ def is_base64(text: str) -> bool:
     return True
 
 
-def _made_descriptor(text: str) -> str:
+def _compile_descriptor(text: str) -> str:
     """Compile `.proto` text to a base64 descriptor.
 
     This takes several tenths of a second, so it runs in the fetching thread.

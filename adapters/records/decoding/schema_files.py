@@ -16,7 +16,7 @@ from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Refer
 _AVRO_ONLY: Final = ("record", "enum", "fixed", "error")
 """The type names that exist in Avro but not in JSON Schema."""
 _PROTO: Final = ".proto"
-_JSON_NAMES: Final = (".avsc", ".json")
+_JSON_SUFFIXES: Final = (".avsc", ".json")
 
 
 def read_schema(file: SchemaFile) -> Schema:
@@ -25,20 +25,20 @@ def read_schema(file: SchemaFile) -> Schema:
     Raises ConfigError with the file name, the line if known, and the problem.
     """
     path = Path(file.path)
-    kind = path.suffix.lower()
+    suffix = path.suffix.lower()
     try:
-        if kind in _JSON_NAMES:
+        if suffix in _JSON_SUFFIXES:
             if file.message is not None:
                 raise ConfigError(f"cannot use message {file.message}: {path} is not a Protobuf file")
-            return _of_json(path, is_avro=kind == _JSON_NAMES[0])
+            return _load_json_file(path, is_avro=suffix == _JSON_SUFFIXES[0])
         from ktui.adapters.records.decoding import proto_files
     except ImportError:
         raise ConfigError(f"{path}: reading this file requires kafka-ktui[registry]") from None
-    read = proto_files.of_text if kind == _PROTO else proto_files.of_descriptors
+    read = proto_files.of_text if suffix == _PROTO else proto_files.of_descriptors
     return Schema(PROTOBUF, *read(path, file.message), message=file.message)
 
 
-def _of_json(path: Path, *, is_avro: bool) -> Schema:
+def _load_json_file(path: Path, *, is_avro: bool) -> Schema:
     """Load a JSON file as an Avro schema or a JSON Schema, depending on `is_avro` and its content."""
     text = without_comments(read_text(path))  # Avro's own parser accepts comments.
     content = json_in(text, path)
@@ -46,7 +46,7 @@ def _of_json(path: Path, *, is_avro: bool) -> Schema:
         from ktui.adapters.records.decoding.avro_files import with_references
 
         return with_references(text, path)
-    return _with_files(text, path, "", set())
+    return _load_json_schema(text, path, "", set())
 
 
 def is_avro_only(content: object) -> bool:
@@ -54,26 +54,28 @@ def is_avro_only(content: object) -> bool:
     return isinstance(content, list) or (isinstance(content, dict) and content.get("type") in _AVRO_ONLY)
 
 
-def _with_files(text: str, path: Path, name: str, seen: set[str]) -> Schema:
+def _load_json_schema(text: str, path: Path, name: str, seen: set[str]) -> Schema:
     """Build a JSON Schema with the local files it refers to, each named relative to the root schema."""
     references = []
-    for reference in _references(json_in(text, path)):
-        place = reference.partition("#")[0]
-        called, file = urljoin(name, place), path.parent / place
-        if place and called not in seen and file.is_file():
-            seen.add(called)
-            references.append(Reference(called, _with_files(read_text(file), file, called, seen)))
+    for reference in _find_refs(json_in(text, path)):
+        target = reference.partition("#")[0]
+        resolved_name, file = urljoin(name, target), path.parent / target
+        if target and resolved_name not in seen and file.is_file():
+            seen.add(resolved_name)
+            references.append(
+                Reference(resolved_name, _load_json_schema(read_text(file), file, resolved_name, seen))
+            )
     return Schema(JSON, text, tuple(references))
 
 
-def _references(content: Any) -> Iterator[str]:
+def _find_refs(content: Any) -> Iterator[str]:
     """Yield every `$ref` value in a JSON Schema."""
     if isinstance(content, dict):
         if isinstance(content.get("$ref"), str):
             yield content["$ref"]
         content = list(content.values())
     for part in content if isinstance(content, list) else ():
-        yield from _references(part)
+        yield from _find_refs(part)
 
 
 def json_in(text: str, path: Path) -> Any:

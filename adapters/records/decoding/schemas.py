@@ -33,11 +33,11 @@ __all__ = [
     "schema_id", "schemas_of",
 ]  # fmt: skip
 
-_MOST_KEPT: Final = 10_000
+_MAX_CACHED: Final = 10_000
 _TIMEOUT_S: Final = 3.0
-_RETRY_S: Final = 15.0
+_RETRY_INTERVAL_S: Final = 15.0
 """The delay before a failed schema is requested again."""
-_MOST_MISSED: Final = 20
+_MAX_MISSES: Final = 20
 """The maximum number of IDs to look up for a subject while none is found.
 
 Records without a schema can start with bytes that look like a schema ID.
@@ -88,14 +88,14 @@ class SchemaRegistry:
         self._client = None if url is None else RegistryClient(url, timeout_s, via, tls)
         self._files = tuple(files)
         self._clock = clock
-        self._kept: dict[Wanted, Schema | NoSchema] = {}
+        self._cache: dict[Wanted, Schema | NoSchema] = {}
         self._waiting: dict[Wanted, set[Callable[[], object]]] = {}
         """The callbacks to call when each pending schema has loaded or failed."""
-        self._met: set[str] = set()
+        self._found_subjects: set[str] = set()
         """The subjects for which a schema has been found."""
-        self._missed: dict[str, list[float]] = {}
+        self._miss_times: dict[str, list[float]] = {}
         """The times of recent failed lookups, for subjects with no schema found yet."""
-        self._silent: NoSchema | None = None
+        self._outage: NoSchema | None = None
         """The result for every schema while the registry is not responding."""
 
     @property
@@ -116,53 +116,55 @@ class SchemaRegistry:
 
         A missing schema is loaded in the background, and `on_change` is called when that finishes.
         """
-        kept = self._kept.get(wanted)
-        if isinstance(kept, Schema) or (kept is not None and self._clock() < (kept.again_at or 0)):
-            return kept
+        cached = self._cache.get(wanted)
+        if isinstance(cached, Schema) or (cached is not None and self._clock() < (cached.again_at or 0)):
+            return cached
         if (
             not isinstance(wanted, SchemaFile)
-            and (reason := self._why_not_asked(wanted, on_change)) is not None
+            and (reason := self._throttle_lookup(wanted, on_change)) is not None
         ):
             return reason
         if wanted not in self._waiting:
-            asked = daemon_thread.start(lambda: self._read(wanted), "read a schema")
+            future = daemon_thread.start(lambda: self._load(wanted), "read a schema")
             self._waiting[wanted] = set()
-            asked.add_done_callback(lambda done: self._take(wanted, done.result()))
+            future.add_done_callback(lambda done: self._store_result(wanted, done.result()))
         self._waiting[wanted].add(on_change)
         return NoSchema(f"loading schema {wanted}")
 
-    def _why_not_asked(self, wanted: SchemaId | IdFor, on_change: Callable[[], object]) -> NoSchema | None:
+    def _throttle_lookup(self, wanted: SchemaId | IdFor, on_change: Callable[[], object]) -> NoSchema | None:
         """Return the reason to skip a registry request for now, or None if the request should be sent.
 
         Requests are skipped while the registry is unresponsive, and when too many IDs of a subject are pending
         or were not found.
         """
         now = self._clock()
-        if self._silent is not None and now < (self._silent.again_at or 0):
-            return self._silent
-        if not isinstance(wanted, IdFor) or wanted.subject in self._met:
+        if self._outage is not None and now < (self._outage.again_at or 0):
+            return self._outage
+        if not isinstance(wanted, IdFor) or wanted.subject in self._found_subjects:
             return None
-        missed = self._missed[wanted.subject] = [
-            at for at in self._missed.get(wanted.subject, ()) if now < at + _RETRY_S
+        missed = self._miss_times[wanted.subject] = [
+            missed_at
+            for missed_at in self._miss_times.get(wanted.subject, ())
+            if now < missed_at + _RETRY_INTERVAL_S
         ]
-        if len(missed) >= _MOST_MISSED:
-            reason = f"the first {_MOST_MISSED} schema IDs found in these records are not in the registry"
-            return NoSchema(reason, missed[0] + _RETRY_S)
-        asked = [one for one in self._waiting if isinstance(one, IdFor) and one.subject == wanted.subject]
-        if wanted in asked or len(missed) + len(asked) < _MOST_MISSED:
+        if len(missed) >= _MAX_MISSES:
+            reason = f"the first {_MAX_MISSES} schema IDs found in these records are not in the registry"
+            return NoSchema(reason, missed[0] + _RETRY_INTERVAL_S)
+        pending = [key for key in self._waiting if isinstance(key, IdFor) and key.subject == wanted.subject]
+        if wanted in pending or len(missed) + len(pending) < _MAX_MISSES:
             return None
-        self._waiting[asked[0]].add(on_change)
+        self._waiting[pending[0]].add(on_change)
         return NoSchema(f"loading schema {wanted}")
 
     async def ready(self, wanted: Iterable[Wanted]) -> None:
         """Wait until each of the schemas has loaded or failed to load."""
-        for one in wanted:
-            came = asyncio.Event()
-            while isinstance(found := self.get(one, came.set), NoSchema) and found.again_at is None:
-                await came.wait()
-                came.clear()
+        for key in wanted:
+            changed = asyncio.Event()
+            while isinstance(found := self.get(key, changed.set), NoSchema) and found.again_at is None:
+                await changed.wait()
+                changed.clear()
 
-    def _read(self, wanted: Wanted) -> Schema:
+    def _load(self, wanted: Wanted) -> Schema:
         """Load a schema from its file or from the registry, blocking until it is done."""
         if isinstance(wanted, SchemaFile):
             from ktui.adapters.records.decoding.schema_files import read_schema
@@ -172,23 +174,23 @@ class SchemaRegistry:
             raise Failed("no Schema Registry is configured")
         return self._client.schema(wanted)
 
-    def _take(self, wanted: Wanted, outcome: Schema | Exception) -> None:
+    def _store_result(self, wanted: Wanted, outcome: Schema | Exception) -> None:
         """Cache a loaded schema or its failure, and call the waiting callbacks."""
-        if len(self._kept) >= _MOST_KEPT:
-            self._kept.clear()
+        if len(self._cache) >= _MAX_CACHED:
+            self._cache.clear()
         if isinstance(outcome, Exception):
             reason = (
                 str(outcome) if isinstance(outcome, Failed | ConfigError) else f"schema {wanted}: {outcome!r}"
             )
-            missing = self._kept[wanted] = NoSchema(reason, self._clock() + _RETRY_S)
+            missing = self._cache[wanted] = NoSchema(reason, self._clock() + _RETRY_INTERVAL_S)
             if isinstance(outcome, Failed) and outcome.is_silent:
-                self._silent = missing
+                self._outage = missing
             if isinstance(outcome, Absent) and isinstance(wanted, IdFor):
-                self._missed.setdefault(wanted.subject, []).append(self._clock())
+                self._miss_times.setdefault(wanted.subject, []).append(self._clock())
         else:
             if isinstance(wanted, IdFor):
-                self._met.add(wanted.subject)
-            self._kept[wanted] = outcome
+                self._found_subjects.add(wanted.subject)
+            self._cache[wanted] = outcome
         for on_change in self._waiting.pop(wanted):
             on_change()
 

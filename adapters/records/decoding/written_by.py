@@ -18,7 +18,7 @@ from ktui.adapters.records.decoding.schemas import SchemaRegistry, Wanted
 
 Headers = Sequence[tuple[str, bytes | None]]
 
-_GUID: Final = 1
+_GUID_MAGIC: Final = 1
 _GUID_BYTES: Final = 17
 _FIRST_MESSAGE: Final = b"\0"
 
@@ -42,15 +42,15 @@ def found_by(
     file = registry.file_of(topic, part)
     if file is not None:
         return WrittenSchema(file, 0, _FIRST_MESSAGE)
-    written = written_by(data, part, headers) if registry.knows_ids else None
-    if written is None or not isinstance(written.schema, int):
-        return written
-    return written._replace(schema=IdFor(written.schema, f"{topic}-{part}"))
+    reference = written_by(data, part, headers) if registry.knows_ids else None
+    if reference is None or not isinstance(reference.schema, int):
+        return reference
+    return reference._replace(schema=IdFor(reference.schema, f"{topic}-{part}"))
 
 
 def written_by(data: bytes, part: RecordPart, headers: Headers = ()) -> WrittenSchema | None:
     """Return the schema reference from the headers or else from the ID prefix, or None if there is none."""
-    if headers and (found := _in_headers(ID_HEADERS[part], headers)) is not None:
+    if headers and (found := _parse_id_header(ID_HEADERS[part], headers)) is not None:
         return found
     number = schema_id(data)
     return None if number is None else WrittenSchema(number, PREFIX)
@@ -58,18 +58,18 @@ def written_by(data: bytes, part: RecordPart, headers: Headers = ()) -> WrittenS
 
 def guid_header(guid: UUID, message_path: bytes) -> bytes:
     """Build the value of a schema ID header from a GUID and Protobuf message indexes."""
-    return bytes([_GUID]) + guid.bytes + message_path
+    return bytes([_GUID_MAGIC]) + guid.bytes + message_path
 
 
-def _in_headers(wanted: str, headers: Headers) -> WrittenSchema | None:
+def _parse_id_header(header_name: str, headers: Headers) -> WrittenSchema | None:
     """Parse the schema reference in the named header, or return None if it is missing or invalid.
 
     The last header with that name wins, as in Confluent's deserializers.
     """
-    told = next((value for name, value in reversed(headers) if name == wanted), None)
-    if told is None:
+    header = next((value for name, value in reversed(headers) if name == header_name), None)
+    if header is None:
         return None
-    if told[:1] == bytes([_GUID]) and len(told) >= _GUID_BYTES:
-        return WrittenSchema(UUID(bytes=told[1:_GUID_BYTES]), 0, told[_GUID_BYTES:] or _FIRST_MESSAGE)
-    number = schema_id(told)
-    return None if number is None else WrittenSchema(number, 0, told[PREFIX:] or _FIRST_MESSAGE)
+    if header[:1] == bytes([_GUID_MAGIC]) and len(header) >= _GUID_BYTES:
+        return WrittenSchema(UUID(bytes=header[1:_GUID_BYTES]), 0, header[_GUID_BYTES:] or _FIRST_MESSAGE)
+    number = schema_id(header)
+    return None if number is None else WrittenSchema(number, 0, header[PREFIX:] or _FIRST_MESSAGE)

@@ -25,10 +25,10 @@ from ktui.adapters.records.encoding.encoder import Encode, Encoder, bytes_in
 from ktui.adapters.records.encoding.misfit import Misfit, expected, inner
 
 _BITS: Final = {"int": 31, "long": 63}
-_LARGEST_FLOAT: Final = 3.4028235677973366e38
-_NO_NUMBERS: Final = ("NaN", "Infinity", "-Infinity")
+_MAX_FLOAT: Final = 3.4028235677973366e38
+_NON_FINITE: Final = ("NaN", "Infinity", "-Infinity")
 _RECORDS: Final = ("record", "error")
-_ALIKE: Final[dict[type, tuple[str, ...]]] = {
+_PREFERRED_BRANCHES: Final[dict[type, tuple[str, ...]]] = {
     NoneType: ("null",), str: ("string", "enum"), int: ("int", "long"), WrittenNumber: ("double",),
     list: ("array",), dict: ("record", "map"),
 }  # fmt: skip
@@ -45,30 +45,30 @@ def encoder_of(schema: Schema) -> Encoder:
     types = tuple(filter(None, (type_name(branch, named) for branch in branches)))
     is_raw = is_plain_bytes(parsed) and not (isinstance(parsed, dict) and "logicalType" in parsed)
 
-    def encode_by(fitting: _Fitting) -> Encode:
+    def encode_by(converter: _AvroConverter) -> Encode:
         def encode(content: object) -> bytes:
             if is_raw:
-                return fitting.bytes_of(content)
+                return converter.bytes_of(content)
             if schema.message is None or not isinstance(parsed, list):
-                return written(parsed, fitting.of(parsed, content, ""))
-            branch = next(one for one in parsed if type_name(one, named) == schema.message)
-            return written(parsed, (schema.message, fitting.of(branch, content, "")))
+                return written(parsed, converter.of(parsed, content, ""))
+            branch = next(candidate for candidate in parsed if type_name(candidate, named) == schema.message)
+            return written(parsed, (schema.message, converter.of(branch, content, "")))
 
         return encode
 
     return Encoder(
-        encode_by(_Fitting(named)),
+        encode_by(_AvroConverter(named)),
         reader=reader_of(schema),
-        encode_read=encode_by(_Fitting(named, is_strict=True)),
+        encode_read=encode_by(_AvroConverter(named, is_strict=True)),
         types=types,
     )
 
 
-class _Ambiguous(Misfit):
+class _AmbiguousUnionError(Misfit):
     """A value matches more than one branch of a union."""
 
 
-class _Fitting:
+class _AvroConverter:
     """A converter that validates JSON and turns it into fastavro's representation, choosing union branches."""
 
     def __init__(self, named: dict[str, Any], *, is_default: bool = False, is_strict: bool = False) -> None:
@@ -84,111 +84,113 @@ class _Fitting:
     def of(self, schema: Any, content: object, path: str) -> object:
         """Convert a JSON value according to `schema`. Raises `Misfit` if it does not match."""
         if isinstance(schema, list):
-            return self._in_union(schema, content, path)
+            return self._convert_union(schema, content, path)
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
-        fit = _BY_TYPE[node["type"]]
+        convert_type = _CONVERTERS[node["type"]]
         logical = logical_type(node)
         if logical is None or self._is_default or (type(content) is int and node["type"] in _BITS):
-            return fit(self, node, content, path)
+            return convert_type(self, node, content, path)
         try:
-            return fit(self, node, logical.write(content, node), path)
+            return convert_type(self, node, logical.write(content, node), path)
         except (ValueError, TypeError, OverflowError):
-            room = (
+            limits = (
                 f" with precision {node['precision']} and scale {node.get('scale', 0)},"
                 if "precision" in node
                 else ""
             )
-            raise expected(f"{_name(node)}{room} such as {logical.example}", path, content) from None
+            raise expected(
+                f"{_describe_type(node)}{limits} such as {logical.example}", path, content
+            ) from None
 
-    def _in_union(self, branches: list[Any], content: object, path: str) -> object:
+    def _convert_union(self, branches: list[Any], content: object, path: str) -> object:
         """Choose the union branch that matches a value, and return the branch name and the converted value.
 
         Raises `Misfit` if no branch matches or the choice is ambiguous.
         """
         if isinstance(content, dict) and len(content) == 1:
-            ((name, inside),) = content.items()
+            ((name, wrapped),) = content.items()
             for branch in branches:
-                if _label(branch) == name:
+                if _branch_name(branch) == name:
                     try:
-                        return name, self.of(branch, inside, path)
+                        return name, self.of(branch, wrapped, path)
                     except Misfit:
                         break  # It may be a record with a field of this name.
-        alike = _ALIKE.get(type(content), ())
-        complaints: list[Misfit] = []
-        fitting: list[tuple[str, object]] = []
-        for branch in sorted(branches, key=lambda branch: self._plain_type(branch) not in alike):
-            if fitting and not self._is_strict and self._plain_type(branch) not in _RECORDS:
+        preferred = _PREFERRED_BRANCHES.get(type(content), ())
+        errors: list[Misfit] = []
+        matches: list[tuple[str, object]] = []
+        for branch in sorted(branches, key=lambda branch: self._plain_type(branch) not in preferred):
+            if matches and not self._is_strict and self._plain_type(branch) not in _RECORDS:
                 continue
             try:
-                fitting.append((_label(branch), self.of(branch, content, path)))
-            except _Ambiguous:
+                matches.append((_branch_name(branch), self.of(branch, content, path)))
+            except _AmbiguousUnionError:
                 raise
-            except Misfit as misfit:
-                if self._plain_type(branch) in alike:
-                    complaints.append(misfit)
+            except Misfit as error:
+                if self._plain_type(branch) in preferred:
+                    errors.append(error)
                 continue
             if self._is_default or not (self._is_strict or self._plain_type(branch) in _RECORDS):
                 break
-        if len(fitting) > 1:
-            names = [name for name, _ in fitting]
-            raise _Ambiguous(
+        if len(matches) > 1:
+            names = [name for name, _ in matches]
+            raise _AmbiguousUnionError(
                 path,
                 f'ambiguous union value, could be {" or ".join(names)}; write {{"{names[0]}": …}} to select the '
                 "first",
             )
-        if fitting:
-            return fitting[0]
-        if len(complaints) == 1:  # This error is more specific: it may name a record field.
-            raise complaints[0]
-        raise expected(" or ".join(map(_name, branches)), path, content)
+        if matches:
+            return matches[0]
+        if len(errors) == 1:  # This error is more specific: it may name a record field.
+            raise errors[0]
+        raise expected(" or ".join(map(_describe_type, branches)), path, content)
 
     def _plain_type(self, schema: Any) -> str | None:
         """Return the Avro type name of a schema, or None if it has a logical type such as a date."""
         node = schema if isinstance(schema, dict) else self._named.get(schema, {"type": schema})
         return None if "logicalType" in node else str(node["type"])
 
-    def _null(self, node: Any, content: object, path: str) -> object:
+    def _convert_null(self, node: Any, content: object, path: str) -> object:
         if content is not None:
             raise expected("null", path, content)
         return content
 
-    def _boolean(self, node: Any, content: object, path: str) -> object:
+    def _convert_boolean(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, bool):
             raise expected("boolean", path, content)
         return content
 
-    def _integer(self, node: Any, content: object, path: str) -> object:
+    def _convert_integer(self, node: Any, content: object, path: str) -> object:
         """Return the value if it is an integer in the range of the Avro type, or raise `Misfit`."""
         bits = _BITS[node["type"]]
         if type(content) is not int or not -(1 << bits) <= content < 1 << bits:
-            raise expected(_name(node), path, content)
+            raise expected(_describe_type(node), path, content)
         return content
 
-    def _number(self, node: Any, content: object, path: str) -> object:
+    def _convert_float(self, node: Any, content: object, path: str) -> object:
         """Convert a number, or a string such as `NaN`, to a float in the range of the Avro type."""
-        if content in _NO_NUMBERS:
+        if content in _NON_FINITE:
             return float(str(content))
         if isinstance(content, bool) or not isinstance(content, int | float):
-            raise expected(_name(node), path, content)
-        if node["type"] == "float" and _LARGEST_FLOAT < abs(content) < float("inf"):
-            raise expected(_name(node), path, content)
+            raise expected(_describe_type(node), path, content)
+        if node["type"] == "float" and _MAX_FLOAT < abs(content) < float("inf"):
+            raise expected(_describe_type(node), path, content)
         try:
             return float(content)
         except OverflowError:
-            raise expected(_name(node), path, content) from None
+            raise expected(_describe_type(node), path, content) from None
 
-    def _string(self, node: Any, content: object, path: str) -> object:
+    def _convert_string(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, str):
             raise expected("string", path, content)
         return content
 
     def bytes_of(self, content: object) -> bytes:
         """Convert the value for a schema whose top-level type is `bytes`."""
-        data = self._bytes({"type": "bytes"}, content, "")
+        data = self._convert_bytes({"type": "bytes"}, content, "")
         assert isinstance(data, bytes)
         return data
 
-    def _bytes(self, node: Any, content: object, path: str) -> object:
+    def _convert_bytes(self, node: Any, content: object, path: str) -> object:
         """Convert text or a base64 object to bytes, checking the size of a `fixed` type."""
         data = (
             content
@@ -196,66 +198,74 @@ class _Fitting:
             else bytes_in(content, "latin-1" if self._is_default else "utf-8")
         )
         if data is None:
-            raise expected(f'{_name(node)} as text or {{"base64": "…"}}', path, content)
+            raise expected(f'{_describe_type(node)} as text or {{"base64": "…"}}', path, content)
         if len(data) != node.get("size", len(data)):
-            raise Misfit(path, f"expected {_name(node)} of {node['size']} bytes, got {len(data)}")
+            raise Misfit(path, f"expected {_describe_type(node)} of {node['size']} bytes, got {len(data)}")
         return data
 
-    def _enum(self, node: Any, content: object, path: str) -> object:
+    def _convert_enum(self, node: Any, content: object, path: str) -> object:
         """Return the value if it is a symbol of the enum, or raise `Misfit`."""
         if content not in node["symbols"]:
             raise expected(f"one of {', '.join(node['symbols'])}", path, content)
         return content
 
-    def _array(self, node: Any, content: object, path: str) -> object:
+    def _convert_array(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, list):
             raise expected("array", path, content)
-        return [self.of(node["items"], one, f"{path}[{index}]") for index, one in enumerate(content)]
+        return [self.of(node["items"], item, f"{path}[{index}]") for index, item in enumerate(content)]
 
-    def _map(self, node: Any, content: object, path: str) -> object:
+    def _convert_map(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, dict):
             raise expected("map", path, content)
-        return {name: self.of(node["values"], one, inner(path, name)) for name, one in content.items()}
+        return {name: self.of(node["values"], item, inner(path, name)) for name, item in content.items()}
 
-    def _record(self, node: Any, content: object, path: str) -> object:
+    def _convert_record(self, node: Any, content: object, path: str) -> object:
         """Convert a JSON object to an Avro record, rejecting unknown fields and filling in defaults."""
         if not isinstance(content, dict):
-            raise expected(_name(node), path, content)
+            raise expected(_describe_type(node), path, content)
         fields = {field["name"]: field for field in node["fields"]}
         for name in content:
             if name not in fields:
                 raise Misfit(inner(path, name), f"{node['name']} has no such field")
-        return {name: self._field(field, content, inner(path, name)) for name, field in fields.items()}
+        return {
+            name: self._convert_field(field, content, inner(path, name)) for name, field in fields.items()
+        }
 
-    def _field(self, field: Any, content: dict[str, object], path: str) -> object:
+    def _convert_field(self, field: Any, content: dict[str, object], path: str) -> object:
         """Convert one field of a record, using its default if the field is missing."""
         if field["name"] in content:
             return self.of(field["type"], content[field["name"]], path)
         if DEFAULT not in field:
-            named = field["type"] if isinstance(field["type"], list) else [field["type"]]
-            raise Misfit(path, f"missing field with no default; expected {' or '.join(map(_name, named))}")
-        return _Fitting(self._named, is_default=True).of(field["type"], field[DEFAULT], path)
+            branches = field["type"] if isinstance(field["type"], list) else [field["type"]]
+            raise Misfit(
+                path, f"missing field with no default; expected {' or '.join(map(_describe_type, branches))}"
+            )
+        return _AvroConverter(self._named, is_default=True).of(field["type"], field[DEFAULT], path)
 
 
-_Fit = Callable[[_Fitting, Any, object, str], object]
-_BY_TYPE: Final[dict[str, _Fit]] = {
-    "null": _Fitting._null, "boolean": _Fitting._boolean, "int": _Fitting._integer, "long": _Fitting._integer,
-    "float": _Fitting._number, "double": _Fitting._number, "string": _Fitting._string, "bytes": _Fitting._bytes,
-    "fixed": _Fitting._bytes, "enum": _Fitting._enum, "array": _Fitting._array, "map": _Fitting._map,
-    "record": _Fitting._record, "error": _Fitting._record,
+_Convert = Callable[[_AvroConverter, Any, object, str], object]
+_CONVERTERS: Final[dict[str, _Convert]] = {
+    "null": _AvroConverter._convert_null, "boolean": _AvroConverter._convert_boolean, "int": _AvroConverter._convert_integer, "long": _AvroConverter._convert_integer,
+    "float": _AvroConverter._convert_float, "double": _AvroConverter._convert_float, "string": _AvroConverter._convert_string, "bytes": _AvroConverter._convert_bytes,
+    "fixed": _AvroConverter._convert_bytes, "enum": _AvroConverter._convert_enum, "array": _AvroConverter._convert_array, "map": _AvroConverter._convert_map,
+    "record": _AvroConverter._convert_record, "error": _AvroConverter._convert_record,
 }  # fmt: skip
 
 
-def _label(branch: Any) -> str:
+def _branch_name(branch: Any) -> str:
     """Return the name of a union branch: the name of a named type, or else the type itself."""
     if not isinstance(branch, dict):
         return str(branch)
     return str(branch["name"] if branch["type"] in NAMED else branch["type"])
 
 
-def _name(schema: Any) -> str:
+def _describe_type(schema: Any) -> str:
     """Return the name of an Avro type, with its logical type, for use in an error message."""
     if not isinstance(schema, dict):
         return str(schema)
     logical = schema.get("logicalType")
-    return _label(schema) if logical in (None, FLOAT) else f"{_label(schema)} ({logical.removeprefix(OURS)})"
+    return (
+        _branch_name(schema)
+        if logical in (None, FLOAT)
+        else f"{_branch_name(schema)} ({logical.removeprefix(OURS)})"
+    )

@@ -24,16 +24,18 @@ from ktui.adapters.records.encoding.encoder import Encoder
 from ktui.adapters.records.encoding.misfit import Misfit, expected, inner
 from ktui.adapters.typed.expressions import is_found_by_schema
 
-_LONGEST: Final = 200
+_MAX_MESSAGE_LENGTH: Final = 200
 
 
-def _pattern(validator: Any, pattern: str, instance: Any, _: Any) -> Iterator[ValidationError]:
+def _validate_pattern(validator: Any, pattern: str, instance: Any, _: Any) -> Iterator[ValidationError]:
     """Validate the `pattern` keyword, using JSON Schema's regular expression syntax."""
     if validator.is_type(instance, "string") and not is_found_by_schema(pattern, instance):
         yield ValidationError(f"{instance!r} does not match {pattern!r}")
 
 
-def _by_patterns(validator: Any, patterns: Any, instance: Any, _: Any) -> Iterator[ValidationError]:
+def _validate_pattern_properties(
+    validator: Any, patterns: Any, instance: Any, _: Any
+) -> Iterator[ValidationError]:
     """Validate the `patternProperties` keyword, using JSON Schema's regular expression syntax."""
     for name in instance if validator.is_type(instance, "object") else ():
         for pattern, schema in patterns.items():
@@ -41,21 +43,25 @@ def _by_patterns(validator: Any, patterns: Any, instance: Any, _: Any) -> Iterat
                 yield from validator.descend(instance[name], schema, path=name, schema_path=pattern)
 
 
-def _additional(validator: Any, allowed: Any, instance: Any, schema: Any) -> Iterator[ValidationError]:
+def _validate_additional_properties(
+    validator: Any, allowed: Any, instance: Any, schema: Any
+) -> Iterator[ValidationError]:
     """Validate the `additionalProperties` keyword, using JSON Schema's regular expression syntax for property
     patterns.
     """
     if validator.is_type(instance, "object"):
-        named, patterns = dict(schema.get("properties", {})), schema.get("patternProperties", ())
-        named |= {name: True for name in instance if any(is_found_by_schema(one, name) for one in patterns)}
-        usual = jsonschema.Draft7Validator.VALIDATORS["additionalProperties"]
-        yield from usual(validator, allowed, instance, {"properties": named})
+        properties, patterns = dict(schema.get("properties", {})), schema.get("patternProperties", ())
+        properties |= {
+            name: True for name in instance if any(is_found_by_schema(pattern, name) for pattern in patterns)
+        }
+        default_validator = jsonschema.Draft7Validator.VALIDATORS["additionalProperties"]
+        yield from default_validator(validator, allowed, instance, {"properties": properties})
 
 
 _KEYWORDS: Final = {
-    "pattern": _pattern,
-    "patternProperties": _by_patterns,
-    "additionalProperties": _additional,
+    "pattern": _validate_pattern,
+    "patternProperties": _validate_pattern_properties,
+    "additionalProperties": _validate_additional_properties,
 }
 """Replacements for the keywords whose patterns jsonschema treats as Python regular expressions.
 
@@ -73,19 +79,19 @@ def encoder_of(schema: Schema) -> Encoder:
     Raises jsonschema's own exceptions if the schema is invalid.
     """
     content = json.loads(schema.text)
-    kind = validator_for(content, default=_DRAFTS[7])  # Registries default to draft 7.
-    kind.check_schema(content, format_checker=None)
-    validator = kind(content, registry=_known(schema))
+    validator_class = validator_for(content, default=_DRAFTS[7])  # Registries default to draft 7.
+    validator_class.check_schema(content, format_checker=None)
+    validator = validator_class(content, registry=_reference_registry(schema))
 
     def check(instance: object) -> None:
         try:
-            wrong = best_match(validator.iter_errors(instance))
+            violation = best_match(validator.iter_errors(instance))
         except Unresolvable as error:
             raise Misfit("", f"cannot resolve the schema reference {error.ref}") from None
         except (ValueError, re.error) as error:
             raise Misfit("", str(error)) from None
-        if wrong is not None:
-            raise _misfit(wrong)
+        if violation is not None:
+            raise _to_mismatch_error(violation)
 
     def encode(instance: object) -> bytes:
         check(instance)
@@ -99,15 +105,15 @@ def encoder_of(schema: Schema) -> Encoder:
     return Encoder(encode, reader=SchemaReader(read))
 
 
-def _known(schema: Schema) -> Any:
+def _reference_registry(schema: Schema) -> Any:
     """Build a registry that resolves `$ref` from the schema's own references, without fetching anything."""
-    named = {
+    resources = {
         name: Resource.from_contents(json.loads(text), default_specification=DRAFT7)
-        for name, text in _referred(schema)
+        for name, text in _walk_references(schema)
     }
 
     def retrieve(address: str) -> Any:
-        for name, resource in named.items():
+        for name, resource in resources.items():
             if address == name or address.endswith(f"/{name}"):
                 return resource
         raise NoSuchResource(address)
@@ -115,14 +121,14 @@ def _known(schema: Schema) -> Any:
     return Registry(retrieve=retrieve)  # type: ignore[call-arg]
 
 
-def _referred(schema: Schema) -> Iterator[tuple[str, str]]:
+def _walk_references(schema: Schema) -> Iterator[tuple[str, str]]:
     """Yield the name and text of each referenced schema recursively."""
     for reference in schema.references:
         yield reference.name, reference.schema.text
-        yield from _referred(reference.schema)
+        yield from _walk_references(reference.schema)
 
 
-def _misfit(error: ValidationError) -> Misfit:
+def _to_mismatch_error(error: ValidationError) -> Misfit:
     """Convert a jsonschema validation error to a `Misfit` with the field path."""
     path = ""
     for step in error.absolute_path:
@@ -130,5 +136,7 @@ def _misfit(error: ValidationError) -> Misfit:
     if error.validator == "type":
         kinds = error.validator_value if isinstance(error.validator_value, list) else [error.validator_value]
         return expected(" or ".join(map(str, kinds)), path, error.instance)
-    said = error.message
-    return Misfit(path, said if len(said) <= _LONGEST else f"{said[: _LONGEST - 1]}…")
+    message = error.message
+    return Misfit(
+        path, message if len(message) <= _MAX_MESSAGE_LENGTH else f"{message[: _MAX_MESSAGE_LENGTH - 1]}…"
+    )

@@ -25,15 +25,15 @@ def encoder_of(schema: Schema, what: str) -> Encoder:
     except ImportError:
         raise ConfigError(f"{what}: encoding {schema.kind} requires kafka-ktui[registry]") from None
     try:
-        made: Encoder = module.encoder_of(schema)
+        encoder: Encoder = module.encoder_of(schema)
     except Exception as error:  # noqa: BLE001 - each library has errors of its own for what is not a schema
         reason = str(error).partition("\n")[0] or type(error).__name__
         raise ConfigError(f"{what} cannot be used: {reason}") from None
-    again = None if made.encode_read is None else _complaining(made.encode_read)
-    return made._replace(encode=_complaining(made.encode), encode_read=again)
+    encode_read = None if encoder.encode_read is None else _with_mismatch_errors(encoder.encode_read)
+    return encoder._replace(encode=_with_mismatch_errors(encoder.encode), encode_read=encode_read)
 
 
-def _complaining(encode: Encode) -> Encode:
+def _with_mismatch_errors(encode: Encode) -> Encode:
     """Wrap an encode function so that unpaired surrogates and excessive nesting raise `Misfit`."""
 
     def checked(content: object) -> bytes:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Final
 
-_LONGEST: Final = 60
+_MAX_VALUE_LENGTH: Final = 60
 
 
 class Misfit(ValueError):
@@ -24,8 +24,8 @@ def expected(what: str, path: str, content: object) -> Misfit:
     'items[1].price: expected double, not "abc"'
     """
     text = json.dumps(content, ensure_ascii=False)
-    shown = text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"
-    return Misfit(path, f"expected {what}, got {shown}")
+    excerpt = text if len(text) <= _MAX_VALUE_LENGTH else f"{text[: _MAX_VALUE_LENGTH - 1]}…"
+    return Misfit(path, f"expected {what}, got {excerpt}")
 
 
 def inner(path: str, name: str) -> str:

@@ -45,12 +45,12 @@ class PartEncoder:
 
         Raises ValueError if the schema has no such type.
         """
-        decoded = _decoded(given)
+        decoded = _decoded_section(given)
         name = decoded.get(f"{part}_type")
         if self.by_type is None or part not in decoded:
             return self
         if name is None:
-            return self._by_path(bytes_in(given.get(part)), part, headers) or self
+            return self._for_message_path(bytes_in(given.get(part)), part, headers) or self
         try:
             return self.by_type(str(name))
         except ValueError as error:
@@ -59,18 +59,18 @@ class PartEncoder:
             )
             raise ValueError(f"the {part} {error}; {advice}") from None
 
-    def _by_path(self, data: bytes | None, part: RecordPart, headers: Headers) -> PartEncoder | None:
+    def _for_message_path(self, data: bytes | None, part: RecordPart, headers: Headers) -> PartEncoder | None:
         """Return the encoder selected by the Protobuf message indexes in the original bytes, or None.
 
         Exports from older releases do not include type names.
         """
-        written = None if data is None else written_by(data, part, headers)
-        if data is None or written is None or self.by_type is None:
+        reference = None if data is None else written_by(data, part, headers)
+        if data is None or reference is None or self.by_type is None:
             return None
         if self.encoder is None or self.encoder.reader is None or not self.encoder.path:
             return None
         try:
-            return self.by_type(self.encoder.reader.type_of(written.message_path + data[written.start :]))
+            return self.by_type(self.encoder.reader.type_of(reference.message_path + data[reference.start :]))
         except Exception:  # noqa: BLE001 - there may be no such message, or none but one is to be written
             return None
 
@@ -80,18 +80,18 @@ class PartEncoder:
         The original bytes are reused if they still decode to the content of `decoded`. Raises ValueError if the
         document cannot be encoded.
         """
-        decoded = _decoded(given)
+        decoded = _decoded_section(given)
         problem = decoded.get(f"{part}_not_decoded")
         if problem is not None:
             raise ValueError(f"the {part} was not decoded when it was exported: {problem}")
-        told, name = given.get(part), str(part)
-        data = bytes_in(told)
+        raw, name = given.get(part), str(part)
+        data = bytes_in(raw)
         if name in decoded and data is None:
-            changed = "null" if told is None else "no longer the original bytes"
+            changed = "null" if raw is None else "no longer the original bytes"
             raise ValueError(
                 f'"{part}" is {changed}, but "decoded" also has a {part}; remove the one you do not want to send'
             )
-        if told is None:
+        if raw is None:
             return None
         try:
             if data is None or name not in decoded:
@@ -99,14 +99,14 @@ class PartEncoder:
                     raise ValueError(
                         "it uses a schema but was not decoded; export it again with --schema-registry"
                     )
-                return self._of_content_or_text(told)
-            return self._again(data, decoded[name], decoded.get(f"{part}_fingerprint"), part, headers)
+                return self._encode_json_or_text(raw)
+            return self._reencode(data, decoded[name], decoded.get(f"{part}_fingerprint"), part, headers)
         except RecursionError:
             raise ValueError(f"the {part} is nested too deeply") from None
         except ValueError as error:
             raise ValueError(f"invalid {part}: {error}") from None
 
-    def _of_content_or_text(self, content: object) -> bytes:
+    def _encode_json_or_text(self, content: object) -> bytes:
         """Encode a JSON value, or else the JSON inside a string.
 
         This allows records without a schema to be copied to a topic that has a schema.
@@ -118,7 +118,7 @@ class PartEncoder:
                 raise
         return self.of(parse_json(content))
 
-    def _again(
+    def _reencode(
         self, data: bytes, content: object, fingerprint: object, part: RecordPart, headers: Headers
     ) -> bytes:
         """Reuse the original payload if it still decodes to `content`, and otherwise encode `content`."""
@@ -130,7 +130,7 @@ class PartEncoder:
         if reader.fingerprint not in ("", fingerprint):
             payloads: Iterable[bytes] = ()
         else:
-            payloads = _payloads(data, part, headers, has_path=bool(self.encoder.path))
+            payloads = _candidate_payloads(data, part, headers, has_path=bool(self.encoder.path))
         for payload in payloads:
             try:
                 original = last_of_each(reader(self.encoder.path + payload))
@@ -143,23 +143,25 @@ class PartEncoder:
         return self.before + (self.encoder.encode_read or self.encode)(content)
 
 
-def _payloads(data: bytes, part: RecordPart, headers: Headers, *, has_path: bool) -> Iterator[bytes]:
+def _candidate_payloads(
+    data: bytes, part: RecordPart, headers: Headers, *, has_path: bool
+) -> Iterator[bytes]:
     """Yield the possible payloads of the data: first without its schema prefix, then unchanged."""
-    written = written_by(data, part, headers)
-    if written is not None:
-        payload = data[written.start :]
+    reference = written_by(data, part, headers)
+    if reference is not None:
+        payload = data[reference.start :]
         if has_path:
             from ktui.adapters.records.decoding.protobuf import message_path
 
             try:
-                payload = payload if written.message_path else payload[message_path(payload)[1] :]
+                payload = payload if reference.message_path else payload[message_path(payload)[1] :]
             except ValueError:
                 return
         yield payload
     yield data
 
 
-def _decoded(given: Mapping[str, Any]) -> Mapping[str, Any]:
+def _decoded_section(document: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return the `decoded` object of an exported record, or an empty dict."""
-    decoded = given.get("decoded")
+    decoded = document.get("decoded")
     return decoded if isinstance(decoded, dict) else {}

@@ -13,7 +13,7 @@ from ktui.adapters.records.encoding.encoder import Encoder
 from ktui.adapters.records.encoding.misfit import Misfit, expected, inner
 
 _REPEATED: Final = descriptor_pb2.FieldDescriptorProto.LABEL_REPEATED
-_REFUSALS: Final = (json_format.Error, ValueError, TypeError, LookupError, AttributeError)
+_PARSE_ERRORS: Final = (json_format.Error, ValueError, TypeError, LookupError, AttributeError)
 _EXAMPLES: Final = {
     "google.protobuf.Timestamp": "2026-01-31T12:00:00Z", "google.protobuf.Duration": "1.5s",
 }  # fmt: skip
@@ -26,20 +26,20 @@ def encoder_of(schema: Schema) -> Encoder:
     """
     file, pool = file_of(schema)
     steps, descriptor = message_in(file, schema.message)
-    path = b"\0" if steps == (0,) else b"".join(map(_zigzag, (len(steps), *steps)))
-    made = message_factory.GetMessageClass(descriptor)
-    writer = _Writer(pool)
+    path = b"\0" if steps == (0,) else b"".join(map(_encode_zigzag, (len(steps), *steps)))
+    message_class = message_factory.GetMessageClass(descriptor)
+    builder = _MessageBuilder(pool)
 
     def encode(content: object) -> bytes:
-        filled = made()
-        writer.fill(filled, content)
-        return bytes(filled.SerializeToString())
+        message = message_class()
+        builder.fill(message, content)
+        return bytes(message.SerializeToString())
 
     types = message_names(file) if schema.message is None else (str(descriptor.full_name),)
     return Encoder(encode, path, reader_of(schema), types=types)
 
 
-class _Writer:
+class _MessageBuilder:
     """A builder that populates Protobuf messages from JSON and locates the field that causes an error."""
 
     def __init__(self, pool: Any) -> None:
@@ -47,108 +47,114 @@ class _Writer:
 
     def fill(self, message: Any, content: object) -> None:
         """Populate a message from JSON. Raises `Misfit` if a field is invalid or a required field is missing."""
-        misfit = _no_object(message.DESCRIPTOR, content, "")
-        if misfit is not None:
-            raise misfit
+        mismatch = _find_non_object(message.DESCRIPTOR, content, "")
+        if mismatch is not None:
+            raise mismatch
         try:
             json_format.ParseDict(content, message, descriptor_pool=self._pool)
-        except _REFUSALS as error:
-            raise self._misfit(message.DESCRIPTOR, content, "") or Misfit("", str(error)) from None
+        except _PARSE_ERRORS as error:
+            raise self._find_mismatch(message.DESCRIPTOR, content, "") or Misfit("", str(error)) from None
         missing = message.FindInitializationErrors()
         if missing:
             raise Misfit(missing[0], "required field is missing")
 
-    def _misfit(self, kind: Any, content: object, path: str) -> Misfit | None:
+    def _find_mismatch(self, descriptor: Any, content: object, path: str) -> Misfit | None:
         """Return the error for the first field that fails to parse on its own, or None if every field parses."""
-        if _has_own_json(kind) or not isinstance(content, dict):
-            example = _EXAMPLES.get(kind.full_name)
-            return expected(f"{kind.full_name}{f' such as {example}' if example else ''}", path, content)
+        if _is_well_known_type(descriptor) or not isinstance(content, dict):
+            example = _EXAMPLES.get(descriptor.full_name)
+            return expected(
+                f"{descriptor.full_name}{f' such as {example}' if example else ''}", path, content
+            )
         for name, value in content.items():
-            if self._fits(kind, name, value):
+            if self._is_valid_field(descriptor, name, value):
                 continue
-            field, place = _field(kind, name), inner(path, name)
+            field, child_path = _find_field(descriptor, name), inner(path, name)
             if field is None:
-                return Misfit(place, f"{kind.full_name} has no such field")
-            return self._misfit_in(kind, field, name, value, place)
+                return Misfit(child_path, f"{descriptor.full_name} has no such field")
+            return self._field_mismatch(descriptor, field, name, value, child_path)
         return None
 
-    def _misfit_in(self, kind: Any, field: Any, name: str, value: object, path: str) -> Misfit:
+    def _field_mismatch(self, descriptor: Any, field: Any, name: str, value: object, path: str) -> Misfit:
         """Return the error for an invalid field, narrowed to one element if the field is repeated or a map."""
         if not _is_repeated(field):
-            return self._misfit_of(field, value, path)
-        what, is_several = f"array of {_type(field)}", isinstance(value, list)
+            return self._value_mismatch(field, value, path)
+        expected_type, is_collection = f"array of {_describe_type(field)}", isinstance(value, list)
         if _is_map(field):
-            what, is_several = (
-                f"map<{', '.join(map(_type, field.message_type.fields))}>",
+            expected_type, is_collection = (
+                f"map<{', '.join(map(_describe_type, field.message_type.fields))}>",
                 isinstance(value, dict),
             )
             field = field.message_type.fields_by_name["value"]
-        if not is_several:
-            return expected(what, path, value)
-        for place, one, alone in _alone(value, path):
-            if not self._fits(kind, name, alone):
-                return self._misfit_of(field, one, place)
-        return expected(what, path, value)
+        if not is_collection:
+            return expected(expected_type, path, value)
+        for child_path, item, singleton in _split_elements(value, path):
+            if not self._is_valid_field(descriptor, name, singleton):
+                return self._value_mismatch(field, item, child_path)
+        return expected(expected_type, path, value)
 
-    def _misfit_of(self, field: Any, value: object, path: str) -> Misfit:
+    def _value_mismatch(self, field: Any, value: object, path: str) -> Misfit:
         """Return the error for one invalid value, narrowed to a nested field if the value is a message."""
-        found = None if field.message_type is None else self._misfit(field.message_type, value, path)
-        return found or expected(_type(field), path, value)
+        found = None if field.message_type is None else self._find_mismatch(field.message_type, value, path)
+        return found or expected(_describe_type(field), path, value)
 
-    def _fits(self, kind: Any, name: str, value: object) -> bool:
+    def _is_valid_field(self, descriptor: Any, name: str, value: object) -> bool:
         """Return whether a message with only this field parses."""
         try:
             json_format.ParseDict(
-                {name: value}, message_factory.GetMessageClass(kind)(), descriptor_pool=self._pool
+                {name: value}, message_factory.GetMessageClass(descriptor)(), descriptor_pool=self._pool
             )
-        except _REFUSALS:
+        except _PARSE_ERRORS:
             return False
         return True
 
 
-def _no_object(kind: Any, content: object, path: str) -> Misfit | None:
+def _find_non_object(descriptor: Any, content: object, path: str) -> Misfit | None:
     """Return an error for the first message that is not given as a JSON object, or None.
 
     Protobuf itself accepts an empty string or list as an empty message.
     """
-    if _has_own_json(kind):
+    if _is_well_known_type(descriptor):
         return None
     if not isinstance(content, dict):
-        return expected(kind.full_name, path, content)
+        return expected(descriptor.full_name, path, content)
     for name, value in content.items():
-        field = _field(kind, name)
+        field = _find_field(descriptor, name)
         if field is None or field.message_type is None or value is None:
             continue
-        place, inside = inner(path, name), field.message_type
-        parts: Iterable[tuple[str, object, object]] = ((place, value, None),)
+        child_path, item_type = inner(path, name), field.message_type
+        parts: Iterable[tuple[str, object, object]] = ((child_path, value, None),)
         if _is_repeated(field):
-            parts = _alone(value, place) if isinstance(value, dict if _is_map(field) else list) else ()
-            inside = inside.fields_by_name["value"].message_type if _is_map(field) else inside
-        for at, one, _ in parts if inside is not None else ():
-            if (misfit := _no_object(inside, one, at)) is not None:
-                return misfit
+            parts = (
+                _split_elements(value, child_path)
+                if isinstance(value, dict if _is_map(field) else list)
+                else ()
+            )
+            item_type = item_type.fields_by_name["value"].message_type if _is_map(field) else item_type
+        for item_path, item, _ in parts if item_type is not None else ():
+            if (mismatch := _find_non_object(item_type, item, item_path)) is not None:
+                return mismatch
     return None
 
 
-def _has_own_json(kind: Any) -> bool:
+def _is_well_known_type(descriptor: Any) -> bool:
     """Return whether a message is a `google.protobuf` type, which has its own JSON mapping."""
-    return bool(kind.full_name.startswith("google.protobuf."))
+    return bool(descriptor.full_name.startswith("google.protobuf."))
 
 
-def _field(kind: Any, name: str) -> Any:
+def _find_field(descriptor: Any, name: str) -> Any:
     """Return the field with this name or JSON name, or None."""
-    return next((field for field in kind.fields if name in (field.json_name, field.name)), None)
+    return next((field for field in descriptor.fields if name in (field.json_name, field.name)), None)
 
 
-def _alone(several: Any, path: str) -> Iterator[tuple[str, object, object]]:
+def _split_elements(collection: Any, path: str) -> Iterator[tuple[str, object, object]]:
     """Yield the path and value of each element of a list or map, and a collection of only that element."""
-    if isinstance(several, dict):
-        yield from ((inner(path, key), value, {key: value}) for key, value in several.items())
+    if isinstance(collection, dict):
+        yield from ((inner(path, key), value, {key: value}) for key, value in collection.items())
     else:
-        yield from ((f"{path}[{index}]", value, [value]) for index, value in enumerate(several))
+        yield from ((f"{path}[{index}]", value, [value]) for index, value in enumerate(collection))
 
 
-def _zigzag(number: int) -> bytes:
+def _encode_zigzag(number: int) -> bytes:
     """Encode a non-negative integer as a zigzag varint."""
     number, encoded = number << 1, bytearray()
     while number > 0x7F:
@@ -166,11 +172,11 @@ def _is_repeated(field: Any) -> bool:
 
     Older protobuf releases only have `label`, which newer releases deprecate.
     """
-    told = getattr(field, "is_repeated", None)
-    return bool(field.label == _REPEATED if told is None else told)
+    is_repeated = getattr(field, "is_repeated", None)
+    return bool(field.label == _REPEATED if is_repeated is None else is_repeated)
 
 
-def _type(field: Any) -> str:
+def _describe_type(field: Any) -> str:
     """Return the `.proto` type name of a field, or the allowed values of an enum, for an error message."""
     if field.message_type is not None:
         return str(field.message_type.full_name)
