@@ -1,4 +1,4 @@
-"""What writes the keys and values of a topic: by the newest schemas that a registry has for them, or by files."""
+"""Creation of the key and value encoders for a topic, from the latest registry schemas or from schema files."""
 
 from __future__ import annotations
 
@@ -24,26 +24,36 @@ from ktui.frozen import frozen
 
 @frozen
 class TopicEncoders:
-    """None where keys or values have no schema, and are bytes as they are given."""
+    """The key and value encoders of a topic. An encoder is None if that part has no schema and is sent as given."""
 
     value: PartEncoder | None = None
     key: PartEncoder | None = None
 
     def of_part(self, part: RecordPart) -> PartEncoder | None:
+        """Return the key or value encoder, or None if that part has no schema."""
         return self.key if part is RecordPart.KEY else self.value
 
     def for_line(self, given: Mapping[str, Any], headers: Headers = ()) -> TopicEncoders:
-        """For the types that a line of `ktui tail --json` names. ValueError for one that is not written here."""
+        """Return the encoders for the types that a `ktui tail --json` line names.
+
+        Raises ValueError if a schema cannot encode the named type.
+        """
         value = None if self.value is None else self.value.for_line(given, RecordPart.VALUE, headers)
         key = None if self.key is None else self.key.for_line(given, RecordPart.KEY, headers)
         return TopicEncoders(value, key)
 
     def value_of_line(self, text: bytes) -> bytes:
-        """Of JSON. ValueError says what is wrong with it."""
+        """Encode a line of JSON as a value, or return it unchanged if values have no schema.
+
+        Raises ValueError if the JSON is invalid or does not match the schema.
+        """
         return text if self.value is None else self.value.of(_parsed(text))
 
     def key_of_text(self, text: bytes | None) -> bytes | None:
-        """Of JSON, or of a text as it is: few people write quotes around `c42`. ValueError."""
+        """Encode a key given as JSON or as unquoted text such as `c42`.
+
+        Returns it unchanged if keys have no schema. Raises ValueError if it does not match the schema.
+        """
         if self.key is None or text is None:
             return text
         try:
@@ -58,7 +68,7 @@ class TopicEncoders:
             ) from None
 
     def headers_of(self, headers: Headers, key: bytes | None, value: bytes | None) -> Headers:
-        """With those that name the schemas of a record, and without those of what it was read from."""
+        """Return the headers with the schema ID headers of the source record replaced by those of these encoders."""
         encoders = {part: self.of_part(part) for part in RecordPart}
         own = [ID_HEADERS[part] for part, one in encoders.items() if one is not None and one.names_schema]
         kept = [header for header in headers if header[0] not in own]
@@ -78,10 +88,13 @@ def newest_encoders(
     key_subject: str | None = None,
     value_subject: str | None = None,
 ) -> TopicEncoders:
-    """Waits for the registry. Failed, and Absent where values have no schema; ConfigError for one that cannot be used.
+    """Fetch the latest schemas of a topic and create its encoders. This blocks on the registry.
 
-    `message`: of a value in Protobuf, where it is not the first one of its file. `in_headers`: where schemas are named.
-    The subjects are TOPIC-key and TOPIC-value unless others are given.
+    `message` selects the Protobuf message for values, which defaults to the first. `in_headers` puts schema IDs
+    in headers. The subjects default to TOPIC-key and TOPIC-value.
+
+    Raises `Failed` if a request fails, `Absent` if values have no schema, and ConfigError if a schema cannot be
+    used.
     """
     value = _newest(registry, value_subject or f"{topic}-value", message, in_headers=in_headers)
     try:
@@ -93,7 +106,10 @@ def newest_encoders(
 
 
 def file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | None:
-    """By the files that are named for the topic; None: there are none. For a thread. ConfigError."""
+    """Create encoders from the schema files configured for a topic, or return None if there are none.
+
+    This blocks, so call it in a thread. Raises ConfigError if a file cannot be used.
+    """
     found = {part: file_of(files, topic, part) for part in RecordPart}
     encoders = {
         str(part): _of_schema(read_schema(file), file.path, lambda _: (b"", None), has_one_type=True)
@@ -106,9 +122,9 @@ def file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | No
 def encoder_as_written(
     registry: RegistryClient | None, written: WrittenSchema, data: bytes, type_name: str
 ) -> PartEncoder:
-    """By the schema and type that these bytes were written by, and naming it as they do. For a thread.
+    """Create an encoder with the same schema, type and prefix that `data` was written with.
 
-    Failed, ConfigError, ValueError.
+    This blocks, so call it in a thread. Raises `Failed`, ConfigError or ValueError.
     """
     wanted, what = written.schema, f"schema {written.schema}"
     if isinstance(wanted, SchemaFile):
@@ -129,6 +145,7 @@ def encoder_as_written(
 def _newest(
     registry: RegistryClient, subject: str, message: str | None = None, *, in_headers: bool
 ) -> PartEncoder:
+    """Fetch the latest schema of a subject and create an encoder that writes its ID in a prefix or header."""
     found = registry.newest(subject)
     if found.writing_rules:
         raise ConfigError(
@@ -162,9 +179,10 @@ def _of_schema(
     *,
     has_one_type: bool = False,
 ) -> PartEncoder:
-    """`named`: by the path of a message, what stands before the content, and what in a header.
+    """Create a key or value encoder for a schema, which can also switch to the schema's other types.
 
-    `has_one_type`: nothing in the record could say which message of Protobuf it is.
+    `framing` maps Protobuf message indexes to the prefix and the header value. `has_one_type` means that
+    records cannot indicate which Protobuf message they contain.
     """
 
     def made(schema: Schema, by_type: Callable[[str], PartEncoder] | None = None) -> PartEncoder:
@@ -186,6 +204,7 @@ def _of_schema(
 
 
 def _parsed(text: bytes) -> object:
+    """Parse user input as JSON. Raises ValueError if it is invalid."""
     try:
         return parse_json(text)
     except (ValueError, RecursionError) as error:

@@ -1,4 +1,4 @@
-"""Conditions that also look at what schemas make of keys and values: people type what they see of them."""
+"""Adaptation of conditions to also match schema-decoded keys and values, because users search for the text they see."""
 
 from __future__ import annotations
 
@@ -31,12 +31,12 @@ from ktui.frozen import frozen
 
 @frozen
 class Texts:
-    """How the texts of keys and values are read that have a schema; None: they are looked at as bytes alone."""
+    """The functions that decode keys and values with a schema to text. None means that only raw bytes are compared."""
 
     key: ReadText | None = field(default=None, compare=False, repr=False)
     value: ReadText | None = field(default=None, compare=False, repr=False)
     all_keys: bool = False
-    """Whether each key has a schema, as a file says, and not only those whose bytes say it."""
+    """True if a schema file applies to every key, not only to keys that carry a schema ID."""
     all_values: bool = False
 
 
@@ -44,7 +44,7 @@ NO_TEXTS: Final = Texts()
 
 
 def reading_by(condition: Condition, read: ReadJson, texts: Texts = NO_TEXTS) -> Condition:
-    """The same condition, with the JSON of values, and the texts of keys and values, read in these ways."""
+    """Return a copy of a condition that decodes JSON values with `read`, and key and value text with `texts`."""
     match condition:
         case JsonHolds():
             return replace(condition, read=read)
@@ -67,7 +67,7 @@ def reading_by(condition: Condition, read: ReadJson, texts: Texts = NO_TEXTS) ->
 
 
 def leaves_of(condition: Condition) -> Iterator[Condition]:
-    """The conditions that it is made of."""
+    """Yield the individual conditions inside a negation, conjunction or disjunction, recursively."""
     match condition:
         case Without():
             yield from leaves_of(condition.inner)

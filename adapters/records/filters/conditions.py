@@ -1,4 +1,8 @@
-"""What a record must be like; each condition says what bytes it needs, so that a search can come before decoding."""
+"""The conditions that a filter tests records against.
+
+Each condition has `holds`, which tests a record, and `needles`, the byte strings that every matching record
+contains. Needles let a scan skip batches without decoding them.
+"""
 
 from __future__ import annotations
 
@@ -14,14 +18,16 @@ from ktui.adapters.typed.json_fields import ABSENT, Expression, json_of
 from ktui.frozen import frozen
 
 ReadJson = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], object]
-"""From a value and its record's headers to what its JSON says; ABSENT where it is none. May raise `NotYet`."""
+"""A function that returns the parsed JSON of a value, given the record's headers, or ABSENT. It may raise `NotYet`."""
 ReadText = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], str | None]
-"""From a key or a value and its record's headers to the text that a schema makes of it; None where none was used."""
+"""A function that returns the schema-decoded text of a key or value, given the record's headers, or None if it
+has no schema.
+"""
 _REMEMBERED: Final = 10_000
 
 
 class Contents(Protocol):
-    """What conditions look at: a `Record`, or what a reader yields before one is made of it."""
+    """The record fields that conditions inspect, provided by a `Record` or by a raw record from a batch."""
 
     @property
     def key(self) -> bytes | None: ...
@@ -38,62 +44,71 @@ class Contents(Protocol):
 
 @frozen
 class _Contains:
+    """The base class of conditions that search for the byte string `part`."""
+
     part: bytes
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the substring, unless it is empty."""
         return (self.part,) if self.part else ()
 
 
 @frozen
 class KeyIs:
-    """The key is exactly these bytes; None: the record has no key."""
+    """A condition that the key equals these bytes. None matches records without a key."""
 
     key: bytes | None
 
     @property
     def needles(self) -> tuple[bytes, ...]:
-        """Length and bytes, as the record format of today writes them (a zigzag varint before the key)."""
+        """Return the bytes that every matching record contains: the key preceded by its zigzag varint length."""
         return () if self.key is None else (zigzag(len(self.key)) + self.key,)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's key equals the expected key."""
         return record.key == self.key
 
 
 @frozen
 class KeyStarts:
-    """The key begins with these bytes."""
+    """A condition that the key starts with a prefix."""
 
     prefix: bytes
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the prefix, unless it is empty."""
         return (self.prefix,) if self.prefix else ()
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's key starts with the prefix."""
         return record.key is not None and record.key.startswith(self.prefix)
 
 
 @frozen
 class KeyContains(_Contains):
-    """The key contains these bytes."""
+    """A condition that the key contains a byte string."""
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's key contains the byte string."""
         return record.key is not None and self.part in record.key
 
 
 @frozen
 class KeyMatches:
-    """The regular expression is found in the key, read as UTF-8. Answers are remembered by key."""
+    """A condition that a regular expression matches in the key, decoded as UTF-8. Results are cached per key."""
 
     pattern: re.Pattern[str]
     _known: dict[bytes, bool] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the literal bytes that every match of the pattern contains, if any."""
         return needles_of(self.pattern)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the pattern matches in the record's key."""
         key = record.key
         if key is None:
             return False
@@ -107,31 +122,32 @@ class KeyMatches:
 
 @frozen
 class KeyReads:
-    """A condition on the key or on any text that may also hold for the text that a schema makes of it."""
+    """A wrapper that also tests a key or text condition against the schema-decoded key."""
 
     inner: KeyIs | KeyStarts | KeyContains | KeyMatches | AnyContains
     read: ReadText = field(compare=False, repr=False)
     reads_all: bool = False
-    """Whether each key has a schema, as a file says, and not only those whose bytes say it."""
+    """True if a schema file applies to every key, not only to keys that carry a schema ID."""
 
     @property
     def needles(self) -> tuple[bytes, ...]:
-        """They count for batches whose keys were written without a schema."""
+        """Return the needles of the inner condition, which are valid only for batches whose keys have no schema."""
         return () if self.reads_all else self.inner.needles
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the inner condition matches the raw record or its decoded key."""
         if self.inner.holds(record):
             return True
         key = record.key
         if not key or (key[0] and not record.headers and not self.reads_all):
-            return False  # A zero before it or a header says that a schema was used: most keys have neither.
+            return False  # A schema needs a leading zero byte or a header, and most keys have neither.
         text = self.read(key, record.headers)
-        # A text is shown in quotes, and may be looked for as it is shown.
+        # Strings are displayed in quotes, so users may include the quotes.
         return text is not None and any(self.inner.holds(_Key(_bytes(one))) for one in (text, f'"{text}"'))
 
 
 class _Key(NamedTuple):
-    """A key or a value alone, as `Contents`."""
+    """A stand-in record that holds only a key or a value, for testing conditions against decoded text."""
 
     key: bytes | None
     value: bytes | None = None
@@ -141,45 +157,51 @@ class _Key(NamedTuple):
 
 @frozen
 class ValueIs:
-    """The value is exactly these bytes; None: the record is a tombstone."""
+    """A condition that the value equals these bytes. None matches tombstones."""
 
     value: bytes | None
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the value preceded by its zigzag varint length."""
         return () if self.value is None else (zigzag(len(self.value)) + self.value,)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's value equals the expected value."""
         return record.value == self.value
 
 
 @frozen
 class ValueContains(_Contains):
-    """The value contains these bytes."""
+    """A condition that the value contains a byte string."""
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's value contains the byte string."""
         return record.value is not None and self.part in record.value
 
 
 @frozen
 class ValueMatches:
-    """The regular expression is found in the value, read as UTF-8."""
+    """A condition that a regular expression matches in the value, decoded as UTF-8."""
 
     pattern: re.Pattern[str]
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the literal bytes that every match of the pattern contains, if any."""
         return needles_of(self.pattern)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the pattern matches in the record's value."""
         return record.value is not None and is_found(self.pattern, _text(record.value))
 
 
 @frozen
 class AnyContains(_Contains):
-    """Key, value, or a header's value contains these bytes: what a bare word looks for."""
+    """A condition that the key, the value or any header value contains a byte string. Bare words in a filter use it."""
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's key, value or any header value contains the byte string."""
         part = self.part
         return (
             (record.key is not None and part in record.key)
@@ -190,19 +212,20 @@ class AnyContains(_Contains):
 
 @frozen
 class ValueReads:
-    """A condition on the value or on any text that may also hold for the text that a schema makes of the value."""
+    """A wrapper that also tests a value or text condition against the schema-decoded value."""
 
     inner: ValueIs | ValueContains | ValueMatches | KeyReads
     read: ReadText = field(compare=False, repr=False)
     reads_all: bool = False
-    """As in `KeyReads`."""
+    """True if a schema file applies to every value, not only to values that carry a schema ID."""
 
     @property
     def needles(self) -> tuple[bytes, ...]:
-        """They count for batches whose values were written without a schema."""
+        """Return the needles of the inner condition, which are valid only for batches whose values have no schema."""
         return () if self.reads_all else self.inner.needles
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the inner condition matches the raw record or its decoded value."""
         if self.inner.holds(record):
             return True
         value = record.value
@@ -216,85 +239,95 @@ class ValueReads:
 
 @frozen
 class HasHeader:
-    """A header of this name is there, whatever its value."""
+    """A condition that a header with this name exists, with any value."""
 
     name: str
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the header name."""
         return (_bytes(self.name),) if self.name else ()
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record has a header with this name."""
         return any(name == self.name for name, _ in record.headers)
 
 
 @frozen
 class HeaderIs:
-    """A header of this name has exactly this value."""
+    """A condition that the named header has exactly this value."""
 
     name: str
     value: bytes
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the header name and value."""
         return tuple(part for part in (_bytes(self.name), self.value) if part)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record has a header with this name and value."""
         return any(name == self.name and value == self.value for name, value in record.headers)
 
 
 @frozen
 class HeaderContains:
-    """A header of this name contains these bytes."""
+    """A condition that the value of the named header contains a byte string."""
 
     name: str
     part: bytes
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the header name and the substring."""
         return tuple(part for part in (_bytes(self.name), self.part) if part)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether a header with this name contains the byte string."""
         return any(name == self.name and self.part in (value or b"") for name, value in record.headers)
 
 
 @frozen
 class HeaderMatches:
-    """The regular expression is found in a header of this name, read as UTF-8."""
+    """A condition that a regular expression matches in the named header, decoded as UTF-8."""
 
     name: str
     pattern: re.Pattern[str]
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the header name and the pattern's literal text."""
         return tuple(part for part in (_bytes(self.name), *needles_of(self.pattern)) if part)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the pattern matches in a header with this name."""
         found = (value for name, value in record.headers if name == self.name and value is not None)
         return any(is_found(self.pattern, _text(value)) for value in found)
 
 
 @frozen
 class HasTrace:
-    """A header that carries traces or correlation ids has this one, written with these bytes."""
+    """A condition that a trace or correlation header carries `id`, encoded as the bytes `written`."""
 
     id: str
     written: bytes
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the encoded ID."""
         return (self.written,)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether one of the record's trace or correlation headers carries the ID."""
         near = [(name, value) for name, value in record.headers if value and self.written in value]
         return bool(near) and any(is_same(trace.id, self.id) for trace in traces_of(near))
 
 
 @frozen
 class Within:
-    """The timestamp lies in this range of milliseconds since the epoch; None: open at this end.
+    """A condition that the timestamp is in a range of milliseconds since the epoch.
 
-    `since` is inside, `until` is not. Records without a timestamp lie in no range.
+    `since` is inclusive, `until` is exclusive, and None is unbounded. Records without a timestamp never match.
     """
 
     since: int | None = None
@@ -302,6 +335,7 @@ class Within:
     needles: ClassVar[tuple[bytes, ...]] = ()
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's timestamp is in the range."""
         at = record.timestamp
         if at is None or at < 0:
             return False
@@ -310,56 +344,61 @@ class Within:
 
 @frozen
 class JsonHolds:
-    """The value is JSON for which the expression holds; a value that is not JSON never matches."""
+    """A condition that the value is JSON and satisfies an expression. Values that are not JSON never match."""
 
     expression: Expression
     read: ReadJson = field(default=lambda value, headers: json_of(value), compare=False, repr=False)
     needles: ClassVar[tuple[bytes, ...]] = ()
-    """None: JSON can write the same text in more than one way."""
+    """Empty, because JSON can encode the same text in several ways."""
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record's value is JSON that satisfies the expression."""
         found = self.read(record.value, record.headers) if record.value else ABSENT
         return found is not ABSENT and self.expression.holds(found)
 
 
 @frozen
 class Without:
-    """The opposite of a condition."""
+    """The negation of a condition."""
 
     inner: Condition
     needles: ClassVar[tuple[bytes, ...]] = ()
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record fails the inner condition."""
         return not self.inner.holds(record)
 
 
 @frozen
 class AllOf:
-    """All of these hold."""
+    """A conjunction of conditions."""
 
     parts: tuple[Condition, ...]
 
     @property
     def needles(self) -> tuple[bytes, ...]:
+        """Return the bytes that every matching record contains: the needles of all the conditions."""
         return tuple(needle for part in self.parts for needle in part.needles)
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record satisfies every condition."""
         return all(part.holds(record) for part in self.parts)
 
 
 @frozen
 class AnyOf:
-    """One of these holds, or more."""
+    """A disjunction of conditions."""
 
     parts: tuple[Condition, ...]
     needles: ClassVar[tuple[bytes, ...]] = ()
 
     def holds(self, record: Contents) -> bool:
+        """Return whether the record satisfies at least one condition."""
         return any(part.holds(record) for part in self.parts)
 
 
 OF_KEYS = KeyIs | KeyStarts | KeyContains | KeyMatches | KeyReads
-"""Those that look at the key alone."""
+"""The condition types that inspect only the key."""
 Condition = (
     KeyIs | KeyStarts | KeyContains | KeyMatches | KeyReads | ValueIs | ValueContains | ValueMatches | AnyContains
     | ValueReads | HasHeader | HeaderIs | HeaderContains | HeaderMatches | Within | JsonHolds | Without | AllOf

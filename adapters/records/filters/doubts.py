@@ -1,4 +1,4 @@
-"""What may have been meant by a filter that nothing matched, where other tools write conditions in another way."""
+"""Hints for a filter that matched nothing, in case it uses the syntax of another tool."""
 
 from __future__ import annotations
 
@@ -18,11 +18,12 @@ _LIST: Final = re.compile(r"[^,|]+(?:[,|][^,|]+)+")
 
 
 def doubt_of(wanted: Filter) -> str | None:
-    """A sentence on the first part of it that is often typed for something else; None: there is none."""
+    """Return a hint about the first part of the filter that looks like a syntax mistake, or None."""
     return next(_doubts(wanted.conditions), None)
 
 
 def _doubts(conditions: Iterable[c.Condition]) -> Iterator[str]:
+    """Yield a hint for each condition that looks like a syntax mistake, including nested conditions."""
     listed = tuple(conditions)
     for one, following in pairwise((*listed, None)):
         match one:
@@ -43,6 +44,7 @@ def _doubts(conditions: Iterable[c.Condition]) -> Iterator[str]:
 
 
 def _of_text(text: str, following: c.Condition | None) -> Iterator[str]:
+    """Yield a hint if search text looks like `field:value` or an operator word such as `contains`."""
     found = _COLON.fullmatch(text)
     if found is not None:
         value = found[2] or (_text(following.part) if isinstance(following, c.AnyContains) else "VALUE")
@@ -52,12 +54,14 @@ def _of_text(text: str, following: c.Condition | None) -> Iterator[str]:
 
 
 def _of_key(key: str) -> Iterator[str]:
+    """Yield a hint if an exact key looks like a list of keys."""
     if _LIST.fullmatch(key):
         first, second = re.split("[,|]", key)[:2]
         yield f"{key} was treated as a single key; to match several keys, write key={first} or key={second}"
 
 
 def _of_expression(pattern: re.Pattern[str]) -> Iterator[str]:
+    """Yield a hint if a regular expression is wrapped in slashes."""
     found = _SLASHES.fullmatch(pattern.pattern)
     if found is not None:
         flags = "(?i)" if "i" in found[2] else ""

@@ -1,4 +1,7 @@
-r"""A text as producers may have written it into JSON: `Zürich` is `Z\u00fcrich` to many, and PHP writes `\/`."""
+"""The escaped forms of a text that different JSON libraries write.
+
+Many libraries escape non-ASCII characters, and PHP also escapes slashes.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ _OF_HTML: Final = "<>&='"
 
 
 def forms_of(text: str) -> Iterable[str]:
-    """As it stands first; each form once."""
+    """Return the text followed by each distinct way that common JSON libraries escape it."""
     ways = (
         str,
         _written(_ALWAYS),
@@ -25,7 +28,10 @@ def forms_of(text: str) -> Iterable[str]:
 
 
 def _written(signs: dict[str, str], *, numbers: str = "") -> Callable[[str], str]:
-    """`numbers`: how the number of a letter beyond ASCII is written; empty: it stands as it is."""
+    """Create a function that escapes text with the given replacements.
+
+    `numbers` is the format spec for escapes of non-ASCII characters. If it is empty, they are not escaped.
+    """
 
     def write(text: str) -> str:
         return "".join(signs.get(letter) or _letter(letter, numbers) for letter in text)
@@ -34,6 +40,9 @@ def _written(signs: dict[str, str], *, numbers: str = "") -> Callable[[str], str
 
 
 def _letter(letter: str, numbers: str) -> str:
+    """Return the JSON Unicode escape of a non-ASCII character, or the character itself if it is ASCII or
+    `numbers` is empty.
+    """
     if letter.isascii() or not numbers:
         return letter
     units = letter.encode("utf-16-be", "surrogatepass")

@@ -1,4 +1,4 @@
-"""Which records are wanted: conditions that all must hold, and the partitions that are looked at."""
+"""The `Filter` class: the conditions that a record must satisfy, and the partitions to read."""
 
 from __future__ import annotations
 
@@ -25,27 +25,33 @@ from ktui.adapters.typed.expressions import TakesTooLong
 from ktui.adapters.typed.json_fields import NotYet
 
 _MOST_WAYS: Final = 8
-"""Of bytes to search for: to look into each record takes no longer than to search for more."""
+"""The maximum number of needle sets to search for. With more, testing each record is just as fast."""
 
 
 @dataclass(frozen=True)
 class Filter:
-    """Compared by its conditions; an empty one takes everything."""
+    """A set of conditions that records must all satisfy, optionally limited to some partitions.
+
+    An empty filter matches every record.
+    """
 
     conditions: tuple[Condition, ...] = ()
     partitions: frozenset[int] | None = None
-    """None: of all partitions."""
+    """The partitions to read, or None for all."""
     text: str = ""
-    """As it was written, for the screen."""
+    """The filter as the user typed it, for display."""
 
     @cached_property
     def needles(self) -> tuple[bytes, ...]:
-        """Bytes that each must be in every record that matches, the longest first."""
+        """Return the byte strings that every matching record contains, longest first."""
         return _longest_first(needle for condition in self.conditions for needle in condition.needles)
 
     @cached_property
     def ways(self) -> tuple[tuple[bytes, ...], ...]:
-        """A record that matches has all bytes of one of these; empty: there is nothing to search for."""
+        """Return alternative sets of byte strings. A matching record contains every string of at least one set.
+
+        The result is empty if there is nothing to search for.
+        """
         choices = (one.parts for one in self.conditions if isinstance(one, AnyOf))
         usable = (
             parts for parts in choices if len(parts) <= _MOST_WAYS and all(one.needles for one in parts)
@@ -57,11 +63,11 @@ class Filter:
 
     @cached_property
     def exact_key(self) -> bytes | None:
-        """The one key that is wanted; None: more than one may match, or records without a key are wanted."""
+        """Return the only key that can match, or None if several keys can match or the filter selects null keys."""
         return next((key for key in self._keys() if key is not None), None)
 
     def _keys(self) -> list[bytes | None]:
-        """Not those that a schema makes other bytes of."""
+        """Return the keys of all exact-key conditions, except those whose bytes depend on a schema file."""
         plain = (
             one.inner if isinstance(one, KeyReads) and not one.reads_all else one for one in self.conditions
         )
@@ -69,33 +75,34 @@ class Filter:
 
     @cached_property
     def reads_keys(self) -> bool:
-        """Whether keys are also looked at as their schema reads them."""
+        """Return whether any condition tests schema-decoded keys."""
         return any(isinstance(leaf, KeyReads) for one in self.conditions for leaf in leaves_of(one))
 
     @cached_property
     def reads_values(self) -> bool:
-        """The same for the texts of values."""
+        """Return whether any condition tests the schema-decoded text of values."""
         return any(isinstance(leaf, ValueReads) for one in self.conditions for leaf in leaves_of(one))
 
     @cached_property
     def since(self) -> int | None:
-        """Nothing older than this matches (ms since the epoch)."""
+        """Return the earliest timestamp that can match, in milliseconds since the epoch, or None."""
         bounds = (c.since for c in self.conditions if isinstance(c, Within))
         return max((bound for bound in bounds if bound is not None), default=None)
 
     @cached_property
     def until(self) -> int | None:
-        """Nothing of this moment or younger matches (ms since the epoch)."""
+        """Return the exclusive upper bound on timestamps, in milliseconds since the epoch, or None."""
         bounds = (c.until for c in self.conditions if isinstance(c, Within))
         return min((bound for bound in bounds if bound is not None), default=None)
 
     @property
     def has_times(self) -> bool:
+        """Return whether the filter has a lower or upper bound on timestamps."""
         return self.since is not None or self.until is not None
 
     @property
     def contradiction(self) -> str | None:
-        """Why no record can match, in one sentence; None: one may."""
+        """Return the reason why no record can match, or None if the filter can be satisfied."""
         if len(set(self._keys())) > 1:
             return 'a record has only one key; join the key conditions with "or"'
         if self.partitions is not None and not self.partitions:
@@ -106,19 +113,22 @@ class Filter:
 
     @cached_property
     def looks_at_values(self) -> bool:
+        """Return whether any condition inspects more than the key and the timestamp."""
         return not all(isinstance(condition, OF_KEYS | Within) for condition in self.conditions)
 
     @property
     def takes_all(self) -> bool:
+        """Return whether the filter has no conditions. It may still limit the partitions."""
         return not self.conditions
 
     def takes_partition(self, partition: int) -> bool:
+        """Return whether the filter includes this partition."""
         return self.partitions is None or partition in self.partitions
 
     def holds(self, contents: Contents) -> bool:
-        """Whether all conditions hold; which partition it comes from is not looked at.
+        """Return whether a record satisfies all conditions, ignoring its partition.
 
-        `NotYet` where something has to be waited for: a schema, or an expression that takes long in a long value.
+        Raises `NotYet` if a schema is still loading, or if a regular expression is slow on a long value.
         """
         try:
             return all(condition.holds(contents) for condition in self.conditions)
@@ -126,18 +136,21 @@ class Filter:
             raise NotYet(partial(_settle, slow)) from None
 
     def matches(self, record: Record) -> bool:
+        """Return whether a record is in an included partition and satisfies all conditions."""
         return self.takes_partition(record.partition) and self.holds(record)
 
     def narrows(self, other: Filter) -> bool:
-        """Whether it takes nothing that the other one leaves out, partitions aside, as far as can be told."""
+        """Return whether this filter has all the conditions of `other`, so that it matches a subset. Partitions
+        are ignored.
+        """
         return all(condition in self.conditions for condition in other.conditions)
 
     def reading_by(self, read: ReadJson, texts: Texts = NO_TEXTS) -> Filter:
-        """The same filter, with the JSON of values, and the texts of what has a schema, read in these ways."""
+        """Return a copy of the filter that decodes JSON values with `read`, and key and value text with `texts`."""
         return replace(self, conditions=tuple(reading_by(one, read, texts) for one in self.conditions))
 
     def joined(self, other: Filter) -> Filter:
-        """What both want."""
+        """Return a filter that matches the records that both filters match."""
         both = [part for part in (self.partitions, other.partitions) if part is not None]
         partitions = frozenset.intersection(*both) if both else None
         text = " ".join(part for part in (self.text, other.text) if part)
@@ -145,11 +158,12 @@ class Filter:
 
 
 def _longest_first(needles: Iterable[bytes]) -> tuple[bytes, ...]:
+    """Return the distinct non-empty needles, longest first."""
     return tuple(sorted(set(needles) - {b""}, key=lambda needle: (-len(needle), needle)))
 
 
 async def _settle(slow: TakesTooLong) -> None:
-    """TakesTooLong again, when it is too long for patience as well."""
+    """Finish a slow regular expression match in a thread. Raises `TakesTooLong` if that also times out."""
     outcome = await daemon_thread.start(slow.settle, "slow expression")
     if isinstance(outcome, Exception):
         raise outcome

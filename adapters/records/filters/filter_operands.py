@@ -1,4 +1,4 @@
-"""Regular expressions and lists of partitions, as options and filters take them."""
+"""Parsing of the regular expressions and partition lists used in options and filters."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _MOST_PARTITIONS: Final = 1_000_000
 
 
 def compiled(pattern: str) -> re.Pattern[str]:
-    """ValueError with a sentence for what is not a regular expression."""
+    """Compile a regular expression. Raises ValueError with a user-facing message if it is invalid."""
     try:
         with warnings.catch_warnings(action="ignore", category=FutureWarning):
             return re.compile(pattern)
@@ -20,7 +20,7 @@ def compiled(pattern: str) -> re.Pattern[str]:
 
 
 def partitions_of(text: str) -> frozenset[int]:
-    """`0,4-6` as numbers; ValueError with a sentence."""
+    """Parse a partition list such as `0,4-6`. Raises ValueError with a user-facing message if it is invalid."""
     found: set[int] = set()
     for part in text.split(","):
         match = _PARTS.fullmatch(part.strip())

@@ -1,4 +1,6 @@
-"""One term of a filter: a condition on the key, the value, a header, the time, a field, or a text."""
+"""Parsing of a single filter term: a condition on the key, value, a header, the time or a JSON field, or a
+search text.
+"""
 
 from __future__ import annotations
 
@@ -41,7 +43,7 @@ _JSON_PAIR: Final = re.compile(rf"""({QUOTED})\s*:\s*({QUOTED}|[^\s,)"'{{}}\[\]]
 _PARTITIONS: Final = re.compile(r"\d+(?:\s*[,-]\s*\d+)*(?![^\s)])")
 _ZONE: Final = re.compile(r"(?!(?:and|or|not)$)[A-Za-z]{2,5}")
 _MOST_OF_MOMENT: Final = 4
-"""Words, as in `2026-11-23 13:00 UTC`."""
+"""The maximum number of words in a time such as `2026-11-23 13:00 UTC`."""
 _NO_WORD: Final = re.compile(r"[=<>~!^*|()\[\]{}\"'“”„\u2018\u2019«»≤≥≠]|^&+$|[,;]$")
 _WORDS_FOR_SIGNS: Final = re.compile(r"(?i)(?:is|in|equals|contains|like|matches|between|before|after)\b")
 _DIGIT: Final = re.compile(r"\d")
@@ -58,34 +60,36 @@ _ELSEWHERE: Final = {
 
 
 class Now(NamedTuple):
-    """What moments are counted from, and the zone of those without one; None: this machine's."""
+    """The reference time for relative times, and the default time zone. A `zone` of None means the local zone."""
 
     at_ms: int
     zone: tzinfo | None
 
 
 class TermEnd(Enum):
-    """How a term ended, which says what may follow it."""
+    """The kind of token that ended a term, which determines what may follow it."""
 
     OTHER = auto()
     WORD = auto()
-    """A text without quotes."""
+    """Unquoted search text."""
     PATH = auto()
-    """A field, and no sign."""
+    """A field path without an operator."""
     OPERAND = auto()
     TEXT = auto()
-    """A field's text without quotes: what follows may be the rest of it."""
+    """An unquoted string compared with a field. The next word may be meant as part of the string."""
     NUMBER = auto()
-    """A number or a moment."""
+    """A number or a time."""
 
 
 class Term(NamedTuple):
+    """A parsed filter term and the kind of token that ended it."""
+
     filter: Filter
     kind: TermEnd = TermEnd.OTHER
 
 
 def term_at(words: Words, now: Now) -> Term:
-    """The term that comes. ValueError with a sentence."""
+    """Parse the next term of a filter. Raises ValueError with a user-facing message if it is invalid."""
     if (field := words.take(_FIELD)) is not None:
         return _of_record(words, field, now)
     if (header := words.take(_HEADER)) is not None:
@@ -111,17 +115,22 @@ def term_at(words: Words, now: Now) -> Term:
 
 
 def of_trace(text: str) -> c.Condition:
-    """Records of this trace or correlation id, whichever header has it. ValueError."""
+    """Build a condition that matches a trace or correlation ID in any known header.
+
+    Raises ValueError if the ID is invalid.
+    """
     wanted = typed_id(text)
     forms = tuple(c.HasTrace(wanted, written) for written in written_forms(wanted))
     return forms[0] if len(forms) == 1 else c.AnyOf(forms)
 
 
 def _one(condition: c.Condition, kind: TermEnd = TermEnd.OTHER) -> Term:
+    """Wrap a single condition in a `Term`."""
     return Term(Filter((condition,)), kind)
 
 
 def _of_word(words: Words) -> Term:
+    """Parse an unquoted word as search text. Raises ValueError if it looks like a mistyped condition."""
     start = words.position
     word = words.word()
     is_list = words.depth and "," in word
@@ -135,6 +144,7 @@ def _of_word(words: Words) -> Term:
 
 
 def _of_record(words: Words, field: re.Match[str], now: Now) -> Term:
+    """Parse the operator and operand that follow `key`, `value`, `header.NAME`, `partition` or `time`."""
     sign, name = words.sign() or "", field["name"].lower()
     if name == "partition":
         return _of_partition(words, sign)
@@ -159,7 +169,7 @@ def _of_record(words: Words, field: re.Match[str], now: Now) -> Term:
 
 
 def _check_plain(words: Words, name: str, word: str) -> None:
-    """A text that is compared whole holds no placeholder, no comma of a list, and no further term."""
+    """Raise ValueError if an unquoted operand of `=` has a wildcard or a trailing separator, or is itself a term."""
     if word[0] == "*" or word[-1] == "*":
         words.fail(
             f'{word}: wildcards are not supported; use {name}*=… for "contains", or "{word}" in quotes to '
@@ -174,6 +184,7 @@ def _check_plain(words: Words, name: str, word: str) -> None:
 
 
 def _of_partition(words: Words, sign: str) -> Term:
+    """Parse the list of a `partition=` term. Raises ValueError for any other operator."""
     if sign == "!=":
         raise ValueError("a partition list cannot be negated; list the partitions you want instead")
     if sign != "=":
@@ -184,6 +195,7 @@ def _of_partition(words: Words, sign: str) -> Term:
 
 
 def _time(words: Words, sign: str, now: Now) -> c.Condition:
+    """Parse the operand of a `time` comparison into a time range condition."""
     if sign not in (">=", ">", "<", "<="):
         raise ValueError("time only supports >=, >, < and <=, as in time>=-5m")
     quoted = words.quoted()
@@ -194,7 +206,7 @@ def _time(words: Words, sign: str, now: Now) -> c.Condition:
 
 
 def _moment(words: Words, sign: str, now: Now) -> int:
-    """Of as many of the words that come as make one: `2026-11-23 13:00 UTC`, `2h ago`."""
+    """Consume the longest run of words that forms a time, such as `2h ago`, and return it in epoch milliseconds."""
     read = [words.operand(f"time{sign}").text]
     ends = [words.position]
     while len(read) < _MOST_OF_MOMENT and (word := words.word()):
@@ -214,6 +226,7 @@ def _moment(words: Words, sign: str, now: Now) -> int:
 
 
 def _key(sign: str, operand: Operand, form: str | None) -> c.Condition:
+    """Build the condition for a `key` term. `form` is an optional key format such as `int64`."""
     if form is not None and form not in set(KeyFormat):
         raise ValueError(f"unknown key format key:{form}; valid formats are {', '.join(KeyFormat)}")
     text = _as_it_stands(operand)
@@ -228,6 +241,7 @@ def _key(sign: str, operand: Operand, form: str | None) -> c.Condition:
 
 
 def _value(sign: str, operand: Operand) -> c.Condition:
+    """Build the condition for a `value` term."""
     text = _as_it_stands(operand)
     if sign == "~":
         return c.ValueMatches(compiled(text))
@@ -237,12 +251,13 @@ def _value(sign: str, operand: Operand) -> c.Condition:
 
 
 def _containing(condition: type[c.AnyContains | c.ValueContains], text: str) -> c.Condition:
-    """Also as JSON may write it."""
+    """Build a condition that matches the text or any of its JSON-escaped variants."""
     forms = tuple(condition(_bytes(one)) for one in forms_of(text))
     return forms[0] if len(forms) == 1 else c.AnyOf(forms)
 
 
 def _header(name: str, sign: str, operand: Operand) -> c.Condition:
+    """Build the condition for a `header.NAME` term that has an operator."""
     text = _as_it_stands(operand)
     if sign == "~":
         return c.HeaderMatches(name, compiled(text))
@@ -250,6 +265,7 @@ def _header(name: str, sign: str, operand: Operand) -> c.Condition:
 
 
 def _path(words: Words, text: str) -> FieldPath:
+    """Parse the JSON field path at the scanner's position and advance past it."""
     try:
         path, words.position = path_at(text, words.position)
     except ValueError as error:
@@ -258,7 +274,10 @@ def _path(words: Words, text: str) -> FieldPath:
 
 
 def _bare_path(words: Words, text: str) -> FieldPath:
-    """`amount` or `customer.name` before a sign: a field of values, unless the name has another meaning."""
+    """Parse a value field path without a leading dot, such as `customer.name`.
+
+    Raises ValueError with a hint if the name is reserved, such as `offset`.
+    """
     path, end = path_at(f".{text}", 0)
     first, *rest = path.steps
     if end <= len(text):
@@ -272,6 +291,7 @@ def _bare_path(words: Words, text: str) -> FieldPath:
 
 
 def _of_field(words: Words, path: FieldPath) -> Term:
+    """Parse the operator and operand after a JSON field path. Without an operator, the field only has to exist."""
     sign = words.sign()
     if sign is None:
         return _one(c.JsonHolds(Exists(path)), TermEnd.PATH)
@@ -291,6 +311,7 @@ def _of_field(words: Words, path: FieldPath) -> Term:
 def _comparison(
     words: Words, path: FieldPath, sign: str, operand: Operand, start: int
 ) -> tuple[Expression, TermEnd]:
+    """Build the expression that compares a field with an operand, and return it with the kind of the operand."""
     if operand.is_quoted:
         return Compare(path, sign, unquoted_json(operand.text)), TermEnd.OPERAND
     try:
@@ -302,7 +323,7 @@ def _comparison(
 
 
 def _of_pair(words: Words, pair: re.Match[str]) -> Term:
-    """`"status": "failed"`, as it stands in a record: wherever in the value it is."""
+    """Parse a pasted JSON pair such as `"status": "failed"` into a term that matches at any depth of the value."""
     try:
         literal = (
             unquoted_json(pair[2]) if pair[2][0] in "\"'" else literal_of_word(pair[2], is_ordered=False)
@@ -314,14 +335,17 @@ def _of_pair(words: Words, pair: re.Match[str]) -> Term:
 
 
 def _is_null(operand: Operand) -> bool:
+    """Return whether the operand is the unquoted word `null`."""
     return not operand.is_quoted and operand.text.lower() == "null"
 
 
 def _as_it_stands(operand: Operand) -> str:
+    """Return the text of an operand without its quotes, and without interpreting JSON escapes."""
     return unquoted(operand.text) if operand.is_quoted else operand.text
 
 
 def _as_json_means(operand: Operand) -> str:
+    """Return the text of an operand, interpreting JSON escapes if it is quoted."""
     return unquoted_json(operand.text) if operand.is_quoted else operand.text
 
 

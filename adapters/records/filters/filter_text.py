@@ -46,7 +46,10 @@ _DEEPEST: Final = 50
 
 
 def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
-    """The filter; times such as -5m count from `now_ms`, those without a zone are of `zone`. ValueError."""
+    """Parse filter text. Raises ValueError if it is invalid or can never match.
+
+    Relative times such as `-5m` count from `now_ms`, and times without a zone are in `zone`.
+    """
     found = _Parser(text, Now(now_ms, zone)).all()
     if found.contradiction is not None:
         raise ValueError(found.contradiction)
@@ -54,21 +57,25 @@ def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
 
 
 class _Parser:
+    """A recursive descent parser for the filter language."""
+
     def __init__(self, text: str, now: Now) -> None:
         self._words = Words(text)
         self._now = now
         self._depth = 0
         self._joint = ""
-        """What stands before the next term: and, or, not; empty: a blank."""
+        """The operator before the next term (and, or, not, !), or an empty string for a space."""
         self._last = TermEnd.OTHER
 
     def all(self) -> Filter:
+        """Parse space-separated expressions up to the end of the text or group, and require all of them."""
         found = EVERYTHING
         while not self._words.is_over():
             found = found.joined(self._either())
         return found
 
     def _either(self) -> Filter:
+        """Parse one or more expressions joined by `or`."""
         parts = [self._both()]
         while self._takes(_OR, "or"):
             parts.append(self._both())
@@ -79,12 +86,14 @@ class _Parser:
         return Filter((c.AnyOf(tuple(_as_one(part) for part in parts)),))
 
     def _both(self) -> Filter:
+        """Parse one or more expressions joined by `and`."""
         found = self._one()
         while self._takes(_AND, "and"):
             found = found.joined(self._one())
         return found
 
     def _one(self) -> Filter:
+        """Parse a negation, a parenthesized group or a single term."""
         words = self._words
         if words.is_over():
             words.fail(f'expected a condition after "{self._joint}"')
@@ -103,6 +112,7 @@ class _Parser:
             self._depth -= 1
 
     def _group(self) -> Filter:
+        """Parse the contents of a group and its closing parenthesis."""
         words = self._words
         words.depth += 1
         self._joint, self._last = "", TermEnd.OTHER
@@ -116,6 +126,7 @@ class _Parser:
         return found
 
     def _term(self) -> Filter:
+        """Parse a single term and check that it ends at a valid boundary."""
         words = self._words
         for pattern, word in ((_AND, "and"), (_OR, "or")):
             if words.sees(pattern):
@@ -129,7 +140,9 @@ class _Parser:
         return term.filter
 
     def _check_word(self, word: str) -> None:
-        """A text without quotes must not be what belongs to the condition before it."""
+        """Raise ValueError if an unquoted search word was probably meant as part of the preceding condition or
+        operator.
+        """
         last, in_quotes = self._last, f'to search for the text, put "{word}" in quotes'
         if self._joint == "not":
             raise ValueError(
@@ -148,6 +161,7 @@ class _Parser:
             )
 
     def _takes(self, pattern: re.Pattern[str], joint: str) -> bool:
+        """Consume a logical operator if it is next, and return whether it was."""
         found = self._words.take(pattern) is not None
         if found:
             self._joint = joint
@@ -155,10 +169,12 @@ class _Parser:
 
 
 def _as_one(part: Filter) -> c.Condition:
+    """Combine the conditions of a filter into a single condition."""
     return part.conditions[0] if len(part.conditions) == 1 else c.AllOf(part.conditions)
 
 
 def _opposite(part: Filter) -> Filter:
+    """Return the negation of a filter. Raises ValueError if it has a partition list."""
     if part.partitions is not None:
         raise ValueError("a partition list cannot be negated; list the partitions you want instead")
     return Filter((c.Without(_as_one(part)),))

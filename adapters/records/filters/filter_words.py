@@ -1,4 +1,4 @@
-"""The text of a filter, read from left to right: blanks, signs, texts in quotes, and words that end at a blank."""
+"""A scanner for filter text, which reads operators, quoted strings and words from left to right."""
 
 from __future__ import annotations
 
@@ -15,52 +15,54 @@ _SAME: Final = {"==": "=", "=~": "~", "<>": "!="}
 _QUOTED: Final = re.compile(QUOTED)
 _END_OF_TERM: Final = re.compile(r"\s|\)|&&|\|\||$")
 _MAY_FOLLOW: Final = re.compile(r"(?i)(?:and|or)\s|&&|\|\||\)|$")
-"""Behind a value: `state = OR and …` has one, `state = and …` has none."""
+"""The tokens that may follow an operand. `state = OR and …` has an operand, but `state = and …` does not."""
 _LONGEST: Final = 40
 
 
 class Operand(NamedTuple):
-    """What stands behind a sign: its text, as it was written."""
+    """The text after an operator, as typed, including any quotes."""
 
     text: str
     is_quoted: bool
 
 
 class Words:
-    """Each method looks behind the blanks that come first."""
+    """A cursor over filter text. The methods that read a token skip leading whitespace."""
 
     def __init__(self, text: str) -> None:
         self.text = text
         self.position = 0
         self.depth = 0
-        """Parentheses that are open."""
+        """The number of open parentheses."""
 
     def skip_blanks(self) -> None:
         while self.text[self.position : self.position + 1].isspace():
             self.position += 1
 
     def sees(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        """Match a pattern at the next token without consuming it."""
         self.skip_blanks()
         return pattern.match(self.text, self.position)
 
     def take(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        """Match a pattern at the next token, and consume it if it matches."""
         found = self.sees(pattern)
         if found is not None:
             self.position = found.end()
         return found
 
     def is_over(self) -> bool:
-        """Whether nothing more comes, or the end of what stands in parentheses."""
+        """Return whether the scanner is at the end of the text or of the current parenthesized group."""
         self.skip_blanks()
         return self.position == len(self.text) or (self.depth > 0 and self.text[self.position] == ")")
 
     def sign(self) -> str | None:
-        """The sign that comes, those that mean the same as one."""
+        """Consume a comparison operator and return its canonical form, or None if there is none."""
         found = self.take(SIGN)
         return None if found is None else _SAME.get(found[0], found[0])
 
     def quoted(self) -> str | None:
-        """A text in quotes, with them."""
+        """Consume a quoted string and return it with its quotes, or None if there is none."""
         if self.sees(re.compile("[\"']")) is None:
             return None
         found = self.take(_QUOTED)
@@ -69,7 +71,10 @@ class Words:
         return found[0]
 
     def word(self, *, is_pattern: bool = False) -> str:
-        """Up to a blank, `&&`, `||`, or the parenthesis that closes; a regular expression may hold both signs."""
+        """Consume text up to whitespace, `&&`, `||` or the parenthesis that closes the group.
+
+        A regular expression (`is_pattern`) may contain `&&` and `||`.
+        """
         self.skip_blanks()
         start, inside = self.position, 0
         while self.position < len(self.text) and not self.text[self.position].isspace():
@@ -84,7 +89,7 @@ class Words:
         return self.text[start : self.position]
 
     def operand(self, sign: str, *, is_pattern: bool = False) -> Operand:
-        """A text in quotes, JSON in braces or brackets, or a word. ValueError where none comes."""
+        """Consume a quoted string, a JSON object or array, or a word. Raises ValueError if there is none."""
         quoted = self.quoted()
         if quoted is not None:
             return Operand(quoted, is_quoted=True)
@@ -103,7 +108,7 @@ class Words:
         return Operand(word, is_quoted=False)
 
     def _json(self) -> str | None:
-        """An object or an array as it stands, blanks and quotes included."""
+        """Consume a JSON object or array and return its exact text, or None if there is none."""
         self.skip_blanks()
         if self.text[self.position : self.position + 1] not in ("{", "["):
             return None
@@ -115,12 +120,13 @@ class Words:
         return self.text[start:end]
 
     def check_end(self) -> None:
-        """ValueError where what was read does not end here."""
+        """Raise ValueError unless the scanner is at the boundary of a term."""
         is_past_blanks = self.text[self.position - 1 : self.position].isspace()
         if not is_past_blanks and _END_OF_TERM.match(self.text, self.position) is None:
             self.fail("unexpected character; quote the text, or add a space before the character")
 
     def fail(self, what: str) -> NoReturn:
+        """Raise ValueError with the message `what` and an excerpt of the remaining text."""
         where = self.text[self.position :].strip()
         if len(where) > _LONGEST:
             where = where[: _LONGEST - 1] + "…"

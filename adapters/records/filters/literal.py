@@ -1,4 +1,4 @@
-"""Bytes that every match of a regular expression contains: what a search can look for before it decodes anything."""
+"""Extraction of the literal text that every match of a regular expression contains, for searching before decoding."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ from typing import Final
 
 _SPECIAL: Final = frozenset(".^$*+?{}[]\\|()")
 _OPTIONAL: Final = frozenset("*?{")
-"""What follows these may be left out; `+` may not."""
+"""The quantifiers that can make the preceding character optional, which `+` cannot."""
 _PLAIN_ESCAPES: Final = frozenset(".^$*+?{}[]\\|()/-_:,;=@#%&~\"' <>!")
 
 
 def literal_of(pattern: str) -> str:
-    """The longest text that is certain to be in whatever matches; empty: there is none that is certain.
+    """Return the longest text that every match of the pattern must contain, or an empty string.
 
-    It errs to the safe side: only plain characters at the top level count, none inside groups, and none at all
-    where alternatives or flags could change what they mean.
+    The result is conservative: only plain characters outside groups count, and none count if the pattern has
+    alternatives or flags.
     """
     if "(?" in pattern or "|" in pattern:
         return ""
@@ -37,11 +37,15 @@ def literal_of(pattern: str) -> str:
 
 
 def _depth_change(token: str) -> int:
+    """Return 1 for an opening parenthesis, -1 for a closing parenthesis, and 0 otherwise."""
     return 1 if token == "(" else -1 if token == ")" else 0
 
 
 def _literal_at(pattern: str, position: int) -> tuple[str, int]:
-    """The plain character here, empty when it is something else, and how many characters of the pattern it takes."""
+    """Return the literal character at a position, and the width of its token in the pattern.
+
+    The character is an empty string if the token is not a literal.
+    """
     character = pattern[position]
     if character == "\\":
         escaped = pattern[position + 1 : position + 2]
@@ -55,7 +59,7 @@ def _literal_at(pattern: str, position: int) -> tuple[str, int]:
 
 
 def _escape_width(pattern: str, position: int) -> int:
-    """Escapes by number (`\\x41`, `\\u0041`, `\\101`) and by name take more than two characters."""
+    """Return the length of the escape sequence at a position. Numeric and named escapes exceed two characters."""
     kind = pattern[position + 1 : position + 2]
     if kind == "N" and pattern[position + 2 : position + 3] == "{":
         return max(2, pattern.find("}", position) - position + 1)
@@ -68,7 +72,7 @@ def _escape_width(pattern: str, position: int) -> int:
 
 
 def _class_width(pattern: str, position: int) -> int:
-    """Up to the bracket that closes a set; one right after the opening (or `[^`) stands for itself."""
+    """Return the length of the character class at a position. A `]` directly after `[` or `[^` is a literal."""
     end = position + 1
     if pattern[end : end + 1] == "^":
         end += 1

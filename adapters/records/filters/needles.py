@@ -1,4 +1,4 @@
-"""Bytes that are in every record that a condition can hold for: what a search looks for before it decodes anything."""
+"""Needles, the byte strings that every matching record contains, and a fast search for them before decoding."""
 
 from __future__ import annotations
 
@@ -9,13 +9,16 @@ from ktui.adapters.records.filters.literal import literal_of
 from ktui.adapters.records.filters.native_search import is_surely_absent
 
 _SHORTEST: Final = 3
-"""Bytes of a literal below which a search before decoding does not pay."""
+"""The minimum length of a literal that is worth searching for before decoding."""
 _REPETITIVE: Final = 64
-"""Bytes of a needle that `rfind` may compare again and again, where the bytes searched are much like it."""
+"""The needle length from which `rfind` can be slow on data that resembles the needle."""
 
 
 def last_in(data: bytes, needle: bytes, start: int, end: int) -> int:
-    """Where it is for the last time; -1: nowhere. Python searches from the end in half the time."""
+    """Return the index of the last occurrence of a needle in a range, or -1.
+
+    Python searches backwards in half the time that it searches forwards.
+    """
     if is_surely_absent(data, needle, start, end):
         return -1
     if len(needle) >= _REPETITIVE and data.find(needle, start, end) < 0:
@@ -24,7 +27,7 @@ def last_in(data: bytes, needle: bytes, start: int, end: int) -> int:
 
 
 def needles_of(pattern: re.Pattern[str]) -> tuple[bytes, ...]:
-    """The longest literal of a regular expression, where it is long enough."""
+    """Return the longest required literal of a regular expression as a needle, or nothing if it is too short."""
     if pattern.flags & re.IGNORECASE or pattern.flags & re.VERBOSE:
         return ()
     literal = literal_of(pattern.pattern).encode("utf-8", "surrogateescape")
@@ -32,7 +35,7 @@ def needles_of(pattern: re.Pattern[str]) -> tuple[bytes, ...]:
 
 
 def zigzag(length: int) -> bytes:
-    """A length as the record format writes it."""
+    """Encode a length as a zigzag varint, as in Kafka's record format."""
     value, parts = length << 1, bytearray()
     while value > 0x7F:
         parts.append(value & 0x7F | 0x80)

@@ -1,4 +1,4 @@
-"""The ids by which applications tie records together: traces and correlation ids, in the headers that carry them."""
+"""Extraction and comparison of the trace and correlation IDs in record headers."""
 
 from __future__ import annotations
 
@@ -16,11 +16,13 @@ _TRACES: Final = {
     "x-b3-traceid": re.compile(rf"({_HEX}{{16,32}})"),
     "uber-trace-id": re.compile(rf"({_HEX}{{1,32}})(?::|%3[Aa]).*"),
 }
-"""By the name of the header in small letters; the span, which each step changes, is left out."""
+"""The patterns that capture the trace ID, keyed by lowercase header name. They omit the span ID, which changes
+at each hop.
+"""
 _CORRELATIONS: Final = frozenset(
     {"kafkacorrelationid", "correlationid", "xcorrelationid", "xrequestid", "ceid", "traceid", "xtraceid"}
 )
-"""Without - and _, which everybody sets differently."""
+"""The names of correlation headers without `-` and `_`, which vary between applications."""
 _NUMBER: Final = re.compile(rf"{_HEX}{{12,32}}")
 _UUID: Final = re.compile(rf"{_HEX}{{8}}(?:-{_HEX}{{4}}){{3}}-{_HEX}{{12}}")
 _BYTES: Final = re.compile(r"0x(?:[0-9a-f]{2})+")
@@ -28,13 +30,15 @@ _UUID_BYTES: Final = 16
 
 
 class Trace(NamedTuple):
+    """A trace or correlation ID and the name of the header that carries it."""
+
     header: str
     id: str
-    """As text: sixteen bytes as a UUID, other bytes as `0x…`."""
+    """The ID as text. Sixteen binary bytes are formatted as a UUID, and other binary values as `0x…`."""
 
 
 def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
-    """Those that a record's headers name; one of nothing but zeros means that there is none."""
+    """Yield the trace and correlation IDs in a record's headers. An all-zero trace ID means no trace and is skipped."""
     for name, value in headers:
         folded = name.lower()
         if not value:
@@ -48,14 +52,17 @@ def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
 
 
 def typed_id(text: str) -> str:
-    """Of an id, or of a whole header that was pasted. ValueError."""
+    """Return the ID in user input, which may be a whole pasted header. Raises ValueError if it is empty or all zeros."""
     if not _unquote(text.strip()).strip().strip("0"):
         raise ValueError(f"{text!r} is not a valid trace ID")
     return _id_in(text)
 
 
 def _id_in(text: str) -> str:
-    """Some applications put a whole `traceparent` into their header for correlation ids."""
+    """Return the trace ID if the text is a whole trace header, and otherwise the text without quotes.
+
+    Some applications put a whole `traceparent` into their correlation ID header.
+    """
     bare = _unquote(text.strip()).strip()
     whole = (form.fullmatch(bare) for form in _TRACES.values() if form is not _TRACES["uber-trace-id"])
     return next((found[1] for found in whole if found is not None), bare)
@@ -72,12 +79,12 @@ def _unquote(text: str) -> str:
 
 
 def is_same(one: str, other: str) -> bool:
-    """Tracers write the same number in small or capital letters, with or without zeros before it."""
+    """Return whether two IDs are equal, ignoring the case and leading zeros of hexadecimal IDs."""
     return _folded(one) == _folded(other)
 
 
 def written_forms(id: str) -> tuple[bytes, ...]:
-    """A header that has this id holds one of these, so that bytes can be searched before records are decoded."""
+    """Return the byte strings that a header may use for this ID, for searching before records are decoded."""
     if _BYTES.fullmatch(id):
         return id.encode(), bytes.fromhex(id[2:])
     if not (_NUMBER.fullmatch(id) or _UUID.fullmatch(id)):
@@ -89,12 +96,14 @@ def written_forms(id: str) -> tuple[bytes, ...]:
 
 
 def _folded(id: str) -> str:
+    """Lowercase a hexadecimal ID or UUID, and strip leading zeros from a hexadecimal ID."""
     if _NUMBER.fullmatch(id):
         return id.lower().lstrip("0")
     return id.lower() if _UUID.fullmatch(id) else id
 
 
 def _as_text(value: bytes) -> str:
+    """Format a header value as text if it is printable, as a UUID if it has 16 bytes, and otherwise as hex."""
     text = value.decode("utf-8", "surrogateescape")
     if text.isprintable():
         return text

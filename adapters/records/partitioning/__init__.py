@@ -1,7 +1,9 @@
-"""From a key to its partition, and which partitioner the producers of a topic use.
+"""Mapping of keys to partitions, and detection of the partitioner that a topic's producers use.
 
-An exact key is looked for in one partition when one known partitioner explains every sample from the head
-and tail of all partitions, and enough different keys make chance unlikely (`learner.py`). The first key
-that contradicts it, or a new partition, widens the search to all partitions. Sending dead letters back
-uses the same learner to choose partitions and to detect that a topic has grown.
+A search for an exact key reads only one partition if a known partitioner explains every sample from the head
+and tail of all partitions, and there are enough distinct keys to rule out chance. The first contradicting key,
+or a new partition, widens the search to all partitions. Sending dead letters back uses the same learner to
+choose partitions and to detect that a topic has grown.
+
+Start with `learner.py`. The hash functions are in `partitioners.py`.
 """

@@ -1,4 +1,4 @@
-"""Learning from records which partitioner their producers use. What it finds is evidence, not proof."""
+"""Inference of the producers' partitioner from sampled records. The result is evidence, not proof."""
 
 from __future__ import annotations
 
@@ -13,20 +13,24 @@ from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partit
 from ktui.adapters.records.tail_view import Evidence
 
 _LIBRDKAFKA: Final = "crc32"
-"""Its default, which leaves out keys that are absent or empty (rd_kafka_msg_partitioner_consistent_random)."""
+"""librdkafka's default partitioner, which does not hash null or empty keys
+(rd_kafka_msg_partitioner_consistent_random).
+"""
 _LEAST_ODDS: Final = 1_000_000
-"""So unlikely it must be that a wrong partitioner explains all keys by chance."""
+"""The required odds against a wrong partitioner explaining all keys by chance."""
 _MOST_KEPT: Final = 20_000
 _FREE_LOOKS: Final = 500
 _LOOK_EVERY: Final = 64
-"""Records read for one key that is looked at, after the first ones: detecting a minority costs little by then."""
+"""The number of records read per sampled key after the initial samples, which keeps detecting a minority
+producer cheap.
+"""
 _LONGEST: Final = 1_000
-"""Bytes of a key; hashing a longer one would take too long."""
+"""The maximum length of a sampled key. Longer keys take too long to hash."""
 _LOOKS_A_BATCH: Final = 8
 _ENOUGH_TO_COMPARE: Final = 200
-"""Keys by which the best of those that do not explain everything is found."""
+"""The number of keys used to find the closest partitioner when none explains every sample."""
 _ENOUGH_TO_EXPLAIN: Final = 3_000
-"""Keys by which it is told what else there is: some hundredths of a second of hashing."""
+"""The number of keys used to explain a mismatch. Hashing them takes a few hundredths of a second."""
 _MOST_COUNTED: Final = 64
 """More distinct keys than this add no useful certainty."""
 
@@ -40,7 +44,7 @@ class Fit(NamedTuple):
 
 
 class EarlierCount:
-    """Finds one smaller partition count that explains every key that a partitioner would now put elsewhere."""
+    """A detector that finds an earlier, smaller partition count that explains every misplaced key."""
 
     def __init__(self, partitioner: str, count: int) -> None:
         self._hash, self._choose = PARTITIONERS[partitioner]
@@ -60,11 +64,12 @@ class EarlierCount:
 
     @property
     def is_ruled_out(self) -> bool:
+        """Return whether no earlier partition count explains the misplaced keys."""
         return not self._candidates
 
     @property
     def candidate(self) -> int | None:
-        """The largest count that explains the misplaced keys, if only by chance."""
+        """Return the largest count that explains the misplaced keys, possibly by chance, or None."""
         return self._candidates[0] if self._misplaced and self._candidates else None
 
     def confirmed(self, *, is_partitioner_certain: bool) -> int | None:
@@ -78,7 +83,10 @@ class EarlierCount:
 
 
 class Learner:
-    """Of one topic with a fixed number of partitions. Fed with keys and the partitions in which they were found."""
+    """A learner that infers the partitioner of a topic from keys and the partitions they were found in.
+
+    The partition count is fixed.
+    """
 
     def __init__(self, count: int) -> None:
         self.count = count
@@ -90,14 +98,18 @@ class Learner:
         self._looked = 0
         self._why: str | None = None
         self.knows_schemas = False
-        """Whether keys were written with a schema: what the bytes of a key are that is typed is not known then."""
+        """True if keys were written with a schema, so the bytes of a key that the user typed are unknown."""
 
     @property
     def keys(self) -> int:
+        """Return the number of distinct keys sampled."""
         return len(self._keys)
 
     def hear(self, partition: int, key: bytes | None) -> None:
-        """A record with this key lies in this partition. Empty keys say nothing: librdkafka puts them anywhere."""
+        """Record that a key was found in a partition.
+
+        Very long keys are ignored, and so are empty keys, which librdkafka sends to any partition.
+        """
         if not key or len(key) > _LONGEST:
             return
         self.knows_schemas = self.knows_schemas or has_schema_prefix(key)
@@ -110,7 +122,7 @@ class Learner:
         self._judge(partition, key)
 
     def looks(self, records: int) -> int:
-        """How many keys of a batch of this many records are worth a look while reading."""
+        """Count a batch of `records` records as read, and return how many of its keys to sample."""
         self._read += records
         allowed = _FREE_LOOKS + self._read // _LOOK_EVERY - self._looked
         taken = max(0, min(allowed, _LOOKS_A_BATCH, records))
@@ -118,15 +130,18 @@ class Learner:
         return taken
 
     def _judge(self, partition: int, key: bytes) -> None:
+        """Drop the candidate partitioners that would put this key in another partition."""
         self._alive = [name for name in self._alive if partition_of(name, key, self.count) == partition]
 
     @property
     def is_contradicted(self) -> bool:
-        """Whether no partitioner explains everything that was heard, or it does not tell where a typed key lies."""
+        """Return whether partitions cannot be predicted, because no partitioner fits the samples or keys use a
+        schema.
+        """
         return not self._alive or self.knows_schemas
 
     def evidence(self, key: bytes) -> Evidence:
-        """What it says of where this key lies."""
+        """Return the predicted partition of a key, or the reason why all partitions must be read."""
         known = Evidence(samples=self.samples, keys=self.keys)
         if self.count == 1:
             return known
@@ -176,19 +191,22 @@ class Learner:
         return sum(-log2(min(1.0, chance)) for chance in chances)
 
     def _unread(self, known: Evidence, why: str) -> Evidence:
+        """Return evidence that predicts no partition, with the reason."""
         return Evidence(None, known.samples, known.keys, None, why)
 
     def _is_enough(self) -> bool:
+        """Return whether enough distinct keys were sampled to rule out a match by chance."""
         return bool(self.count ** min(self.keys, _MOST_COUNTED) >= _LEAST_ODDS)
 
     def _why_none(self) -> str:
-        """Which partitioner explains most, and what the rest looks like; found once, when the last one fell."""
+        """Return the explanation of why no partitioner fits the samples, computing it only once."""
         if self._why is None:
             self._why = _why_none(list(islice(self._pairs, _ENOUGH_TO_EXPLAIN)), self.count)
         return self._why
 
 
 def _why_none(pairs: list[tuple[int, bytes]], count: int) -> str:
+    """Describe how well the closest partitioner fits the samples, and the likely cause of the misplaced keys."""
     best = max(PARTITIONERS, key=lambda name: _fitting(name, pairs[:_ENOUGH_TO_COMPARE], count))
     growth = EarlierCount(best, count)
     others = sum(growth.hear(partition, key) for partition, key in pairs)
@@ -205,4 +223,5 @@ def _why_none(pairs: list[tuple[int, bytes]], count: int) -> str:
 
 
 def _fitting(name: str, pairs: list[tuple[int, bytes]], count: int) -> int:
+    """Count the samples that the named partitioner puts in the partition where they were found."""
     return sum(partition_of(name, key, count) == partition for partition, key in pairs)
