@@ -47,7 +47,7 @@ class TopicEncoders:
 
         Raises ValueError if the JSON is invalid or does not match the schema.
         """
-        return text if self.value is None else self.value.of(_parsed(text))
+        return text if self.value is None else self.value.of(_parse_input(text))
 
     def key_of_text(self, text: bytes | None) -> bytes | None:
         """Encode a key given as JSON or as unquoted text such as `c42`.
@@ -57,26 +57,30 @@ class TopicEncoders:
         if self.key is None or text is None:
             return text
         try:
-            return self.key.of(_parsed(text))
+            return self.key.of(_parse_input(text))
         except ValueError as error:
-            complaint = error
+            json_error = error
         try:
             return self.key.of(text.decode())
         except ValueError as error:
             raise ValueError(
-                f"invalid key: {complaint if isinstance(complaint, Misfit) else error}"
+                f"invalid key: {json_error if isinstance(json_error, Misfit) else error}"
             ) from None
 
     def headers_of(self, headers: Headers, key: bytes | None, value: bytes | None) -> Headers:
         """Return the headers with the schema ID headers of the source record replaced by those of these encoders."""
         encoders = {part: self.of_part(part) for part in RecordPart}
-        own = [ID_HEADERS[part] for part, one in encoders.items() if one is not None and one.names_schema]
-        kept = [header for header in headers if header[0] not in own]
+        replaced = [
+            ID_HEADERS[part]
+            for part, part_encoder in encoders.items()
+            if part_encoder is not None and part_encoder.names_schema
+        ]
+        result = [header for header in headers if header[0] not in replaced]
         for part, data in ((RecordPart.KEY, key), (RecordPart.VALUE, value)):
             encoder = encoders[part]
             if data is not None and encoder is not None and encoder.header is not None:
-                kept.append((ID_HEADERS[part], encoder.header))
-        return tuple(kept)
+                result.append((ID_HEADERS[part], encoder.header))
+        return tuple(result)
 
 
 def newest_encoders(
@@ -96,9 +100,11 @@ def newest_encoders(
     Raises `Failed` if a request fails, `Absent` if values have no schema, and ConfigError if a schema cannot be
     used.
     """
-    value = _newest(registry, value_subject or f"{topic}-value", message, in_headers=in_headers)
+    value = _fetch_latest_encoder(registry, value_subject or f"{topic}-value", message, in_headers=in_headers)
     try:
-        return TopicEncoders(value, _newest(registry, key_subject or f"{topic}-key", in_headers=in_headers))
+        return TopicEncoders(
+            value, _fetch_latest_encoder(registry, key_subject or f"{topic}-key", in_headers=in_headers)
+        )
     except Absent:
         if key_subject:
             raise
@@ -112,7 +118,9 @@ def file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | No
     """
     found = {part: file_of(files, topic, part) for part in RecordPart}
     encoders = {
-        str(part): _of_schema(read_schema(file), file.path, lambda _: (b"", None), has_one_type=True)
+        str(part): _create_part_encoder(
+            read_schema(file), file.path, lambda _: (b"", None), has_one_type=True
+        )
         for part, file in found.items()
         if file is not None
     }
@@ -126,11 +134,11 @@ def encoder_as_written(
 
     This blocks, so call it in a thread. Raises `Failed`, ConfigError or ValueError.
     """
-    wanted, what = written.schema, f"schema {written.schema}"
-    if isinstance(wanted, SchemaFile):
-        schema = read_schema(wanted)
+    schema_key, what = written.schema, f"schema {written.schema}"
+    if isinstance(schema_key, SchemaFile):
+        schema = read_schema(schema_key)
     elif registry is not None:
-        schema = registry.schema(wanted, is_whole=True)
+        schema = registry.schema(schema_key, is_whole=True)
     else:
         raise ConfigError("no Schema Registry is configured")
     if schema.writing_rules:
@@ -138,44 +146,50 @@ def encoder_as_written(
         raise ConfigError(f"{what} has data contract rules for producers that ktui cannot apply: {rules}")
     prefix = data[: written.start]
     reference = type_reference(data[written.start :]) if schema.kind == PROTOBUF else b""
-    usual = _of_schema(schema, what, lambda path: (prefix + (reference or path) if prefix else b"", None))
-    return usual.by_type(type_name) if type_name and usual.by_type is not None else usual
+    default_encoder = _create_part_encoder(
+        schema, what, lambda path: (prefix + (reference or path) if prefix else b"", None)
+    )
+    return (
+        default_encoder.by_type(type_name)
+        if type_name and default_encoder.by_type is not None
+        else default_encoder
+    )
 
 
-def _newest(
+def _fetch_latest_encoder(
     registry: RegistryClient, subject: str, message: str | None = None, *, in_headers: bool
 ) -> PartEncoder:
     """Fetch the latest schema of a subject and create an encoder that writes its ID in a prefix or header."""
-    found = registry.newest(subject)
-    if found.writing_rules:
+    latest = registry.newest(subject)
+    if latest.writing_rules:
         raise ConfigError(
             f"the latest schema of {subject} has data contract rules for producers that ktui cannot apply: "
-            f"{', '.join(found.writing_rules)}. Records would be written without the encryption or validation "
+            f"{', '.join(latest.writing_rules)}. Records would be written without the encryption or validation "
             "that the rules require"
         )
-    schema = registry.schema(IdFor(found.number, subject), is_whole=True)
+    schema = registry.schema(IdFor(latest.number, subject), is_whole=True)
     if message is not None and schema.kind != PROTOBUF:
         raise ConfigError(
             f"cannot use message {message}: the latest schema of {subject} is not a Protobuf schema"
         )
-    if in_headers and found.guid is None:
+    if in_headers and latest.guid is None:
         raise ConfigError(
             "schema IDs in headers require schema GUIDs, which this registry does not provide (Confluent 8 "
             "and later do)"
         )
 
     def named(path: bytes) -> tuple[bytes, bytes | None]:
-        if in_headers and found.guid is not None:
-            return b"", guid_header(found.guid, path)
-        return bytes([MAGIC]) + found.number.to_bytes(4, "big") + path, None
+        if in_headers and latest.guid is not None:
+            return b"", guid_header(latest.guid, path)
+        return bytes([MAGIC]) + latest.number.to_bytes(4, "big") + path, None
 
-    return _of_schema(replace(schema, message=message), f"the latest schema of {subject}", named)
+    return _create_part_encoder(replace(schema, message=message), f"the latest schema of {subject}", named)
 
 
-def _of_schema(
+def _create_part_encoder(
     schema: Schema,
     what: str,
-    named: Callable[[bytes], tuple[bytes, bytes | None]],
+    framing: Callable[[bytes], tuple[bytes, bytes | None]],
     *,
     has_one_type: bool = False,
 ) -> PartEncoder:
@@ -187,23 +201,23 @@ def _of_schema(
 
     def made(schema: Schema, by_type: Callable[[str], PartEncoder] | None = None) -> PartEncoder:
         encoder = encoder_of(schema, what)
-        return PartEncoder(encoder.encode, *named(encoder.path), encoder, by_type)
+        return PartEncoder(encoder.encode, *framing(encoder.path), encoder, by_type)
 
     @cache
     def by_type(name: str) -> PartEncoder:
         if not types:
-            return usual
+            return default_encoder
         if name not in types:
             raise ValueError(f"has type {name}, but {what} encodes {' or '.join(types)}")
         return made(replace(schema, message=name))
 
-    usual = made(schema, by_type)
-    assert usual.encoder is not None
-    types = usual.encoder.types[: 1 if has_one_type and schema.kind == PROTOBUF else None]
-    return usual
+    default_encoder = made(schema, by_type)
+    assert default_encoder.encoder is not None
+    types = default_encoder.encoder.types[: 1 if has_one_type and schema.kind == PROTOBUF else None]
+    return default_encoder
 
 
-def _parsed(text: bytes) -> object:
+def _parse_input(text: bytes) -> object:
     """Parse user input as JSON. Raises ValueError if it is invalid."""
     try:
         return parse_json(text)

@@ -23,7 +23,7 @@ ReadText = Callable[[bytes | None, Sequence[tuple[str, bytes | None]]], str | No
 """A function that returns the schema-decoded text of a key or value, given the record's headers, or None if it
 has no schema.
 """
-_REMEMBERED: Final = 10_000
+_MAX_CACHED_KEYS: Final = 10_000
 
 
 class Contents(Protocol):
@@ -112,12 +112,12 @@ class KeyMatches:
         key = record.key
         if key is None:
             return False
-        known = self._known.get(key)
-        if known is None:
-            if len(self._known) >= _REMEMBERED:
+        is_match = self._known.get(key)
+        if is_match is None:
+            if len(self._known) >= _MAX_CACHED_KEYS:
                 self._known.clear()
-            known = self._known[key] = is_found(self.pattern, _text(key))
-        return known
+            is_match = self._known[key] = is_found(self.pattern, _decode_utf8(key))
+        return is_match
 
 
 @frozen
@@ -143,10 +143,12 @@ class KeyReads:
             return False  # A schema needs a leading zero byte or a header, and most keys have neither.
         text = self.read(key, record.headers)
         # Strings are displayed in quotes, so users may include the quotes.
-        return text is not None and any(self.inner.holds(_Key(_bytes(one))) for one in (text, f'"{text}"'))
+        return text is not None and any(
+            self.inner.holds(_PartialRecord(_encode_utf8(variant))) for variant in (text, f'"{text}"')
+        )
 
 
-class _Key(NamedTuple):
+class _PartialRecord(NamedTuple):
     """A stand-in record that holds only a key or a value, for testing conditions against decoded text."""
 
     key: bytes | None
@@ -193,7 +195,7 @@ class ValueMatches:
 
     def holds(self, record: Contents) -> bool:
         """Return whether the pattern matches in the record's value."""
-        return record.value is not None and is_found(self.pattern, _text(record.value))
+        return record.value is not None and is_found(self.pattern, _decode_utf8(record.value))
 
 
 @frozen
@@ -233,7 +235,7 @@ class ValueReads:
             return False
         text = self.read(value, record.headers)
         return text is not None and any(
-            self.inner.holds(_Key(None, _bytes(one))) for one in (text, f'"{text}"')
+            self.inner.holds(_PartialRecord(None, _encode_utf8(variant))) for variant in (text, f'"{text}"')
         )
 
 
@@ -246,7 +248,7 @@ class HasHeader:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the header name."""
-        return (_bytes(self.name),) if self.name else ()
+        return (_encode_utf8(self.name),) if self.name else ()
 
     def holds(self, record: Contents) -> bool:
         """Return whether the record has a header with this name."""
@@ -263,7 +265,7 @@ class HeaderIs:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the header name and value."""
-        return tuple(part for part in (_bytes(self.name), self.value) if part)
+        return tuple(part for part in (_encode_utf8(self.name), self.value) if part)
 
     def holds(self, record: Contents) -> bool:
         """Return whether the record has a header with this name and value."""
@@ -280,7 +282,7 @@ class HeaderContains:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the header name and the substring."""
-        return tuple(part for part in (_bytes(self.name), self.part) if part)
+        return tuple(part for part in (_encode_utf8(self.name), self.part) if part)
 
     def holds(self, record: Contents) -> bool:
         """Return whether a header with this name contains the byte string."""
@@ -297,12 +299,12 @@ class HeaderMatches:
     @property
     def needles(self) -> tuple[bytes, ...]:
         """Return the bytes that every matching record contains: the header name and the pattern's literal text."""
-        return tuple(part for part in (_bytes(self.name), *needles_of(self.pattern)) if part)
+        return tuple(part for part in (_encode_utf8(self.name), *needles_of(self.pattern)) if part)
 
     def holds(self, record: Contents) -> bool:
         """Return whether the pattern matches in a header with this name."""
-        found = (value for name, value in record.headers if name == self.name and value is not None)
-        return any(is_found(self.pattern, _text(value)) for value in found)
+        values = (value for name, value in record.headers if name == self.name and value is not None)
+        return any(is_found(self.pattern, _decode_utf8(value)) for value in values)
 
 
 @frozen
@@ -319,8 +321,8 @@ class HasTrace:
 
     def holds(self, record: Contents) -> bool:
         """Return whether one of the record's trace or correlation headers carries the ID."""
-        near = [(name, value) for name, value in record.headers if value and self.written in value]
-        return bool(near) and any(is_same(trace.id, self.id) for trace in traces_of(near))
+        candidates = [(name, value) for name, value in record.headers if value and self.written in value]
+        return bool(candidates) and any(is_same(trace.id, self.id) for trace in traces_of(candidates))
 
 
 @frozen
@@ -336,10 +338,12 @@ class Within:
 
     def holds(self, record: Contents) -> bool:
         """Return whether the record's timestamp is in the range."""
-        at = record.timestamp
-        if at is None or at < 0:
+        timestamp = record.timestamp
+        if timestamp is None or timestamp < 0:
             return False
-        return (self.since is None or at >= self.since) and (self.until is None or at < self.until)
+        return (self.since is None or timestamp >= self.since) and (
+            self.until is None or timestamp < self.until
+        )
 
 
 @frozen
@@ -353,8 +357,8 @@ class JsonHolds:
 
     def holds(self, record: Contents) -> bool:
         """Return whether the record's value is JSON that satisfies the expression."""
-        found = self.read(record.value, record.headers) if record.value else ABSENT
-        return found is not ABSENT and self.expression.holds(found)
+        document = self.read(record.value, record.headers) if record.value else ABSENT
+        return document is not ABSENT and self.expression.holds(document)
 
 
 @frozen
@@ -406,9 +410,9 @@ Condition = (
 )  # fmt: skip
 
 
-def _text(data: bytes) -> str:
+def _decode_utf8(data: bytes) -> str:
     return data.decode("utf-8", "surrogateescape")
 
 
-def _bytes(text: str) -> bytes:
+def _encode_utf8(text: str) -> bytes:
     return text.encode("utf-8", "surrogateescape")

@@ -8,44 +8,46 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-_ALWAYS: Final = {'"': '\\"', "\\": r"\\", "\n": r"\n", "\r": r"\r", "\t": r"\t"}
-_OF_HTML: Final = "<>&='"
+_REQUIRED_ESCAPES: Final = {'"': '\\"', "\\": r"\\", "\n": r"\n", "\r": r"\r", "\t": r"\t"}
+_HTML_CHARACTERS: Final = "<>&='"
 
 
 def forms_of(text: str) -> Iterable[str]:
     """Return the text followed by each distinct way that common JSON libraries escape it."""
-    ways = (
+    escapers = (
         str,
-        _written(_ALWAYS),
-        _written(_ALWAYS, numbers="04x"),  # Python, and many others
-        _written({**_ALWAYS, "/": r"\/"}, numbers="04x"),  # PHP
-        _written({**_ALWAYS, **{sign: f"\\u{ord(sign):04x}" for sign in _OF_HTML}}),  # Gson
-        _written(
-            {"\\": r"\\", **{sign: f"\\u{ord(sign):04X}" for sign in "\"<>&'+`"}}, numbers="04X"
+        _make_escaper(_REQUIRED_ESCAPES),
+        _make_escaper(_REQUIRED_ESCAPES, numbers="04x"),  # Python, and many others
+        _make_escaper({**_REQUIRED_ESCAPES, "/": r"\/"}, numbers="04x"),  # PHP
+        _make_escaper(
+            {**_REQUIRED_ESCAPES, **{char: f"\\u{ord(char):04x}" for char in _HTML_CHARACTERS}}
+        ),  # Gson
+        _make_escaper(
+            {"\\": r"\\", **{char: f"\\u{ord(char):04X}" for char in "\"<>&'+`"}}, numbers="04X"
         ),  # .NET
     )
-    return dict.fromkeys(way(text) for way in ways)
+    return dict.fromkeys(escape(text) for escape in escapers)
 
 
-def _written(signs: dict[str, str], *, numbers: str = "") -> Callable[[str], str]:
+def _make_escaper(replacements: dict[str, str], *, numbers: str = "") -> Callable[[str], str]:
     """Create a function that escapes text with the given replacements.
 
     `numbers` is the format spec for escapes of non-ASCII characters. If it is empty, they are not escaped.
     """
 
     def write(text: str) -> str:
-        return "".join(signs.get(letter) or _letter(letter, numbers) for letter in text)
+        return "".join(replacements.get(char) or _escape_non_ascii(char, numbers) for char in text)
 
     return write
 
 
-def _letter(letter: str, numbers: str) -> str:
+def _escape_non_ascii(char: str, numbers: str) -> str:
     """Return the JSON Unicode escape of a non-ASCII character, or the character itself if it is ASCII or
     `numbers` is empty.
     """
-    if letter.isascii() or not numbers:
-        return letter
-    units = letter.encode("utf-16-be", "surrogatepass")
+    if char.isascii() or not numbers:
+        return char
+    units = char.encode("utf-16-be", "surrogatepass")
     return "".join(
-        f"\\u{int.from_bytes(units[at : at + 2], 'big'):{numbers}}" for at in range(0, len(units), 2)
+        f"\\u{int.from_bytes(units[index : index + 2], 'big'):{numbers}}" for index in range(0, len(units), 2)
     )

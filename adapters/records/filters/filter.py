@@ -24,7 +24,7 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.typed.expressions import TakesTooLong
 from ktui.adapters.typed.json_fields import NotYet
 
-_MOST_WAYS: Final = 8
+_MAX_ALTERNATIVES: Final = 8
 """The maximum number of needle sets to search for. With more, testing each record is just as fast."""
 
 
@@ -44,7 +44,7 @@ class Filter:
     @cached_property
     def needles(self) -> tuple[bytes, ...]:
         """Return the byte strings that every matching record contains, longest first."""
-        return _longest_first(needle for condition in self.conditions for needle in condition.needles)
+        return _sort_needles(needle for condition in self.conditions for needle in condition.needles)
 
     @cached_property
     def ways(self) -> tuple[tuple[bytes, ...], ...]:
@@ -52,36 +52,43 @@ class Filter:
 
         The result is empty if there is nothing to search for.
         """
-        choices = (one.parts for one in self.conditions if isinstance(one, AnyOf))
+        choices = (condition.parts for condition in self.conditions if isinstance(condition, AnyOf))
         usable = (
-            parts for parts in choices if len(parts) <= _MOST_WAYS and all(one.needles for one in parts)
+            parts
+            for parts in choices
+            if len(parts) <= _MAX_ALTERNATIVES and all(condition.needles for condition in parts)
         )
         parts = next(usable, None)
         if parts is None:
             return (self.needles,) if self.needles else ()
-        return tuple(_longest_first((*self.needles, *part.needles)) for part in parts)
+        return tuple(_sort_needles((*self.needles, *part.needles)) for part in parts)
 
     @cached_property
     def exact_key(self) -> bytes | None:
         """Return the only key that can match, or None if several keys can match or the filter selects null keys."""
-        return next((key for key in self._keys() if key is not None), None)
+        return next((key for key in self._required_keys() if key is not None), None)
 
-    def _keys(self) -> list[bytes | None]:
+    def _required_keys(self) -> list[bytes | None]:
         """Return the keys of all exact-key conditions, except those whose bytes depend on a schema file."""
         plain = (
-            one.inner if isinstance(one, KeyReads) and not one.reads_all else one for one in self.conditions
+            condition.inner if isinstance(condition, KeyReads) and not condition.reads_all else condition
+            for condition in self.conditions
         )
         return [condition.key for condition in plain if isinstance(condition, KeyIs)]
 
     @cached_property
     def reads_keys(self) -> bool:
         """Return whether any condition tests schema-decoded keys."""
-        return any(isinstance(leaf, KeyReads) for one in self.conditions for leaf in leaves_of(one))
+        return any(
+            isinstance(leaf, KeyReads) for condition in self.conditions for leaf in leaves_of(condition)
+        )
 
     @cached_property
     def reads_values(self) -> bool:
         """Return whether any condition tests the schema-decoded text of values."""
-        return any(isinstance(leaf, ValueReads) for one in self.conditions for leaf in leaves_of(one))
+        return any(
+            isinstance(leaf, ValueReads) for condition in self.conditions for leaf in leaves_of(condition)
+        )
 
     @cached_property
     def since(self) -> int | None:
@@ -103,7 +110,7 @@ class Filter:
     @property
     def contradiction(self) -> str | None:
         """Return the reason why no record can match, or None if the filter can be satisfied."""
-        if len(set(self._keys())) > 1:
+        if len(set(self._required_keys())) > 1:
             return 'a record has only one key; join the key conditions with "or"'
         if self.partitions is not None and not self.partitions:
             return "a record is in only one partition; list the partitions together, e.g. partition=0,4-6"
@@ -133,7 +140,7 @@ class Filter:
         try:
             return all(condition.holds(contents) for condition in self.conditions)
         except TakesTooLong as slow:
-            raise NotYet(partial(_settle, slow)) from None
+            raise NotYet(partial(_finish_slow_match, slow)) from None
 
     def matches(self, record: Record) -> bool:
         """Return whether a record is in an included partition and satisfies all conditions."""
@@ -147,7 +154,9 @@ class Filter:
 
     def reading_by(self, read: ReadJson, texts: Texts = NO_TEXTS) -> Filter:
         """Return a copy of the filter that decodes JSON values with `read`, and key and value text with `texts`."""
-        return replace(self, conditions=tuple(reading_by(one, read, texts) for one in self.conditions))
+        return replace(
+            self, conditions=tuple(reading_by(condition, read, texts) for condition in self.conditions)
+        )
 
     def joined(self, other: Filter) -> Filter:
         """Return a filter that matches the records that both filters match."""
@@ -157,12 +166,12 @@ class Filter:
         return Filter(self.conditions + other.conditions, partitions, text)
 
 
-def _longest_first(needles: Iterable[bytes]) -> tuple[bytes, ...]:
+def _sort_needles(needles: Iterable[bytes]) -> tuple[bytes, ...]:
     """Return the distinct non-empty needles, longest first."""
     return tuple(sorted(set(needles) - {b""}, key=lambda needle: (-len(needle), needle)))
 
 
-async def _settle(slow: TakesTooLong) -> None:
+async def _finish_slow_match(slow: TakesTooLong) -> None:
     """Finish a slow regular expression match in a thread. Raises `TakesTooLong` if that also times out."""
     outcome = await daemon_thread.start(slow.settle, "slow expression")
     if isinstance(outcome, Exception):

@@ -6,8 +6,8 @@ import re
 import warnings
 from typing import Final
 
-_PARTS: Final = re.compile(r"(\d{1,9})\s*(?:-\s*(\d{1,9}))?")
-_MOST_PARTITIONS: Final = 1_000_000
+_PARTITION_RANGE: Final = re.compile(r"(\d{1,9})\s*(?:-\s*(\d{1,9}))?")
+_MAX_PARTITIONS: Final = 1_000_000
 
 
 def compiled(pattern: str) -> re.Pattern[str]:
@@ -21,13 +21,13 @@ def compiled(pattern: str) -> re.Pattern[str]:
 
 def partitions_of(text: str) -> frozenset[int]:
     """Parse a partition list such as `0,4-6`. Raises ValueError with a user-facing message if it is invalid."""
-    found: set[int] = set()
+    partitions: set[int] = set()
     for part in text.split(","):
-        match = _PARTS.fullmatch(part.strip())
+        match = _PARTITION_RANGE.fullmatch(part.strip())
         if match is None:
             raise ValueError(f"invalid partition list {text!r}; use a form such as 3 or 0,4-6")
         first, last = int(match[1]), int(match[2] or match[1])
-        if not first <= last < _MOST_PARTITIONS:
+        if not first <= last < _MAX_PARTITIONS:
             raise ValueError(f"invalid partition range {part!r}")
-        found.update(range(first, last + 1))
-    return frozenset(found)
+        partitions.update(range(first, last + 1))
+    return frozenset(partitions)

@@ -35,14 +35,14 @@ from ktui.adapters.records.filters.filter_words import Words
 
 __all__ = ["compiled", "parse_filter", "partitions_of"]
 
-_END_OF_JOINT: Final = r"""(?=[\s(!.\[$"']|$)"""
-_AND: Final = re.compile(rf"(?i)and{_END_OF_JOINT}|&&")
-_OR: Final = re.compile(rf"(?i)or{_END_OF_JOINT}|\|\|")
-_NOT: Final = re.compile(rf"(?i)not{_END_OF_JOINT}")
-_OPPOSITE: Final = re.compile(r"!(?![=~])")
+_END_OF_KEYWORD: Final = r"""(?=[\s(!.\[$"']|$)"""
+_AND: Final = re.compile(rf"(?i)and{_END_OF_KEYWORD}|&&")
+_OR: Final = re.compile(rf"(?i)or{_END_OF_KEYWORD}|\|\|")
+_NOT: Final = re.compile(rf"(?i)not{_END_OF_KEYWORD}")
+_BANG: Final = re.compile(r"!(?![=~])")
 _OPEN: Final = re.compile(r"\(")
 _CLOSE: Final = re.compile(r"\)")
-_DEEPEST: Final = 50
+_MAX_DEPTH: Final = 50
 
 
 def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
@@ -50,108 +50,108 @@ def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
 
     Relative times such as `-5m` count from `now_ms`, and times without a zone are in `zone`.
     """
-    found = _Parser(text, Now(now_ms, zone)).all()
-    if found.contradiction is not None:
-        raise ValueError(found.contradiction)
-    return Filter(found.conditions, found.partitions, text.strip())
+    result = _FilterParser(text, Now(now_ms, zone)).all()
+    if result.contradiction is not None:
+        raise ValueError(result.contradiction)
+    return Filter(result.conditions, result.partitions, text.strip())
 
 
-class _Parser:
+class _FilterParser:
     """A recursive descent parser for the filter language."""
 
     def __init__(self, text: str, now: Now) -> None:
-        self._words = Words(text)
+        self._scanner = Words(text)
         self._now = now
         self._depth = 0
-        self._joint = ""
+        self._connective = ""
         """The operator before the next term (and, or, not, !), or an empty string for a space."""
-        self._last = TermEnd.OTHER
+        self._previous_end = TermEnd.OTHER
 
     def all(self) -> Filter:
         """Parse space-separated expressions up to the end of the text or group, and require all of them."""
-        found = EVERYTHING
-        while not self._words.is_over():
-            found = found.joined(self._either())
-        return found
+        result = EVERYTHING
+        while not self._scanner.is_over():
+            result = result.joined(self._parse_or())
+        return result
 
-    def _either(self) -> Filter:
+    def _parse_or(self) -> Filter:
         """Parse one or more expressions joined by `or`."""
-        parts = [self._both()]
-        while self._takes(_OR, "or"):
-            parts.append(self._both())
+        parts = [self._parse_and()]
+        while self._accept_connective(_OR, "or"):
+            parts.append(self._parse_and())
         if len(parts) == 1:
             return parts[0]
         if any(part.partitions is not None for part in parts):
             raise ValueError('partition=… applies to the whole filter and cannot be combined with "or"')
-        return Filter((c.AnyOf(tuple(_as_one(part) for part in parts)),))
+        return Filter((c.AnyOf(tuple(_to_condition(part) for part in parts)),))
 
-    def _both(self) -> Filter:
+    def _parse_and(self) -> Filter:
         """Parse one or more expressions joined by `and`."""
-        found = self._one()
-        while self._takes(_AND, "and"):
-            found = found.joined(self._one())
-        return found
+        result = self._parse_unary()
+        while self._accept_connective(_AND, "and"):
+            result = result.joined(self._parse_unary())
+        return result
 
-    def _one(self) -> Filter:
+    def _parse_unary(self) -> Filter:
         """Parse a negation, a parenthesized group or a single term."""
-        words = self._words
-        if words.is_over():
-            words.fail(f'expected a condition after "{self._joint}"')
-        if not words.depth and words.sees(_CLOSE):
-            words.fail("unmatched closing parenthesis")
+        scanner = self._scanner
+        if scanner.is_over():
+            scanner.fail(f'expected a condition after "{self._connective}"')
+        if not scanner.depth and scanner.sees(_CLOSE):
+            scanner.fail("unmatched closing parenthesis")
         self._depth += 1
-        if self._depth > _DEEPEST:
-            words.fail("the filter is nested too deeply")
+        if self._depth > _MAX_DEPTH:
+            scanner.fail("the filter is nested too deeply")
         try:
-            if self._takes(_NOT, "not") or self._takes(_OPPOSITE, "!"):
-                return _opposite(self._one())
-            if words.take(_OPEN):
-                return self._group()
-            return self._term()
+            if self._accept_connective(_NOT, "not") or self._accept_connective(_BANG, "!"):
+                return _negate(self._parse_unary())
+            if scanner.take(_OPEN):
+                return self._parse_group()
+            return self._parse_term()
         finally:
             self._depth -= 1
 
-    def _group(self) -> Filter:
+    def _parse_group(self) -> Filter:
         """Parse the contents of a group and its closing parenthesis."""
-        words = self._words
-        words.depth += 1
-        self._joint, self._last = "", TermEnd.OTHER
-        found = self.all()
-        if not words.take(_CLOSE):
-            words.fail("missing closing parenthesis")
-        words.depth -= 1
-        if found is EVERYTHING:
-            words.fail("empty parentheses")
-        self._joint, self._last = "", TermEnd.OTHER
-        return found
+        scanner = self._scanner
+        scanner.depth += 1
+        self._connective, self._previous_end = "", TermEnd.OTHER
+        result = self.all()
+        if not scanner.take(_CLOSE):
+            scanner.fail("missing closing parenthesis")
+        scanner.depth -= 1
+        if result is EVERYTHING:
+            scanner.fail("empty parentheses")
+        self._connective, self._previous_end = "", TermEnd.OTHER
+        return result
 
-    def _term(self) -> Filter:
+    def _parse_term(self) -> Filter:
         """Parse a single term and check that it ends at a valid boundary."""
-        words = self._words
+        scanner = self._scanner
         for pattern, word in ((_AND, "and"), (_OR, "or")):
-            if words.sees(pattern):
-                words.fail(f'expected a condition before "{word}"')
-        start = words.position
-        term = term_at(words, self._now)
-        words.check_end()
+            if scanner.sees(pattern):
+                scanner.fail(f'expected a condition before "{word}"')
+        start = scanner.position
+        term = term_at(scanner, self._now)
+        scanner.check_end()
         if term.kind is TermEnd.WORD:
-            self._check_word(words.text[start : words.position].strip())
-        self._joint, self._last = "", term.kind
+            self._check_word(scanner.text[start : scanner.position].strip())
+        self._connective, self._previous_end = "", term.kind
         return term.filter
 
     def _check_word(self, word: str) -> None:
         """Raise ValueError if an unquoted search word was probably meant as part of the preceding condition or
         operator.
         """
-        last, in_quotes = self._last, f'to search for the text, put "{word}" in quotes'
-        if self._joint == "not":
+        last, in_quotes = self._previous_end, f'to search for the text, put "{word}" in quotes'
+        if self._connective == "not":
             raise ValueError(
                 f'use !{word} for records without this text; to search for the phrase, put "not {word}" in '
                 "quotes"
             )
-        if self._joint == "or" and last in (TermEnd.OPERAND, TermEnd.TEXT, TermEnd.NUMBER):
+        if self._connective == "or" and last in (TermEnd.OPERAND, TermEnd.TEXT, TermEnd.NUMBER):
             raise ValueError(f'expected a full condition after "or", not just {word}; {in_quotes}')
-        if self._joint:
+        if self._connective:
             return
         if last is TermEnd.PATH:
             raise ValueError(f"expected an operator such as = between the field and {word}; {in_quotes}")
@@ -160,21 +160,21 @@ class _Parser:
                 f'unexpected {word} after a value; quote them together, or join the conditions with "and"'
             )
 
-    def _takes(self, pattern: re.Pattern[str], joint: str) -> bool:
+    def _accept_connective(self, pattern: re.Pattern[str], connective: str) -> bool:
         """Consume a logical operator if it is next, and return whether it was."""
-        found = self._words.take(pattern) is not None
-        if found:
-            self._joint = joint
-        return found
+        is_next = self._scanner.take(pattern) is not None
+        if is_next:
+            self._connective = connective
+        return is_next
 
 
-def _as_one(part: Filter) -> c.Condition:
+def _to_condition(part: Filter) -> c.Condition:
     """Combine the conditions of a filter into a single condition."""
     return part.conditions[0] if len(part.conditions) == 1 else c.AllOf(part.conditions)
 
 
-def _opposite(part: Filter) -> Filter:
+def _negate(part: Filter) -> Filter:
     """Return the negation of a filter. Raises ValueError if it has a partition list."""
     if part.partitions is not None:
         raise ValueError("a partition list cannot be negated; list the partitions you want instead")
-    return Filter((c.Without(_as_one(part)),))
+    return Filter((c.Without(_to_condition(part)),))

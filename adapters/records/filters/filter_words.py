@@ -8,15 +8,15 @@ from typing import Final, NamedTuple, NoReturn
 
 from ktui.adapters.typed.json_field_text import QUOTED
 
-_SIGN_TEXT: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"
-SIGN: Final = re.compile(_SIGN_TEXT)
-SIGN_FOLLOWS: Final = rf"\s*(?={_SIGN_TEXT})"
-_SAME: Final = {"==": "=", "=~": "~", "<>": "!="}
+_OPERATOR_PATTERN: Final = r"==|=~|!=|!~|<>|<=|>=|\^=|\*=|=|<|>|~"
+SIGN: Final = re.compile(_OPERATOR_PATTERN)
+SIGN_FOLLOWS: Final = rf"\s*(?={_OPERATOR_PATTERN})"
+_OPERATOR_ALIASES: Final = {"==": "=", "=~": "~", "<>": "!="}
 _QUOTED: Final = re.compile(QUOTED)
 _END_OF_TERM: Final = re.compile(r"\s|\)|&&|\|\||$")
-_MAY_FOLLOW: Final = re.compile(r"(?i)(?:and|or)\s|&&|\|\||\)|$")
+_AFTER_OPERAND: Final = re.compile(r"(?i)(?:and|or)\s|&&|\|\||\)|$")
 """The tokens that may follow an operand. `state = OR and …` has an operand, but `state = and …` does not."""
-_LONGEST: Final = 40
+_MAX_EXCERPT_LENGTH: Final = 40
 
 
 class Operand(NamedTuple):
@@ -46,10 +46,10 @@ class Words:
 
     def take(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
         """Match a pattern at the next token, and consume it if it matches."""
-        found = self.sees(pattern)
-        if found is not None:
-            self.position = found.end()
-        return found
+        match = self.sees(pattern)
+        if match is not None:
+            self.position = match.end()
+        return match
 
     def is_over(self) -> bool:
         """Return whether the scanner is at the end of the text or of the current parenthesized group."""
@@ -58,17 +58,17 @@ class Words:
 
     def sign(self) -> str | None:
         """Consume a comparison operator and return its canonical form, or None if there is none."""
-        found = self.take(SIGN)
-        return None if found is None else _SAME.get(found[0], found[0])
+        match = self.take(SIGN)
+        return None if match is None else _OPERATOR_ALIASES.get(match[0], match[0])
 
     def quoted(self) -> str | None:
         """Consume a quoted string and return it with its quotes, or None if there is none."""
         if self.sees(re.compile("[\"']")) is None:
             return None
-        found = self.take(_QUOTED)
-        if found is None:
+        match = self.take(_QUOTED)
+        if match is None:
             self.fail("missing closing quote")
-        return found[0]
+        return match[0]
 
     def word(self, *, is_pattern: bool = False) -> str:
         """Consume text up to whitespace, `&&`, `||` or the parenthesis that closes the group.
@@ -76,14 +76,14 @@ class Words:
         A regular expression (`is_pattern`) may contain `&&` and `||`.
         """
         self.skip_blanks()
-        start, inside = self.position, 0
+        start, nesting = self.position, 0
         while self.position < len(self.text) and not self.text[self.position].isspace():
             character = self.text[self.position]
             if not is_pattern and self.text.startswith(("&&", "||"), self.position):
                 break
-            if character == ")" and not inside and self.depth:
+            if character == ")" and not nesting and self.depth:
                 break
-            inside = max(0, inside + (character == "(") - (character == ")"))
+            nesting = max(0, nesting + (character == "(") - (character == ")"))
             self.position += 2 if is_pattern and character == "\\" else 1
         self.position = min(self.position, len(self.text))
         return self.text[start : self.position]
@@ -93,13 +93,13 @@ class Words:
         quoted = self.quoted()
         if quoted is not None:
             return Operand(quoted, is_quoted=True)
-        written = None if is_pattern else self._json()
-        if written is not None:
-            return Operand(written, is_quoted=False)
+        json_text = None if is_pattern else self._read_json()
+        if json_text is not None:
+            return Operand(json_text, is_quoted=False)
         start = self.position
         word = self.word(is_pattern=is_pattern)
-        is_joint = word.lower() in ("and", "or", "not") and self.sees(_MAY_FOLLOW) is None
-        if not word or is_joint:
+        is_connective = word.lower() in ("and", "or", "not") and self.sees(_AFTER_OPERAND) is None
+        if not word or is_connective:
             self.position = start
             self.fail(f'expected a value after {sign}; use "" for an empty string')
         if word[0] in ("=~" if is_pattern else "=<>~!"):
@@ -107,7 +107,7 @@ class Words:
             self.fail(f"unexpected {word[0]} after {sign}; quote a value that starts with this character")
         return Operand(word, is_quoted=False)
 
-    def _json(self) -> str | None:
+    def _read_json(self) -> str | None:
         """Consume a JSON object or array and return its exact text, or None if there is none."""
         self.skip_blanks()
         if self.text[self.position : self.position + 1] not in ("{", "["):
@@ -121,13 +121,13 @@ class Words:
 
     def check_end(self) -> None:
         """Raise ValueError unless the scanner is at the boundary of a term."""
-        is_past_blanks = self.text[self.position - 1 : self.position].isspace()
-        if not is_past_blanks and _END_OF_TERM.match(self.text, self.position) is None:
+        is_after_space = self.text[self.position - 1 : self.position].isspace()
+        if not is_after_space and _END_OF_TERM.match(self.text, self.position) is None:
             self.fail("unexpected character; quote the text, or add a space before the character")
 
     def fail(self, what: str) -> NoReturn:
         """Raise ValueError with the message `what` and an excerpt of the remaining text."""
-        where = self.text[self.position :].strip()
-        if len(where) > _LONGEST:
-            where = where[: _LONGEST - 1] + "…"
-        raise ValueError(f"{what} (at {where})" if where else what)
+        excerpt = self.text[self.position :].strip()
+        if len(excerpt) > _MAX_EXCERPT_LENGTH:
+            excerpt = excerpt[: _MAX_EXCERPT_LENGTH - 1] + "…"
+        raise ValueError(f"{what} (at {excerpt})" if excerpt else what)

@@ -6,8 +6,8 @@ import os
 from functools import cache
 from typing import Any, Final
 
-_QUICK_SINCE: Final = (2, 28)
-_SHORT: Final = 1 << 14
+_MIN_GLIBC_VERSION: Final = (2, 28)
+_MIN_NATIVE_BYTES: Final = 1 << 14
 """The minimum size of a range for which calling `memmem` is worth the overhead."""
 
 
@@ -17,27 +17,27 @@ def is_surely_absent(data: bytes, needle: bytes, start: int, end: int) -> bool:
     False means that it is present or that no search ran. On typical record data, `memmem` is two to four times
     as fast as Python's search.
     """
-    library = _library() if end - start >= _SHORT else None
+    library = _load_glibc() if end - start >= _MIN_NATIVE_BYTES else None
     if library is None:
         return False
     import ctypes
 
     if isinstance(data, bytearray):
-        held = ctypes.c_char.from_buffer(data)
-        address = ctypes.addressof(held)
+        buffer = ctypes.c_char.from_buffer(data)
+        address = ctypes.addressof(buffer)
     else:
         address = ctypes.cast(ctypes.c_char_p(data), ctypes.c_void_p).value or 0
     return library.memmem(address + start, end - start, needle, len(needle)) is None
 
 
 @cache
-def _library() -> Any:
+def _load_glibc() -> Any:
     """Load glibc for `memmem`, or return None if it is missing or too old to be fast."""
     try:
         name, version = (os.confstr("CS_GNU_LIBC_VERSION") or "").split()
     except (OSError, ValueError):  # ValueError means that the system does not know this name.
         return None
-    if name != "glibc" or tuple(map(int, version.split(".")[:2])) < _QUICK_SINCE:
+    if name != "glibc" or tuple(map(int, version.split(".")[:2])) < _MIN_GLIBC_VERSION:
         return None
     import ctypes
 

@@ -8,9 +8,9 @@ from typing import Final
 from ktui.adapters.records.filters.literal import literal_of
 from ktui.adapters.records.filters.native_search import is_surely_absent
 
-_SHORTEST: Final = 3
+_MIN_NEEDLE_BYTES: Final = 3
 """The minimum length of a literal that is worth searching for before decoding."""
-_REPETITIVE: Final = 64
+_LONG_NEEDLE_BYTES: Final = 64
 """The needle length from which `rfind` can be slow on data that resembles the needle."""
 
 
@@ -21,7 +21,7 @@ def last_in(data: bytes, needle: bytes, start: int, end: int) -> int:
     """
     if is_surely_absent(data, needle, start, end):
         return -1
-    if len(needle) >= _REPETITIVE and data.find(needle, start, end) < 0:
+    if len(needle) >= _LONG_NEEDLE_BYTES and data.find(needle, start, end) < 0:
         return -1
     return data.rfind(needle, start, end)
 
@@ -31,7 +31,7 @@ def needles_of(pattern: re.Pattern[str]) -> tuple[bytes, ...]:
     if pattern.flags & re.IGNORECASE or pattern.flags & re.VERBOSE:
         return ()
     literal = literal_of(pattern.pattern).encode("utf-8", "surrogateescape")
-    return (literal,) if len(literal) >= _SHORTEST else ()
+    return (literal,) if len(literal) >= _MIN_NEEDLE_BYTES else ()
 
 
 def zigzag(length: int) -> bytes:

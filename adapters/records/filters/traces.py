@@ -10,7 +10,7 @@ from uuid import UUID
 
 _HEX: Final = "[0-9a-fA-F]"
 _TRACEPARENT: Final = re.compile(rf"{_HEX}{{2}}-({_HEX}{{32}})-{_HEX}{{16}}-{_HEX}{{2}}(?:-.*)?")
-_TRACES: Final = {
+_TRACE_PATTERNS: Final = {
     "traceparent": _TRACEPARENT,
     "b3": re.compile(rf"({_HEX}{{16,32}})-{_HEX}{{16}}(?:-.*)?"),
     "x-b3-traceid": re.compile(rf"({_HEX}{{16,32}})"),
@@ -19,7 +19,7 @@ _TRACES: Final = {
 """The patterns that capture the trace ID, keyed by lowercase header name. They omit the span ID, which changes
 at each hop.
 """
-_CORRELATIONS: Final = frozenset(
+_CORRELATION_HEADERS: Final = frozenset(
     {"kafkacorrelationid", "correlationid", "xcorrelationid", "xrequestid", "ceid", "traceid", "xtraceid"}
 )
 """The names of correlation headers without `-` and `_`, which vary between applications."""
@@ -43,11 +43,13 @@ def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
         folded = name.lower()
         if not value:
             continue
-        if folded in _TRACES:
-            found = _TRACES[folded].fullmatch(_unquote(value.decode("ascii", "replace")))
+        if folded in _TRACE_PATTERNS:
+            found = _TRACE_PATTERNS[folded].fullmatch(_unquote(value.decode("ascii", "replace")))
             if found is not None and found[1].strip("0"):
                 yield Trace(name, found[1])
-        elif folded.replace("-", "").replace("_", "") in _CORRELATIONS and (id := _id_in(_as_text(value))):
+        elif folded.replace("-", "").replace("_", "") in _CORRELATION_HEADERS and (
+            id := _extract_id(_format_header_value(value))
+        ):
             yield Trace(name, id)
 
 
@@ -55,17 +57,21 @@ def typed_id(text: str) -> str:
     """Return the ID in user input, which may be a whole pasted header. Raises ValueError if it is empty or all zeros."""
     if not _unquote(text.strip()).strip().strip("0"):
         raise ValueError(f"{text!r} is not a valid trace ID")
-    return _id_in(text)
+    return _extract_id(text)
 
 
-def _id_in(text: str) -> str:
+def _extract_id(text: str) -> str:
     """Return the trace ID if the text is a whole trace header, and otherwise the text without quotes.
 
     Some applications put a whole `traceparent` into their correlation ID header.
     """
     bare = _unquote(text.strip()).strip()
-    whole = (form.fullmatch(bare) for form in _TRACES.values() if form is not _TRACES["uber-trace-id"])
-    return next((found[1] for found in whole if found is not None), bare)
+    matches = (
+        pattern.fullmatch(bare)
+        for pattern in _TRACE_PATTERNS.values()
+        if pattern is not _TRACE_PATTERNS["uber-trace-id"]
+    )
+    return next((found[1] for found in matches if found is not None), bare)
 
 
 def _unquote(text: str) -> str:
@@ -80,7 +86,7 @@ def _unquote(text: str) -> str:
 
 def is_same(one: str, other: str) -> bool:
     """Return whether two IDs are equal, ignoring the case and leading zeros of hexadecimal IDs."""
-    return _folded(one) == _folded(other)
+    return _normalize_id(one) == _normalize_id(other)
 
 
 def written_forms(id: str) -> tuple[bytes, ...]:
@@ -90,19 +96,19 @@ def written_forms(id: str) -> tuple[bytes, ...]:
     if not (_NUMBER.fullmatch(id) or _UUID.fullmatch(id)):
         escaped = (json.dumps(id, ensure_ascii=is_ascii)[1:-1] for is_ascii in (False, True))
         return tuple(text.encode("utf-8", "surrogateescape") for text in dict.fromkeys([id, *escaped]))
-    folded = _folded(id)
+    folded = _normalize_id(id)
     forms = [text.encode() for text in (folded, folded.upper(), id[-len(folded) :])]
     return tuple(dict.fromkeys([*forms, UUID(id).bytes] if _UUID.fullmatch(id) else forms))
 
 
-def _folded(id: str) -> str:
+def _normalize_id(id: str) -> str:
     """Lowercase a hexadecimal ID or UUID, and strip leading zeros from a hexadecimal ID."""
     if _NUMBER.fullmatch(id):
         return id.lower().lstrip("0")
     return id.lower() if _UUID.fullmatch(id) else id
 
 
-def _as_text(value: bytes) -> str:
+def _format_header_value(value: bytes) -> str:
     """Format a header value as text if it is printable, as a UUID if it has 16 bytes, and otherwise as hex."""
     text = value.decode("utf-8", "surrogateescape")
     if text.isprintable():

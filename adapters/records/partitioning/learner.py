@@ -16,22 +16,22 @@ _LIBRDKAFKA: Final = "crc32"
 """librdkafka's default partitioner, which does not hash null or empty keys
 (rd_kafka_msg_partitioner_consistent_random).
 """
-_LEAST_ODDS: Final = 1_000_000
+_MIN_ODDS: Final = 1_000_000
 """The required odds against a wrong partitioner explaining all keys by chance."""
-_MOST_KEPT: Final = 20_000
-_FREE_LOOKS: Final = 500
-_LOOK_EVERY: Final = 64
+_MAX_RETAINED_SAMPLES: Final = 20_000
+_INITIAL_SAMPLES: Final = 500
+_RECORDS_PER_SAMPLE: Final = 64
 """The number of records read per sampled key after the initial samples, which keeps detecting a minority
 producer cheap.
 """
-_LONGEST: Final = 1_000
+_MAX_KEY_BYTES: Final = 1_000
 """The maximum length of a sampled key. Longer keys take too long to hash."""
-_LOOKS_A_BATCH: Final = 8
-_ENOUGH_TO_COMPARE: Final = 200
+_MAX_SAMPLES_PER_BATCH: Final = 8
+_KEYS_TO_COMPARE: Final = 200
 """The number of keys used to find the closest partitioner when none explains every sample."""
-_ENOUGH_TO_EXPLAIN: Final = 3_000
+_KEYS_TO_EXPLAIN: Final = 3_000
 """The number of keys used to explain a mismatch. Hashing them takes a few hundredths of a second."""
-_MOST_COUNTED: Final = 64
+_MAX_COUNTED_KEYS: Final = 64
 """More distinct keys than this add no useful certainty."""
 
 
@@ -58,7 +58,7 @@ class EarlierCount:
         if self._choose(value, self._count) == partition:
             return False
         self._candidates = [n for n in self._candidates if self._choose(value, n) == partition]
-        if len(self._misplaced) < _MOST_COUNTED:
+        if len(self._misplaced) < _MAX_COUNTED_KEYS:
             self._misplaced.add(key)
         return True
 
@@ -79,7 +79,7 @@ class EarlierCount:
             return None
         # If the partitioner is a guess, the same keys must also tell it apart from the other partitioners.
         outcomes = self._count if is_partitioner_certain else earlier
-        return earlier if outcomes ** len(self._misplaced) >= _LEAST_ODDS else None
+        return earlier if outcomes ** len(self._misplaced) >= _MIN_ODDS else None
 
 
 class Learner:
@@ -94,9 +94,9 @@ class Learner:
         self._alive = list(PARTITIONERS)
         self._pairs: set[tuple[int, bytes]] = set()
         self._keys: set[bytes] = set()
-        self._read = 0
-        self._looked = 0
-        self._why: str | None = None
+        self._records_read = 0
+        self._keys_sampled = 0
+        self._cached_reason: str | None = None
         self.knows_schemas = False
         """True if keys were written with a schema, so the bytes of a key that the user typed are unknown."""
 
@@ -110,26 +110,26 @@ class Learner:
 
         Very long keys are ignored, and so are empty keys, which librdkafka sends to any partition.
         """
-        if not key or len(key) > _LONGEST:
+        if not key or len(key) > _MAX_KEY_BYTES:
             return
         self.knows_schemas = self.knows_schemas or has_schema_prefix(key)
         self.samples += 1
         if (partition, key) in self._pairs:
             return
-        if len(self._pairs) < _MOST_KEPT:
+        if len(self._pairs) < _MAX_RETAINED_SAMPLES:
             self._pairs.add((partition, key))
             self._keys.add(key)
-        self._judge(partition, key)
+        self._eliminate_partitioners(partition, key)
 
     def looks(self, records: int) -> int:
         """Count a batch of `records` records as read, and return how many of its keys to sample."""
-        self._read += records
-        allowed = _FREE_LOOKS + self._read // _LOOK_EVERY - self._looked
-        taken = max(0, min(allowed, _LOOKS_A_BATCH, records))
-        self._looked += taken
+        self._records_read += records
+        allowed = _INITIAL_SAMPLES + self._records_read // _RECORDS_PER_SAMPLE - self._keys_sampled
+        taken = max(0, min(allowed, _MAX_SAMPLES_PER_BATCH, records))
+        self._keys_sampled += taken
         return taken
 
-    def _judge(self, partition: int, key: bytes) -> None:
+    def _eliminate_partitioners(self, partition: int, key: bytes) -> None:
         """Drop the candidate partitioners that would put this key in another partition."""
         self._alive = [name for name in self._alive if partition_of(name, key, self.count) == partition]
 
@@ -142,27 +142,27 @@ class Learner:
 
     def evidence(self, key: bytes) -> Evidence:
         """Return the predicted partition of a key, or the reason why all partitions must be read."""
-        known = Evidence(samples=self.samples, keys=self.keys)
+        base = Evidence(samples=self.samples, keys=self.keys)
         if self.count == 1:
-            return known
+            return base
         if self.knows_schemas and is_text(key):
-            return self._unread(known, "keys use a schema, so the key's partition is unknown")
+            return self._inconclusive(base, "keys use a schema, so the key's partition is unknown")
         if not self._alive:
-            return self._unread(known, self._why_none())
+            return self._inconclusive(base, self._explain_mismatch())
         if not key and _LIBRDKAFKA in self._alive:
-            return self._unread(known, "librdkafka sends empty keys to any partition")
-        if not self._is_enough():
-            few = f"{self.keys} distinct keys" if self.keys != 1 else "1 distinct key"
-            return self._unread(
-                known, f"too few keys to identify the partitioner ({few} in {self.samples} samples)"
+            return self._inconclusive(base, "librdkafka sends empty keys to any partition")
+        if not self._has_enough_keys():
+            key_count = f"{self.keys} distinct keys" if self.keys != 1 else "1 distinct key"
+            return self._inconclusive(
+                base, f"too few keys to identify the partitioner ({key_count} in {self.samples} samples)"
             )
-        places = {partition_of(name, key, self.count) for name in self._alive}
-        if len(places) > 1:
+        partitions = {partition_of(name, key, self.count) for name in self._alive}
+        if len(partitions) > 1:
             names = " and ".join(self._alive[:2])
-            return self._unread(
-                known, f"{names} both match the samples but map this key to different partitions"
+            return self._inconclusive(
+                base, f"{names} both match the samples but map this key to different partitions"
             )
-        return Evidence(self._alive[0], self.samples, self.keys, places.pop())
+        return Evidence(self._alive[0], self.samples, self.keys, partitions.pop())
 
     def best_fit(self) -> Fit | None:
         """Return the partitioner that best explains every sample, with today's partition count or one earlier count.
@@ -170,12 +170,12 @@ class Learner:
         Return None if the samples contradict every known partitioner.
         """
         if self._alive:
-            return Fit(self._alive[0], self._is_enough())
+            return Fit(self._alive[0], self._has_enough_keys())
         evidence = {name: bits for name in PARTITIONERS if (bits := self._bits_if_grown(name)) is not None}
         if not evidence:
             return None
         best = max(evidence, key=evidence.__getitem__)
-        return Fit(best, evidence[best] >= log2(_LEAST_ODDS))
+        return Fit(best, evidence[best] >= log2(_MIN_ODDS))
 
     def _bits_if_grown(self, name: str) -> float | None:
         """Return the bits of evidence for this partitioner in a topic that grew once; None if it is contradicted."""
@@ -190,38 +190,36 @@ class Learner:
         chances = (1 / self.count + (partition < earlier) / earlier for partition, _ in self._pairs)
         return sum(-log2(min(1.0, chance)) for chance in chances)
 
-    def _unread(self, known: Evidence, why: str) -> Evidence:
+    def _inconclusive(self, base: Evidence, reason: str) -> Evidence:
         """Return evidence that predicts no partition, with the reason."""
-        return Evidence(None, known.samples, known.keys, None, why)
+        return Evidence(None, base.samples, base.keys, None, reason)
 
-    def _is_enough(self) -> bool:
+    def _has_enough_keys(self) -> bool:
         """Return whether enough distinct keys were sampled to rule out a match by chance."""
-        return bool(self.count ** min(self.keys, _MOST_COUNTED) >= _LEAST_ODDS)
+        return bool(self.count ** min(self.keys, _MAX_COUNTED_KEYS) >= _MIN_ODDS)
 
-    def _why_none(self) -> str:
+    def _explain_mismatch(self) -> str:
         """Return the explanation of why no partitioner fits the samples, computing it only once."""
-        if self._why is None:
-            self._why = _why_none(list(islice(self._pairs, _ENOUGH_TO_EXPLAIN)), self.count)
-        return self._why
+        if self._cached_reason is None:
+            self._cached_reason = _explain_mismatch(list(islice(self._pairs, _KEYS_TO_EXPLAIN)), self.count)
+        return self._cached_reason
 
 
-def _why_none(pairs: list[tuple[int, bytes]], count: int) -> str:
+def _explain_mismatch(pairs: list[tuple[int, bytes]], count: int) -> str:
     """Describe how well the closest partitioner fits the samples, and the likely cause of the misplaced keys."""
-    best = max(PARTITIONERS, key=lambda name: _fitting(name, pairs[:_ENOUGH_TO_COMPARE], count))
+    best = max(PARTITIONERS, key=lambda name: _count_matches(name, pairs[:_KEYS_TO_COMPARE], count))
     growth = EarlierCount(best, count)
-    others = sum(growth.hear(partition, key) for partition, key in pairs)
-    fitting = len(pairs) - others
-    if fitting * 2 < len(pairs):
+    misplaced = sum(growth.hear(partition, key) for partition, key in pairs)
+    matching = len(pairs) - misplaced
+    if matching * 2 < len(pairs):
         return f"no known partitioner matches the {len(pairs)} sampled keys"
-    share = f"{best} matches {fitting} of {len(pairs)} keys"
-    before = growth.candidate
-    if before is not None and others > 1:
-        return (
-            f"{share}, and the rest match an earlier count of {before} partitions, so partitions were added"
-        )
+    share = f"{best} matches {matching} of {len(pairs)} keys"
+    earlier_count = growth.candidate
+    if earlier_count is not None and misplaced > 1:
+        return f"{share}, and the rest match an earlier count of {earlier_count} partitions, so partitions were added"
     return f"{share}, so either several partitioners are in use or partitions were added"
 
 
-def _fitting(name: str, pairs: list[tuple[int, bytes]], count: int) -> int:
+def _count_matches(name: str, pairs: list[tuple[int, bytes]], count: int) -> int:
     """Count the samples that the named partitioner puts in the partition where they were found."""
     return sum(partition_of(name, key, count) == partition for partition, key in pairs)

@@ -37,8 +37,8 @@ def test_other_libraries_are_not_asked(told: str | Exception | None, monkeypatch
             raise told
         return told
 
-    native_search._library.cache_clear()
+    native_search._load_glibc.cache_clear()
     monkeypatch.setattr(native_search.os, "confstr", confstr)
     assert not is_surely_absent(bytes(100_000), b"needle", 0, 100_000)
     monkeypatch.undo()
-    native_search._library.cache_clear()
+    native_search._load_glibc.cache_clear()
