@@ -1,9 +1,9 @@
-"""From a key's bytes to a partition, as the producers in the wild do it.
+"""The key partitioners of common Kafka producers.
 
-Sources: Utils.murmur2 and BuiltInPartitioner (Java clients; also librdkafka murmur2, franz-go, kafka-python);
-rdkafka_msg.c (librdkafka: consistent_random is its default, fnv1a); partitioner.go (sarama); the first murmur2 of
-kafkajs, which counts in floating point and reads the last bytes twice; ByteArrayPartitioner and String.hashCode
-(Scala producers, Spring Cloud Stream, older kafka-node).
+Sources: Utils.murmur2 and BuiltInPartitioner (Java clients; also librdkafka murmur2, franz-go and
+kafka-python); rdkafka_msg.c (librdkafka's default consistent_random, and fnv1a); partitioner.go (sarama); the
+original murmur2 of kafkajs, which uses floating point and reads the last bytes twice; ByteArrayPartitioner and
+String.hashCode (Scala producers, Spring Cloud Stream and older kafka-node).
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from zlib import crc32
 
 Hash = Callable[[bytes], int]
 Choose = Callable[[int, int], int]
-"""From a hash (unsigned 32 bits) and the number of partitions to a partition."""
+"""A function that maps an unsigned 32-bit hash and a partition count to a partition."""
 
 _MASK: Final = 0xFFFFFFFF
 _SEED: Final = 0x9747B28C
@@ -22,7 +22,7 @@ _MULTIPLIER: Final = 0x5BD1E995
 
 
 def murmur2(key: bytes) -> int:
-    """As Kafka's Java client, unsigned."""
+    """Return the unsigned murmur2 hash of a key, as Kafka's Java client computes it."""
     length = len(key)
     state = _SEED ^ length
     whole = length & ~3
@@ -38,7 +38,7 @@ def murmur2(key: bytes) -> int:
 
 
 def murmur2_kafkajs(key: bytes) -> int:
-    """As the default partitioner of kafkajs 1: in JavaScript's numbers, and with a last word that may be short."""
+    """Return the murmur2 variant of kafkajs 1, which uses JavaScript floats and also mixes in a short last word."""
     state: float = float(_signed(_SEED ^ len(key)))
     for position in range(0, len(key), 4):
         four = key[position : position + 4]
@@ -56,7 +56,7 @@ def murmur2_kafkajs(key: bytes) -> int:
 
 
 def fnv1a(key: bytes) -> int:
-    """FNV-1a of 32 bits."""
+    """Return the 32-bit FNV-1a hash of a key."""
     state = 0x811C9DC5
     for byte in key:
         state = (state ^ byte) * 0x01000193 & _MASK
@@ -64,7 +64,7 @@ def fnv1a(key: bytes) -> int:
 
 
 def java_string(key: bytes) -> int:
-    """String.hashCode, for keys of plain ASCII."""
+    """Return Java's `String.hashCode` of an ASCII key, unsigned."""
     state = 0
     for byte in key:
         state = state * 31 + byte & _MASK
@@ -72,7 +72,7 @@ def java_string(key: bytes) -> int:
 
 
 def java_bytes(key: bytes) -> int:
-    """Arrays.hashCode of a byte[]."""
+    """Return Java's `Arrays.hashCode` of a byte array, unsigned."""
     state = 1
     for byte in key:
         state = state * 31 + (byte - 256 if byte > 127 else byte) & _MASK
@@ -80,25 +80,30 @@ def java_bytes(key: bytes) -> int:
 
 
 def _int32(number: float) -> int:
-    """JavaScript's ToInt32, unsigned."""
+    """Truncate a number to 32 bits like JavaScript's ToInt32, but unsigned."""
     return int(number) & _MASK
 
 
 def _signed(number: int) -> int:
+    """Interpret the low 32 bits of a number as a signed integer."""
     number &= _MASK
     return number - (1 << 32) if number >> 31 else number
 
 
 def _masked(value: int, count: int) -> int:
+    """Map a hash to a partition after clearing its sign bit."""
     return (value & 0x7FFFFFFF) % count
 
 
 def _unsigned(value: int, count: int) -> int:
+    """Map a hash to a partition, treating the hash as unsigned."""
     return value % count
 
 
 def _absolute(value: int, count: int) -> int:
-    """The remainder of a signed number, its sign left out (Go and Java round towards zero)."""
+    """Map a hash to a partition by the absolute value of its signed form, as Go and Java division rounds
+    towards zero.
+    """
     return abs(_signed(value)) % count
 
 
@@ -118,10 +123,10 @@ PARTITIONERS: Final[Mapping[str, tuple[Hash, Choose]]] = {
     "java-bytes": (java_bytes, _absolute),
     "java-bytes-masked": (java_bytes, _masked),
 }
-"""By name, the most common first: where several explain the same samples, the first one is named."""
+"""The known partitioners by name, most common first. If several fit the samples, the first is reported."""
 
 
 def partition_of(name: str, key: bytes, count: int) -> int:
-    """Where the partitioner of this name puts a key among this many partitions."""
+    """Return the partition that the named partitioner assigns to a key among `count` partitions."""
     hashed, choose = PARTITIONERS[name]
     return choose(hashed(key), count)

@@ -1,5 +1,8 @@
-"""Reads topics for a tail: one reader for each broker, one coordinator (`engine.py`). No group, no commit, no session.
+"""Reading of topics for a tail, with one reader per broker and one coordinator.
 
-A partition changes its reader only after the old one has handed on all that it got: each record comes once, in order.
-Records of aborted transactions are left out unless asked for; what waits behind an open transaction is counted.
+A tail uses no consumer group, offset commits or fetch sessions. A partition moves to a new reader only after
+the old reader has processed everything it fetched, so each record arrives once and in order. Records of aborted
+transactions are hidden unless requested, and offsets behind an open transaction are counted.
+
+Start with `start.py`, which starts a tail, then `engine.py` (the coordinator) and `reader.py`.
 """

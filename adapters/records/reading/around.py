@@ -1,4 +1,4 @@
-"""The records before and after an offset in a partition, regardless of any filter."""
+"""Reading of the records before and after an offset in a partition, regardless of any filter."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from ktui.adapters.records.record import Record
 
 _BYTES: Final = 1 << 18
 _MAX_READS: Final = 50
-"""After this many reads, it returns what it has found."""
+"""The maximum number of reads per lookup, after which the records found so far are returned."""
 
 
 class NearbyRecords:
-    """One lookup in one partition. Its methods raise AdapterError."""
+    """A single lookup of neighbouring records in one partition. Its methods raise AdapterError."""
 
     def __init__(self, reader: PartitionReader, partition: int) -> None:
         self._reader = reader
@@ -30,7 +30,10 @@ class NearbyRecords:
         return (*await self.last(range(log.start, min(offset, log.stop)), before), *newer)
 
     async def last(self, offsets: range, count: int) -> list[Record]:
-        """Return the last `count` records of a range. It steps further and further back, as offsets can have gaps."""
+        """Return the last `count` records of an offset range.
+
+        Offsets can have gaps, so the search goes back in growing steps.
+        """
         found: list[Record] = []
         end, span = offsets.stop, count
         while end > offsets.start and len(found) < count and self._reads_left > 0:
@@ -46,15 +49,18 @@ class NearbyRecords:
         return found[max(0, len(found) - count) :]
 
     def _stream(self, first: int, end: int) -> RecordStream:
+        """Create a record stream for the offsets from `first` up to, but not including, `end`."""
         return RecordStream(self._reader, self._partition, range(first, end), fetch_bytes=_BYTES)
 
     async def _read(self, stream: RecordStream, count: int) -> list[Record]:
+        """Read up to `count` records from a stream, stopping early at the read limit."""
         found: list[Record] = []
         while not stream.is_done and len(found) < count and self._reads_left > 0:
             found += await self._read_once(stream, count - len(found))
         return found
 
     async def _read_once(self, stream: RecordStream, max_records: int) -> list[Record]:
+        """Read from a stream once, counting towards the read limit."""
         self._reads_left -= 1
         return await stream.read(max_records)
 

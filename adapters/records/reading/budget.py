@@ -1,4 +1,4 @@
-"""Bytes a second: the budget is kept by not sending the next fetch. And what was the pace of late."""
+"""Bandwidth limiting for a tail, which delays the next fetch, and measurement of recent throughput."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from collections import deque
 from typing import Final
 
 _BURST_S: Final = 0.25
-"""This much of the budget may come at once after a pause."""
+"""The number of seconds of budget that may be used at once after a pause."""
 _LEAST_FETCH: Final = 1 << 14
 _MOST_FETCH: Final = 1 << 20
 _FREE_FETCH: Final = 5 << 20
-"""Less than what the receiving side keeps to receive the next answer into."""
+"""The fetch size without a bandwidth limit. It is smaller than the receive buffer that a connection reuses."""
 _FREE_PARTITION: Final = 1 << 21
 _LARGER_THAN_BATCHES: Final = 1 << 24
 _SPAN_S: Final = 3.0
@@ -20,15 +20,16 @@ _MARK_S: Final = 0.2
 
 
 def keep_memory() -> None:
-    """Have what one batch was unpacked into used again for the next one.
+    """Allocate and free a large block, so that the memory for decompressing one batch is reused for the next.
 
-    glibc gives such pieces back to the system, and gets them anew page by page, until it has seen a larger one go.
+    glibc returns such buffers to the system and faults them in again page by page, until it has seen a larger
+    block freed.
     """
     bytes(_LARGER_THAN_BATCHES)
 
 
 class Budget:
-    """Shared by all readers of one tail."""
+    """A token bucket that limits the bytes per second fetched by all readers of one tail."""
 
     def __init__(self, bytes_per_s: int | None) -> None:
         self.bytes_per_s = bytes_per_s
@@ -37,7 +38,7 @@ class Budget:
         self._changed = asyncio.Event()
 
     def set(self, bytes_per_s: int | None) -> None:
-        """From now on; who waits looks again."""
+        """Change the limit, or remove it with None, and wake any waiting readers."""
         self._refill()
         self.bytes_per_s = bytes_per_s
         self._left = min(0.0, self._left)
@@ -47,23 +48,23 @@ class Budget:
 
     @property
     def fetch_bytes(self) -> int:
-        """What one fetch may bring."""
+        """Return the maximum size of one fetch under the current limit."""
         if self.bytes_per_s is None:
             return _FREE_FETCH
         return min(_MOST_FETCH, max(_LEAST_FETCH, self.bytes_per_s // 8))
 
     @property
     def partition_bytes(self) -> int:
-        """What one fetch may bring of a partition."""
+        """Return the maximum number of bytes per partition in one fetch."""
         return min(self.fetch_bytes, _FREE_PARTITION)
 
     def spend(self, count: int) -> None:
-        """An answer of this many bytes came."""
+        """Deduct a response of `count` bytes from the budget."""
         if self.bytes_per_s is not None:
             self._left -= count
 
     async def ready(self) -> None:
-        """Until the next fetch may be sent."""
+        """Wait until the budget allows the next fetch."""
         while self.bytes_per_s is not None:
             self._refill()
             if self._left >= 0:
@@ -76,6 +77,7 @@ class Budget:
                 continue
 
     def _refill(self) -> None:
+        """Add the bytes earned since the last refill, up to the burst size."""
         now = time.monotonic()
         if self.bytes_per_s:
             gained = (now - self._at) * self.bytes_per_s
@@ -84,13 +86,13 @@ class Budget:
 
 
 class PaceMeter:
-    """How fast a number grew over the last three seconds."""
+    """A meter for the growth rate of a counter over the last three seconds."""
 
     def __init__(self) -> None:
         self._marks: deque[tuple[float, int]] = deque()
 
     def mark(self, total: int, now: float) -> bool:
-        """The number is this now. Whether that was noted: some times a second are enough."""
+        """Record the current total and return True, or return False if the last sample is too recent."""
         if self._marks and now - self._marks[-1][0] < _MARK_S:
             return False
         self._marks.append((now, total))
@@ -99,7 +101,7 @@ class PaceMeter:
         return True
 
     def per_s(self, total: int, now: float) -> float:
-        """0 until there is something to compare with."""
+        """Return the recent growth per second, or 0 until there is an earlier sample."""
         if not self._marks or now - self._marks[0][0] < _MARK_S:
             return 0.0
         at, before = self._marks[0]

@@ -1,4 +1,4 @@
-"""The coordinator of one tail: who leads what, where reading begins, which partitions are read, and when it ends."""
+"""The coordinator of a tail. It tracks leaders, sets start offsets, starts broker readers and decides when to stop."""
 
 from __future__ import annotations
 
@@ -35,19 +35,24 @@ log = logging.getLogger(__name__)
 
 VIEW_S: Final = 0.05
 _LOOK_S: Final = 5.0
-"""Between two looks at the topic's partitions while all is well."""
+"""The interval between metadata refreshes while all partitions are healthy."""
 _TROUBLED_S: Final = 0.25
-"""The same while a partition cannot be read."""
+"""The interval between metadata refreshes while a partition cannot be read."""
 _GONE_S: Final = 1.0
-"""How long a topic must be unknown before it counts as gone: a broker may not have heard of it yet."""
+"""The time that a topic must be unknown to count as missing, because a broker may not know about it yet."""
 _PATIENCE_S: Final = 15.0
-"""A tail with an end gives up on partitions that cannot be read for this long when all others are done."""
+"""The time that a bounded tail waits for unreadable partitions once all others are done."""
 _DOUBTED: Final = 5
-"""Refusals in a row, some seconds, after which a lower leader epoch is believed: it is not of a broker that lags."""
+"""The number of consecutive failures after which a lower leader epoch is accepted. By then, it is not just
+stale metadata.
+"""
 
 
 class Engine:
-    """Runs on one loop; `run` returns when the tail has ended, and whatever happens leaves no task behind."""
+    """The coordinator that runs the tail of one topic on one event loop.
+
+    `run` returns when the tail has ended, and never leaves a task behind.
+    """
 
     def __init__(
         self, run: TailContext, pool: BrokerPool, lookup: Lookup, on_view: OnView | None = None
@@ -63,7 +68,7 @@ class Engine:
         self._idle_since: float | None = None
 
     async def run(self) -> None:
-        """Until it ends or is cancelled."""
+        """Read, deliver records and publish snapshots until the tail ends or is cancelled."""
         publishing = asyncio.create_task(self._publish())
         handing_on = asyncio.create_task(hand_on(self.state))
         try:
@@ -75,7 +80,7 @@ class Engine:
             self._tell()
 
     async def read(self) -> None:
-        """The same where somebody else hands the records on, and makes the views."""
+        """Read until the tail ends, leaving record delivery and snapshots to the caller."""
         keep_memory()
         try:
             await self._coordinate()
@@ -97,13 +102,14 @@ class Engine:
             self.state.found.set()
 
     def begin_again(self, pool: BrokerPool, lookup: Lookup) -> None:
-        """After an end, over new connections."""
+        """Reset an ended engine so that it can run again over new connections."""
         self._pool, self._lookup = pool, lookup
         self._readers.clear()
         self.state.forget_topic()
         self._looked_at, self._unknown_since, self._idle_since = 0.0, None, None
 
     async def _coordinate(self) -> None:
+        """Refresh leaders, position partitions and start readers in a loop until the tail stops."""
         run = self.state
         while run.stopped is None:
             run.wake.clear()
@@ -123,6 +129,7 @@ class Engine:
                 await self._wait()
 
     async def _wait(self) -> None:
+        """Wait until the coordinator is woken or the next metadata refresh is due."""
         try:
             async with asyncio.timeout(self._until_next_look()):
                 await self.state.wake.wait()
@@ -130,15 +137,17 @@ class Engine:
             return
 
     def _until_next_look(self) -> float:
+        """Return the time to wait before checking metadata again, which is short while a partition is failing."""
         is_troubled = any(self._is_troubled(cursor) for cursor in self.state.cursors.values())
         pause = _TROUBLED_S if is_troubled or self._unknown_since is not None else _LOOK_S
         return max(0.01, self._looked_at + pause - _now()) if not is_troubled else _TROUBLED_S / 2
 
     def _is_troubled(self, cursor: PartitionCursor) -> bool:
+        """Return whether a selected partition has an error, no position or no leader."""
         return cursor.is_read and (cursor.trouble is not None or cursor.position is None or cursor.leader < 0)
 
     async def _look(self) -> None:
-        """Ask who leads the partitions, when it is time or somebody needs to know."""
+        """Fetch the partition leaders if a refresh is due, failing the tail on a fatal error."""
         run, now = self.state, _now()
         is_needed = any(cursor.needs_leader or cursor.leader < 0 for cursor in run.cursors.values())
         pause = _TROUBLED_S if is_needed or self._unknown_since is not None else _LOOK_S
@@ -164,6 +173,7 @@ class Engine:
             self._take(found)
 
     def _is_unknown(self) -> None:
+        """Stop the tail once the topic has been missing from metadata for the grace period."""
         run, now = self.state, _now()
         if self._unknown_since is None:
             self._unknown_since = now
@@ -175,6 +185,10 @@ class Engine:
             run.fail(no_such_topic(run.spec.topic))
 
     def _take(self, found: TopicDescription) -> None:
+        """Update the partition cursors from topic metadata.
+
+        Stops the tail if the topic was recreated or a requested partition does not exist.
+        """
         run = self.state
         if run.cursors and run.topic_id is not None and found.id not in (None, run.topic_id):
             run.finish(
@@ -211,6 +225,7 @@ class Engine:
         run.is_dirty = True
 
     def _was_expanded(self, before: int) -> None:
+        """Report that partitions were added, and widen a key search to all partitions."""
         run = self.state
         run.note(f"The partition count increased from {before} to {len(run.cursors)}.")
         if run.filter.exact_key is not None:
@@ -218,12 +233,14 @@ class Engine:
             run.distrust(why)
 
     def _must_learn(self) -> bool:
+        """Return whether an exact-key search is ready to sample keys and has not done so yet."""
         run = self.state
         wants = run.filter.exact_key is not None and run.filter.partitions is None
         is_placed = all(cursor.position is not None or cursor.leader < 0 for cursor in run.cursors.values())
         return wants and run.learner is None and run.why_distrusted is None and is_placed
 
     async def _learn(self) -> None:
+        """Sample keys to infer the partitioner, and update the predicted partition of the search key."""
         run = self.state
         run.learner = Learner(len(run.cursors))
         if len(run.cursors) > 1 and not run.spec.reads_all_partitions:
@@ -233,7 +250,10 @@ class Engine:
         run.judge()
 
     def _staff(self) -> None:
-        """A reader for every broker that has something for us; nobody waits for one whose partitions moved away."""
+        """Start a reader for each broker with partitions to fetch, and remove finished readers.
+
+        A fetch is abandoned if all its partitions have moved away.
+        """
         run, now = self.state, _now()
         for node, (reader, task) in list(self._readers.items()):
             if task.done():
@@ -258,6 +278,7 @@ class Engine:
                 task.add_done_callback(lambda _: run.wake.set())
 
     def _finish_if_done(self) -> None:
+        """End a bounded tail when all partitions are read, or when the rest have been stuck for too long."""
         run, now = self.state, _now()
         if run.spec.follows or not run.cursors or run.stopped is not None:
             return
@@ -273,7 +294,7 @@ class Engine:
             self._idle_since = None
 
     def _give_up(self, left: list[PartitionCursor]) -> None:
-        """Nothing comes any more: where the log was cut its new end is the end of the tail."""
+        """End truncated partitions at their current position, and fail the tail if others remain unread."""
         for cursor in left:
             if cursor.is_cut_short:
                 self.state.note(
@@ -286,6 +307,7 @@ class Engine:
         self.state.wake.set()
 
     def name_state(self) -> None:
+        """Set the state of a running tail to starting, reading or waiting, according to its partitions."""
         run = self.state
         if run.stopped is not None:
             return
@@ -301,7 +323,7 @@ class Engine:
             run.state, run.is_dirty = state, True
 
     async def _publish(self) -> None:
-        """A new view, at most twenty times a second, when something is different."""
+        """Publish a snapshot whenever something has changed, at most twenty times per second."""
         while True:
             has_pace = self.state.mark()
             if self.state.is_dirty or has_pace:
@@ -310,24 +332,25 @@ class Engine:
             await asyncio.sleep(VIEW_S)
 
     def _tell(self) -> None:
+        """Take a snapshot of the tail and pass it to the listener."""
         self.state.is_dirty = False
         self.view = self.state.view()
         if self._on_view is not None:
             self._on_view(self.view)
 
     def tell_after_end(self) -> None:
-        """What is different now that nobody publishes any more."""
+        """Publish pending changes of a stopped tail, whose periodic publisher no longer runs."""
         if self.state.stopped is not None and self.state.is_dirty:
             self._tell()
 
     def abandon_all(self) -> None:
-        """What is under way is not wanted any more."""
+        """Abandon the in-flight fetch of every broker reader."""
         for reader, _ in self._readers.values():
             reader.abandon()
 
 
 def how_it_ended(unreadable: int, held_back: int = 0) -> str:
-    """What a tail says that has reached its end."""
+    """Return the message for a tail that reached its end, mentioning unreadable batches and held-back records."""
     what = "1 batch" if unreadable == 1 else f"{unreadable:,} batches"
     if held_back:
         also = f", and {what} could not be read" if unreadable else ""
@@ -338,7 +361,7 @@ def how_it_ended(unreadable: int, held_back: int = 0) -> str:
 
 
 def no_such_topic(name: str) -> RequestError:
-    """There is no such topic, or this principal may not see it."""
+    """Build the error for a topic that does not exist or that the principal may not describe."""
     code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     return RequestError(
         code, code.name, f"Topic {name} does not exist, or you are not authorized to describe it."
@@ -346,7 +369,7 @@ def no_such_topic(name: str) -> RequestError:
 
 
 class UnreadablePartitions(AdapterError):
-    """Partitions could not be read to their ends."""
+    """Some partitions could not be read to the end."""
 
     def __init__(self, cursors: list[PartitionCursor]) -> None:
         first = cursors[0]
@@ -356,11 +379,12 @@ class UnreadablePartitions(AdapterError):
 
 
 def run_view_of(run: TailContext) -> TailSnapshot:
-    """The view before anything is known."""
+    """Return the snapshot of a tail that has not read anything yet."""
     return TailSnapshot(spec=run.spec)
 
 
 def _is_due(cursor: PartitionCursor, now: float, *, is_full: bool) -> bool:
+    """Return whether a partition can be fetched now and has no reader."""
     return (
         cursor.is_read
         and cursor.position is not None

@@ -1,4 +1,6 @@
-"""Gives matched records on in the order of time, beside those who read them: a slow receiver holds up no reader."""
+"""Delivery of matched records in timestamp order. It runs in its own task, so a slow receiver does not block
+the readers.
+"""
 
 from __future__ import annotations
 
@@ -12,15 +14,18 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.time_order import next_of
 
 _AT_ONCE: Final = 1_000
-"""Records that are given in one piece."""
+"""The maximum number of records per delivery."""
 _LOOK_S: Final = 0.05
-"""Between two looks at who is silent, while records wait for others."""
+"""The interval between checks for silent partitions while records are waiting."""
 _BREATH_S: Final = 0.001
-"""As readers leave it to the thread that paints."""
+"""The pause that lets the UI thread run, as in the readers."""
 
 
 async def hand_on(run: TailContext, topics: Sequence[TailContext] = ()) -> None:
-    """Until the tail has ended and nothing waits any more. `topics`: those that read for it, if it reads several."""
+    """Deliver matched records in timestamp order until the tail has ended and none are left.
+
+    `topics` holds the context of each topic if the tail reads several.
+    """
     pace, parts = StepPace(), topics or (run,)
     while True:
         run.found.clear()
@@ -44,7 +49,10 @@ async def hand_on(run: TailContext, topics: Sequence[TailContext] = ()) -> None:
 
 
 def _awaited(run: TailContext, *, is_in_the_way: bool) -> list[int]:
-    """The partitions that may still bring older records; those that others went on without are named."""
+    """Return the partitions that may still produce older records.
+
+    If records are waiting, add a note about silent partitions that are no longer waited for.
+    """
     if run.stopped is not None:
         return []
     now = asyncio.get_running_loop().time()
@@ -58,6 +66,7 @@ def _awaited(run: TailContext, *, is_in_the_way: bool) -> list[int]:
 
 
 async def _more(run: TailContext, within_s: float | None) -> None:
+    """Wait until the readers signal progress or the timeout expires."""
     try:
         async with asyncio.timeout(within_s):
             await run.found.wait()
@@ -66,7 +75,7 @@ async def _more(run: TailContext, within_s: float | None) -> None:
 
 
 def left_out(partitions: list[int], waited_s: float = SILENT_S) -> str:
-    """Whose records come whenever they do."""
+    """Return the warning that these partitions were silent, so their records may appear out of order."""
     its = "its" if len(partitions) == 1 else "their"
     silence = f"{named(partitions)} returned no data for {waited_s:g}s"
     return (

@@ -1,4 +1,4 @@
-"""Where a topic's partitions are, and the offsets at which they begin and end."""
+"""Lookup of the partition leaders and offsets of a topic."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from ktui.adapters.common.steps import in_steps
 
 
 class Lookup:
-    """Questions about one topic; the brokers that an answer names are learned."""
+    """A client for the metadata and offsets of one topic. It adds the brokers in each metadata response to the pool."""
 
     def __init__(
         self, pool: BrokerPool, topic: str, *, timeout_s: float, expect_cluster_id: str | None = None
@@ -33,7 +33,10 @@ class Lookup:
         self._expected = expect_cluster_id
 
     async def find(self) -> TopicDescription | None:
-        """None: there is no such topic, or this principal may not see it. AdapterError."""
+        """Fetch the topic's metadata, or return None if the topic does not exist or is not visible to the principal.
+
+        Raises AdapterError if the request fails.
+        """
         link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=True)
         raw = await fetch_metadata(link, [self._topic])
         answer = await in_steps(MetadataDecoder().named(raw))
@@ -60,7 +63,7 @@ class Lookup:
         reads_committed: bool = False,
         lane: Lane = Lane.READ,
     ) -> dict[int, int | AdapterError]:
-        """By partition, from the leaders that are given by partition; what one does not answer is its error."""
+        """Return the offset at `at`, or an error, for each partition. `leaders` maps partitions to their leaders."""
         by_leader: defaultdict[int, list[int]] = defaultdict(list)
         for partition, leader in leaders.items():
             by_leader[leader].append(partition)
@@ -70,7 +73,7 @@ class Lookup:
         return {partition: offset for answer in answers for partition, offset in answer.items()}
 
     async def local_partitions(self, leader: int, offsets: Mapping[int, int]) -> set[int]:
-        """Return the partitions whose offset is known to be on this leader's disk. After an error, none is."""
+        """Return the partitions whose offset is known to be on this leader's disk, or an empty set after an error."""
         link = self._pool.link(leader, Lane.READ, timeout_s=self._timeout_s)
         try:
             return await local_partitions(link, self._topic, offsets)
@@ -80,6 +83,7 @@ class Lookup:
     async def _offsets_at(
         self, leader: int, wanted: Iterable[int], at: OffsetSpec | int, reads_committed: bool, lane: Lane
     ) -> dict[int, int | AdapterError]:
+        """List offsets on one leader. If the request fails, return its error for every partition."""
         wanted = list(wanted)
         link = self._pool.link(leader, lane, timeout_s=self._timeout_s)
         try:

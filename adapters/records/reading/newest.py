@@ -1,4 +1,4 @@
-"""The last few records of a topic, for a glance: a bounded number of small fetches."""
+"""A preview of the last few records of a topic, read with a bounded number of small fetches."""
 
 from __future__ import annotations
 
@@ -23,24 +23,30 @@ from ktui.frozen import frozen
 T = TypeVar("T")
 RECORDS: Final = 8
 MOST_PARTITIONS: Final = 12
-"""Of a larger topic those are read that have had the most records."""
+"""The maximum number of partitions to read. Those with the highest end offsets are chosen."""
 _BYTES: Final = 1 << 15
-"""Of one fetch; a broker gives the first batch whole, however large it is."""
+"""The size of one fetch. A broker returns the first batch whole, however large it is."""
 _ANSWER_S: Final = 5.0
 
 
 @frozen
 class Newest:
+    """The most recent records of a topic, and the end offsets they were read at."""
+
     records: tuple[Record, ...] = ()
-    """Newest first; none of an aborted or open transaction."""
+    """The records, newest first, excluding aborted and open transactions."""
     left_out: int = 0
-    """Partitions that may have newer ones: too many, or their leaders did not tell."""
+    """The number of unread partitions that may have newer records. They exceeded the limit, or their leaders failed.
+    """
     ends: Mapping[int, int] = field(default_factory=dict)
-    """Of the partitions that were read."""
+    """The end offsets of the partitions that were read."""
 
 
 async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None = None) -> Newest:
-    """Nothing is fetched where the ends are as `before`. AdapterError where no partition can be read."""
+    """Fetch the most recent records of a topic, or return `before` if the end offsets are unchanged.
+
+    Raises AdapterError if no partition can be read.
+    """
     client = KafkaClient(pool, timeout_s=_ANSWER_S)
     reader = PartitionReader(client, topic, read_committed=True, max_throttle_s=BRIEF_THROTTLE_S)
     led = (index for _, indexes in led_by(topic.table) for index in indexes)
@@ -67,7 +73,11 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
 
 
 async def _last(reader: PartitionReader, partition: int, start: int, end: int) -> Sequence[Record]:
-    """A transaction's marker takes an offset too. Of large records only the very last ones are read."""
+    """Read the last records of a partition in at most three fetches.
+
+    It starts further back than needed, because transaction markers also use offsets. If records are large, only
+    the very last are read.
+    """
     records: Sequence[Record] = ()
     reached = start
     for back in (2 * RECORDS, 2, 1):
@@ -81,7 +91,7 @@ async def _last(reader: PartitionReader, partition: int, start: int, end: int) -
 
 
 def _known(answers: Mapping[int, T | AdapterError]) -> dict[int, T]:
-    """Without the errors; the first of them is raised where there is nothing else."""
+    """Return the results that are not errors. Raises the first error if there are none."""
     known = {index: answer for index, answer in answers.items() if not isinstance(answer, AdapterError)}
     if not known:
         errors = (answer for answer in answers.values() if isinstance(answer, AdapterError))

@@ -1,4 +1,4 @@
-"""One partition as a running tail knows it; changed on the feed's loop only."""
+"""The read state of one partition in a running tail. It is modified only on the feed's event loop."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.adapters.client.requests.fetch_wire import NOTHING
 from ktui.adapters.records.tail_view import PartitionPlace
 
 SILENT_S: Final = 2.0
-"""How long the records of other partitions wait for one that gives none, to come behind its older ones."""
+"""The time that records of other partitions wait for a silent partition, to keep timestamp order."""
 
 
 @dataclass(slots=True, eq=False)
@@ -30,11 +30,11 @@ class PartitionCursor:
     leader_epoch: int = NOTHING
     start: int | None = None
     position: int | None = None
-    """Of the next record to fetch."""
+    """The offset of the next record to fetch."""
     stop: int | None = None
-    """A tail that does not follow reads up to here."""
+    """The offset at which a tail that does not follow stops."""
     end: int | None = None
-    """What can be read now: the high watermark, or the last stable offset when only committed records are read."""
+    """The readable end: the high watermark, or the last stable offset when only committed records are read."""
     first_end: int | None = None
     """The high watermark when reading began. An open transaction can keep `end` below it."""
     high_watermark: int | None = None
@@ -42,61 +42,61 @@ class PartitionCursor:
     last_epoch: int = NOTHING
     """The leader epoch of the last batch that was read."""
     is_added: bool = False
-    """It was added while the tail was running, and is read from its first record."""
+    """True if the partition was added while the tail was running, so it is read from its first record."""
     is_read: bool = True
     is_out_of_range: bool = False
     reaches_back: bool = False
-    """It begins a number of offsets before the end; whether as many records lie there is to be seen."""
+    """True if the start is a number of offsets before the end, and has not yet been adjusted for gaps."""
     needs_leader: bool = False
     preferred: int | None = None
-    """A follower that the leader wants us to read from…"""
+    """The preferred read replica that the leader named."""
     preferred_until: float = 0.0
-    """…until then (loop time)."""
+    """The loop time at which the preferred read replica expires."""
     not_before: float = 0.0
-    """Loop time before which it is not asked again."""
+    """The earliest loop time for the next attempt."""
     failures: int = 0
-    """In a row."""
+    """The number of consecutive failures."""
     pending_from: int | None = None
-    """What was fetched from here up to `position` is not worked through yet; None: everything is."""
+    """The first offset that was fetched but not yet scanned, or None if everything up to `position` is scanned."""
     holder: object | None = None
-    """The reader that has it in hand: no other one may fetch it until that one has handed on what it got."""
+    """The reader that owns the partition. No other reader may fetch it until this one has processed its data."""
     max_bytes: int = 0
-    """More than usual, for a batch that did not fit; 0: as usual."""
+    """A larger fetch size for a batch that did not fit, or 0 for the default."""
     busy_until: float = 0.0
-    """Loop time up to which more is likely to come: it has just given some."""
+    """The loop time until which more records are expected, because some have just arrived."""
     trouble: str | None = None
     silent_since: float | None = None
-    """Loop time since which nothing comes though something was asked for; None: it answers, or was not asked."""
+    """The loop time since which the partition has been waiting for a response, or None if it is not waiting."""
     patience_s: float = SILENT_S
 
     def node(self, now: float) -> int:
-        """Who is to be asked; negative: nobody."""
+        """Return the broker to fetch from: the preferred read replica or else the leader. Negative means none."""
         if self.preferred is not None and now < self.preferred_until:
             return self.preferred
         return self.leader
 
     @property
     def is_done(self) -> bool:
-        """Whether everything up to where it stops has been fetched."""
+        """Return whether everything up to the stop offset has been fetched."""
         return self.stop is not None and self.position is not None and self.position >= self.stop
 
     @property
     def is_read_through(self) -> bool:
-        """Whether all that was there at the beginning has been worked through."""
+        """Return whether all records that existed when reading began have been scanned."""
         reached = self.position if self.pending_from is None else self.pending_from
         return reached is not None and self.first_end is not None and reached >= self.first_end
 
     @property
     def is_caught_up(self) -> bool:
-        """Whether the initial records have been scanned, except for any behind an open transaction."""
+        """Return whether the initial records have been scanned, except for any behind an open transaction."""
         has_no_more = self.position is not None and self.pending_from is None and not self.behind
         return has_no_more or self.is_read_through
 
     @property
     def is_cut_short(self) -> bool:
-        """Whether the log ends before the place where it is to stop, and all up to there has been read.
+        """Return whether the log now ends before the stop offset and has been read to that end.
 
-        A leader that was not in sync cuts it; a follower may only be late.
+        An out-of-sync leader truncates the log. A follower may just be lagging, so it does not count.
         """
         end, position = self.high_watermark, self.position
         if self.stop is None or end is None or position is None or self.preferred is not None:
@@ -105,7 +105,7 @@ class PartitionCursor:
 
     @property
     def behind(self) -> int:
-        """Offsets between here and what can be read."""
+        """Return the number of offsets between the position and the stop offset or readable end."""
         if not self.is_read or self.position is None:
             return 0
         end = self.stop if self.stop is not None else self.end
@@ -113,7 +113,7 @@ class PartitionCursor:
 
     @property
     def held_back(self) -> int:
-        """Offsets behind an open transaction."""
+        """Return the number of offsets that an open transaction makes unreadable."""
         if not self.is_read or self.end is None or self.high_watermark is None:
             return 0
         if self.stop is None or self.first_end is None:
@@ -121,53 +121,55 @@ class PartitionCursor:
         return max(0, min(self.high_watermark, self.first_end) - self.end)
 
     def is_awaited(self, now: float) -> bool:
-        """Whether records may come soon that are older than what other partitions gave."""
+        """Return whether this partition may soon produce records older than those of other partitions."""
         is_busy = self.stop is None and now < self.busy_until
         is_at_work = self.is_read and (self.pending_from is not None or is_busy)
         return is_at_work or (self._has_more and not self._is_silent(now))
 
     def is_left_out(self, now: float) -> bool:
-        """Whether the others go on without it."""
+        """Return whether the partition has unread records but has been silent too long for others to wait."""
         return self.pending_from is None and self._has_more and self._is_silent(now)
 
     @property
     def _has_more(self) -> bool:
+        """Return whether the partition is selected and has unread offsets or no position yet."""
         return self.is_read and (self.position is None or self.behind > 0)
 
     def _is_silent(self, now: float) -> bool:
+        """Return whether the partition has waited for a response for longer than its timeout."""
         return self.silent_since is not None and now - self.silent_since > self.patience_s
 
     def asked(self, now: float) -> None:
-        """An answer for it is waited for, or it is known that none can come."""
+        """Start the silence timer, unless it is already running."""
         if self.silent_since is None:
             self.silent_since = now
 
     def answered(self) -> None:
-        """Whoever was asked is there; what it says of this partition is to be seen."""
+        """Stop the silence timer after a broker response, unless the partition is failing."""
         if self.trouble is None:
             self.silent_since = None
 
     def failed(self, now: float, why: str, *, pause_s: float) -> None:
-        """It cannot be read now; another try comes after a pause that grows up to two seconds."""
+        """Record a failure and delay the next attempt with exponential backoff of up to two seconds."""
         self.asked(now)
         self.trouble = why
         self.failures += 1
         self.not_before = now + min(2.0, pause_s * 2 ** min(self.failures - 1, 5))
 
     def give_back(self) -> None:
-        """The reader ends: who goes on from here has to fetch again what is pending."""
+        """Release the partition from its reader, rewinding to any data that was fetched but not scanned."""
         if self.pending_from is not None:
             self.position = self.pending_from
         self.holder = self.pending_from = None
 
     def works(self) -> None:
-        """An answer for it came."""
+        """Clear the error, the backoff and the silence timer after a successful response."""
         self.trouble = self.silent_since = None
         self.failures = 0
         self.not_before = 0.0
 
     def place(self, now: float) -> PartitionPlace:
-        """For the view."""
+        """Return the partition's offsets, broker and error for a tail snapshot."""
         node = self.node(now)
         end = self.stop if self.stop is not None else self.end
         return PartitionPlace(
@@ -182,7 +184,7 @@ class PartitionCursor:
 
 
 def named(partitions: Sequence[int]) -> str:
-    """`Partition 3`, or `Partitions 0, 1, 2, 3, 4, 5 and 3 more`."""
+    """Format a list of partitions as `Partition 3` or `Partitions 0, 1, 2, 3, 4, 5 and 3 more`."""
     if len(partitions) == 1:
         return f"Partition {partitions[0]}"
     more = f" and {len(partitions) - 6} more" if len(partitions) > 6 else ""

@@ -1,4 +1,4 @@
-"""Where each partition's reading begins, and where it ends when it does not follow."""
+"""Resolution of the start offset of each partition, and of its stop offset if the tail does not follow."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Sin
 
 _RETRY_S = 0.2
 _NONE = -1
-"""Instead of an offset: no record is as young."""
+"""The offset that a broker returns if no record is at or after a timestamp."""
 _BEGIN_ELSEWHERE = "Start at an offset instead, e.g. -100, +5000 or earliest"
 
 PartitionEnds = Mapping[int, int | AdapterError]
 
 
 class NoTimes(NotSupported):
-    """Its records have no time by which a place could be found."""
+    """The records of a topic have no timestamps, so a tail cannot start at a time."""
 
     def __init__(self, topic: str) -> None:
         super().__init__(
@@ -41,7 +41,10 @@ class NoTimes(NotSupported):
 
 
 async def place(run: TailContext, lookup: Lookup) -> None:
-    """Give a position to every partition that has none and has a leader; those that fail are tried again later."""
+    """Look up and set the start offset of each partition that has a leader but no position.
+
+    Partitions that fail are retried later.
+    """
     now = asyncio.get_running_loop().time()
     cursors = [
         s for s in run.cursors.values() if s.position is None and s.leader >= 0 and now >= s.not_before
@@ -51,7 +54,7 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     generation, start = run.generation, run.spec.start
     leaders = {cursor.partition: cursor.leader for cursor in cursors}
     committed = run.spec.isolation is Isolation.READ_COMMITTED
-    # Before anything is fetched: over the connections that fetches will need anyway.
+    # Before the first fetch, use the connections that fetches will need anyway.
     lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
     earliest, (watermarks, latest), since = await asyncio.gather(
         lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
@@ -73,7 +76,7 @@ async def place(run: TailContext, lookup: Lookup) -> None:
 
 
 async def put_in_range(run: TailContext, lookup: Lookup) -> None:
-    """Where retention, or somebody who deletes records, was quicker than we: go on at what is there."""
+    """Move out-of-range partitions back into their logs, for example after retention or record deletion."""
     cursors = [cursor for cursor in run.cursors.values() if cursor.is_out_of_range and cursor.leader >= 0]
     if not cursors:
         return
@@ -88,6 +91,7 @@ async def put_in_range(run: TailContext, lookup: Lookup) -> None:
 
 
 def _put_in_range(run: TailContext, cursor: PartitionCursor, first: int, end: int) -> None:
+    """Clamp a partition's position to its log, and report the deleted or truncated records."""
     assert cursor.position is not None
     before = cursor.position
     cursor.is_out_of_range = False
@@ -112,9 +116,10 @@ def _put_in_range(run: TailContext, cursor: PartitionCursor, first: int, end: in
 async def _ends(
     lookup: Lookup, leaders: Mapping[int, int], lane: Lane, *, reads_committed: bool
 ) -> tuple[PartitionEnds, PartitionEnds]:
-    """Return the high watermarks and the ends of what can be read.
+    """Return the high watermarks and the readable end offsets.
 
-    The high watermarks come first, so that a record produced between the requests does not look held back.
+    The high watermarks are requested first, so that a record produced between the requests does not look held
+    back.
     """
     watermarks = await lookup.offsets(leaders, OffsetSpec.LATEST, lane=lane)
     if not reads_committed:
@@ -124,11 +129,12 @@ async def _ends(
 
 
 async def _since(lookup: Lookup, leaders: Mapping[int, int], start: Start, lane: Lane) -> PartitionEnds:
+    """Return the offsets for the start time, or an empty mapping if the tail does not start at a time."""
     return await lookup.offsets(leaders, start.at_ms, lane=lane) if isinstance(start, Since) else {}
 
 
 async def _without_times(lookup: Lookup, leaders: Mapping[int, int]) -> list[int]:
-    """The partitions whose records were all written without a time: none of them is younger than the oldest one."""
+    """Return the partitions in which no record has a timestamp, by looking up timestamp 0."""
     told = await lookup.offsets(leaders, 0) if leaders else {}
     return sorted(partition for partition, offset in told.items() if offset == _NONE)
 
@@ -139,6 +145,7 @@ def _put(
     told: tuple[PartitionEnds, PartitionEnds, PartitionEnds, PartitionEnds],
     start: Start,
 ) -> None:
+    """Set a cursor's start, end and stop from the listed offsets, or record why the lookup failed."""
     values = [one.get(cursor.partition) for one in told]
     error = next((value for value in values if isinstance(value, AdapterError)), None)
     if isinstance(error, AuthorizationError | WrongCluster):
@@ -166,6 +173,7 @@ def _put(
 
 
 def _first(start: Start, partition: int, earliest: int, latest: int, since: int | None) -> int:
+    """Return the offset that the start option selects in a partition, before it is clamped to the log."""
     match start:
         case Latest():
             return latest

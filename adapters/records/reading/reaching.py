@@ -1,4 +1,6 @@
-"""Counts records back from the end, where ends of transactions, aborts and compaction leave gaps in offsets."""
+"""Counting of records back from the end of a log whose offsets have gaps from transaction markers, aborts or
+compaction.
+"""
 
 from __future__ import annotations
 
@@ -16,15 +18,15 @@ from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.records.tail_start import Back
 
 MOST: Final = 1_000
-"""Records back; of more it is offsets that are counted, since all of them would be read twice."""
+"""The maximum number of records to count back. Larger counts use offsets, because counting reads each record twice."""
 _MOST_PARTITIONS: Final = 100
 _PROBED: Final = 3
-"""Partitions whose last offset is looked at: one without a record says that offsets have gaps."""
+"""The number of partitions whose last offset is probed. A last offset without a record shows that there are gaps."""
 _AT_ONCE: Final = 4
 
 
 async def count_back(run: TailContext, pool: BrokerPool) -> None:
-    """Move the beginning of partitions that were placed by a number of offsets back to that number of records."""
+    """Move start offsets back so that a tail of the last N records gets N records despite gaps in offsets."""
     start, generation = run.spec.start, run.generation
     cursors = [cursor for cursor in run.cursors.values() if cursor.reaches_back]
     for cursor in cursors:
@@ -41,7 +43,7 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
                 range(farthest, cursor.end or 0), count
             )
         except AdapterError:
-            return None  # Whoever reads the partition meets it too, and says so.
+            return None  # The partition's reader will hit the same error and report it.
         return records[0].offset if records else None
 
     probed = [cursor for cursor in cursors if cursor.end][:_PROBED]
@@ -58,6 +60,7 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
 
 
 def _in_turn(cursors: Sequence[PartitionCursor]) -> list[Sequence[PartitionCursor]]:
+    """Split cursors into groups that are read concurrently."""
     return [cursors[at : at + _AT_ONCE] for at in range(0, len(cursors), _AT_ONCE)]
 
 

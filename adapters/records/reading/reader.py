@@ -1,4 +1,4 @@
-"""Reads the partitions of one broker: the next fetch is under way while the last answer is worked through."""
+"""The fetch loop for the partitions of one broker. The next fetch runs while the previous response is scanned."""
 
 from __future__ import annotations
 
@@ -32,48 +32,54 @@ from ktui.adapters.typed.expressions import TakesTooLong
 
 MAX_WAIT_MS: Final = 500
 ANSWER_S: Final = 10.0
-"""Time for a fetch, its waiting included."""
+"""The timeout of a fetch, including the broker's wait for data."""
 _PREFERRED_S: Final = 300.0
-"""How long a follower is read before the leader is asked again: as Java's metadata.max.age.ms."""
+"""The time to read from a follower before asking the leader again, like Java's metadata.max.age.ms."""
 _RETRY_S: Final = 0.1
 _EASE_S: Final = 0.1
-"""At the end of a busy topic fetches are sent no oftener, as no screen draws oftener: a broker answers at once for a
-few records, and each answer costs more than what is in it. A record of a quiet topic does not wait."""
+"""The minimum interval between fetches at the end of a busy topic, since no screen redraws more often.
+
+A broker responds immediately for a few records, and each response costs more than its contents. Records of a
+quiet topic are not delayed.
+"""
 _SOON_S: Final = 0.15
-"""So soon the next answer for a busy partition is there: the others wait for it, so that they stay in order."""
+"""The time within which a busy partition's next response is expected. Other partitions wait for it to keep order."""
 _BREATH_S: Final = 0.001
-"""Between two steps of a tail that follows: the thread that paints wants to be quick, and it is in no hurry."""
+"""The pause between scan steps of a following tail, which lets the UI thread run."""
 _LEAST_FETCH: Final = 1 << 16
 _LARGEST_FETCH: Final = 1 << 30
 _FIRST_FETCH: Final = 1 << 18
-"""Bytes: small, as nobody knows yet how fast the line is."""
+"""The size of the first fetch. It is small, because the connection speed is not yet known."""
 _MOST_GROWN: Final = 32
-"""Times as much may be asked for as came before."""
+"""The maximum ratio of the next fetch size to the size of the last response."""
 _QUICK_S, _SLOW_S = 0.25, 0.8
 """A fetch that took less or more asks for more or less the next time: who waits for an answer hears of it soon."""
 
 
 class BrokerReader:
-    """Of one broker; ends when it has nothing to read, and may be cancelled at any time."""
+    """A reader that fetches and scans a tail's partitions on one broker.
+
+    It ends when it has nothing to read, and may be cancelled at any time.
+    """
 
     def __init__(self, run: TailContext, node: int, link: Link, lookup: Lookup | None = None) -> None:
-        """Without `lookup`, it cannot move past a compacted end of the log."""
+        """Create a reader. Without `lookup`, it cannot move past a compacted end of the log."""
         self.node = node
         self.asked: tuple[PartitionCursor, ...] = ()
-        """Whose answers it is waiting for."""
+        """The partitions in the in-flight fetch."""
         self._run = run
         self._link = link
         self._lookup = lookup
         self._patience = asyncio.timeout(None)
-        """Around a fetch: it ends when the answer is not wanted any more."""
+        """The timeout around a fetch, which `abandon` triggers."""
         self._eased_until = 0.0
         self._portion = _FIRST_FETCH
-        """Bytes of a fetch."""
+        """The current fetch size in bytes."""
         self._turn = NOTHING
-        """The last partition that gave something: the next request begins after it."""
+        """The last partition that returned data. The next request starts after it."""
 
     async def read(self) -> None:
-        """Until there is nothing to read here."""
+        """Fetch and scan until this broker has no partitions left to read."""
         digest: asyncio.Task[None] | None = None
         try:
             while True:
@@ -105,13 +111,13 @@ class BrokerReader:
             self._run.wake.set()
 
     def abandon(self) -> None:
-        """Wait for the answer no longer; what has been answered is worked through all the same."""
+        """Stop waiting for the in-flight fetch. Responses that have already arrived are still scanned."""
         if self.asked:
             self.asked = ()
             self._patience.reschedule(asyncio.get_running_loop().time())
 
     def _claimed(self) -> list[PartitionCursor]:
-        """The partitions to ask for now, in turn."""
+        """Take ownership of the partitions to fetch next, and return them in round-robin order."""
         if self._run.stopped is not None:
             return []
         now = asyncio.get_running_loop().time()
@@ -123,6 +129,7 @@ class BrokerReader:
         return mine
 
     def _is_mine(self, cursor: PartitionCursor, now: float) -> bool:
+        """Return whether this reader may fetch the partition now."""
         return (
             cursor.is_read
             and cursor.position is not None
@@ -134,7 +141,7 @@ class BrokerReader:
         )
 
     def _hand_on(self) -> None:
-        """Let go of what others shall read from here on."""
+        """Release the partitions that this reader can no longer fetch, so that other readers can take them."""
         now = asyncio.get_running_loop().time()
         for cursor in self._run.cursors.values():
             if cursor.holder is self and not self._is_mine(cursor, now):
@@ -142,7 +149,10 @@ class BrokerReader:
                 self._run.wake.set()
 
     async def _fetched(self, cursors: Sequence[PartitionCursor]) -> FetchResponse | None:
-        """None: there is no answer, and the cursors know why, or it was abandoned."""
+        """Send a fetch once the bandwidth limit allows it, and return the response.
+
+        Returns None if the fetch was abandoned or failed. Failures are recorded on the cursors or the tail.
+        """
         run = self._run
         await run.budget.ready()
         if (ease_s := self._eased_until - asyncio.get_running_loop().time()) > 0:
@@ -175,6 +185,7 @@ class BrokerReader:
         return answer
 
     def _fit_portion(self, size: int, seconds: float) -> None:
+        """Shrink the fetch size after a slow response, and grow it after a fast, large response."""
         if seconds > _SLOW_S:
             self._portion = max(_LEAST_FETCH, min(self._portion, size) // 2)
         elif seconds < _QUICK_S and 2 * size > self._portion:
@@ -182,9 +193,11 @@ class BrokerReader:
             self._portion = min(max(quickly, self._portion), self._run.budget.fetch_bytes)
 
     def _topic(self) -> FetchedTopic:
+        """Return the topic name and ID for a fetch request."""
         return FetchedTopic(self._run.spec.topic, self._run.topic_id)
 
     def _asks(self, cursors: Sequence[PartitionCursor]) -> list[PartitionFetch]:
+        """Build the per-partition entries of a fetch request."""
         run = self._run
         share = max(run.budget.partition_bytes, run.budget.fetch_bytes // len(cursors))
         usual = min(share, self._portion, max(_LEAST_FETCH, run.order.share))
@@ -200,6 +213,7 @@ class BrokerReader:
         ]
 
     def _terms(self) -> FetchOptions:
+        """Build the wait time, size limit, isolation level and rack for a fetch request."""
         spec = self._run.spec
         return FetchOptions(
             MAX_WAIT_MS,
@@ -209,6 +223,7 @@ class BrokerReader:
         )
 
     def _failed(self, cursors: Sequence[PartitionCursor], why: str) -> None:
+        """Mark partitions as failed, and ask the coordinator to refresh their leaders."""
         now = asyncio.get_running_loop().time()
         for cursor in cursors:
             cursor.preferred = None
@@ -218,13 +233,13 @@ class BrokerReader:
         self._run.wake.set()
 
     def _taken(self, answer: FetchResponse, cursors: Sequence[PartitionCursor]) -> list[ScanJob]:
-        """Advance the positions; what is to be worked through."""
+        """Handle each partition of a fetch response, advancing its position, and return the jobs to scan."""
         by_partition = {cursor.partition: cursor for cursor in cursors}
         jobs: list[ScanJob] = []
         for part in answer.parts:
             cursor = by_partition.get(part.partition)
             if cursor is None or cursor.position is None or cursor.holder is not self:
-                # It was handed on meanwhile: who has it now fetches from where it was, so that the order stays.
+                # The partition was released meanwhile. Its new reader refetches the data, which keeps the order.
                 continue
             if part.error:
                 self._refused(cursor, part.error)
@@ -235,6 +250,7 @@ class BrokerReader:
         return jobs
 
     def _jobs(self, answer: FetchResponse, part: FetchedPartition, cursor: PartitionCursor) -> list[ScanJob]:
+        """Update a cursor from a successful partition response, and return a scan job if it has whole batches."""
         run, committed = self._run, self._run.spec.isolation is Isolation.READ_COMMITTED
         if cursor.trouble is not None:
             run.is_dirty = True
@@ -295,6 +311,7 @@ class BrokerReader:
                 run.wake.set()
 
     def _refused(self, cursor: PartitionCursor, code: int) -> None:
+        """Handle a partition's error code: fail the tail if access is denied, and otherwise schedule a retry."""
         now = asyncio.get_running_loop().time()
         if code in PERMISSION:
             self._run.fail(needs_read(self._run.spec.topic, code))
@@ -310,6 +327,7 @@ class BrokerReader:
         self._run.wake.set()
 
     def _was_cut_back(self, cursor: PartitionCursor, end: int) -> None:
+        """Report that the log was truncated after a leader change, and rewind the cursor to the new end."""
         self._run.note(
             f"Partition {cursor.partition} was truncated to offset {end} after a leader change. Records shown "
             "from that offset onward no longer exist."
@@ -317,16 +335,19 @@ class BrokerReader:
         cursor.position, cursor.last_epoch = min(cursor.position or end, end), NOTHING
 
     async def _rest(self, seconds: float) -> None:
+        """Report that the broker throttled this client, and sleep for the throttle time."""
         self._run.note(f"Broker {self.node} throttled this client for {seconds:.3g}s (quota exceeded).")
         await asyncio.sleep(seconds)
 
     async def _work_through(self, jobs: Sequence[ScanJob], generation: int) -> None:
+        """Scan the jobs, and fail the tail if a regular expression takes too long."""
         try:
             await self._look_through(jobs, generation)
         except TakesTooLong as error:
             self._run.fail(AdapterError(str(error)))
 
     async def _look_through(self, jobs: Sequence[ScanJob], generation: int) -> None:
+        """Filter the fetched batches and queue the matches for delivery, yielding to the event loop between steps."""
         run, pace = self._run, StepPace()
         breath_s = _BREATH_S if run.spec.follows else 0
         for job in jobs:

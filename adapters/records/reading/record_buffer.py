@@ -1,4 +1,4 @@
-"""Where matched records go: kept for a screen within a bound of memory, or handed over one by one to a command."""
+"""The receivers of matched records: a bounded buffer for a screen, and a queue for a command."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from ktui.adapters.records.tail_view import Window
 
 _CHUNK: Final = 256
 _CHUNKS_LEAST: Final = 32
-"""A chunk holds at most this part of the memory, so that what is dropped at once is little."""
+"""The minimum number of chunks in a full buffer, so that each eviction drops only a small part."""
 _HANDED_BYTES: Final = 4 << 20
 
 
 class Receiver(Protocol):
-    """What the readers of a tail give matched records to."""
+    """The destination of a tail's matched records."""
 
     async def take(self, records: Sequence[Record]) -> None:
-        """May wait: who cannot take more slows the reading down."""
+        """Accept matched records. This may wait, which slows down reading."""
 
     @property
     def shown(self) -> int: ...
@@ -32,27 +32,30 @@ class Receiver(Protocol):
 
     @property
     def unsure(self) -> int:
-        """Records that the last filter did not take, though what it looks for may be in what was cut off them."""
+        """Return the number of truncated records that the last filter rejected but that might match in full."""
 
     def window(self) -> Window: ...
 
     def restart(self, wanted: Filter | None) -> int:
-        """Look through what is held by another filter, or forget it all (None); how many were looked through.
+        """Refilter the retained records with a new filter, or discard them all if it is None.
 
-        `NotYet` when it cannot be looked through now; then nothing has changed.
+        Returns the number of records tested. Raises `NotYet`, without changing anything, if the filter cannot
+        run yet.
         """
 
 
 class Keeper:
-    """The newest matched records. Those that come together are made when they are looked at."""
+    """A memory-bounded buffer of the newest matched records. Batches of records are materialized on access."""
 
     def __init__(self, kept_bytes: int, longest_value: int | None) -> None:
         self._most = kept_bytes
         self._longest = longest_value
         self._chunks: deque[tuple[int, Sequence[Record], int]] = deque()
-        """First number, records, bytes."""
+        """The closed chunks, as tuples of first sequence number, records and size in bytes."""
         self._open: list[Sequence[Record]] = []
-        """Of the chunk that is being filled; single records stand in a list, which may be the last one only."""
+        """The parts of the chunk being filled. Single records are collected in a list, which can only be the
+        last part.
+        """
         self._open_count = self._open_bytes = 0
         self._bytes = 0
         self._next = 0
@@ -61,10 +64,12 @@ class Keeper:
 
     @property
     def shown(self) -> int:
+        """Return the number of records in the buffer."""
         first = self._chunks[0][0] if self._chunks else self._next - self._open_count
         return self._next - first
 
     async def take(self, records: Sequence[Record]) -> None:
+        """Append records, truncating long values and evicting the oldest chunks if the buffer is full."""
         if isinstance(records, LazyRecords | MixedRecords):
             kept, longest = records.size()
             is_short = self._longest is None or longest <= self._longest
@@ -78,6 +83,7 @@ class Keeper:
             self._add(self._cut(record))
 
     def window(self) -> Window:
+        """Return an immutable snapshot of the buffered records."""
         chunks = [chunk for _, chunk, _ in self._chunks]
         firsts = [first for first, _, _ in self._chunks]
         if self._open_count:
@@ -87,6 +93,7 @@ class Keeper:
         return Window(tuple(chunks), tuple(firsts), self._bytes + self._open_bytes, self._next)
 
     def restart(self, wanted: Filter | None) -> int:
+        """Keep only the records that match `wanted`, or none if it is None, and return how many were tested."""
         held = self.window() if wanted is not None else Window()
         matching = [wanted is not None and wanted.matches(record) for record in held]
         self.unsure = 0
@@ -101,6 +108,7 @@ class Keeper:
         return len(held)
 
     def _add(self, record: Record) -> None:
+        """Append a single record to the open chunk."""
         size = record.kept_bytes()
         self._make_room(size)
         last = self._open[-1] if self._open else None
@@ -111,17 +119,19 @@ class Keeper:
         self._count(1, size)
 
     def _make_room(self, size: int) -> None:
+        """Close the open chunk if it is full or has no room for `size` more bytes."""
         if self._open_count and (
             self._open_count >= _CHUNK or (self._open_bytes + size) * _CHUNKS_LEAST > self._most
         ):
             self._close_chunk()
 
     def _seal(self) -> None:
-        """What is handed out must not grow."""
+        """Freeze the trailing list of the open chunk, so that snapshots of it cannot grow."""
         if self._open and isinstance(self._open[-1], list):
             self._open[-1] = tuple(self._open[-1])
 
     def _count(self, records: int, size: int) -> None:
+        """Count newly added records, and evict the oldest chunks while the buffer is over its limit."""
         self._open_count += records
         self._open_bytes += size
         self._next += records
@@ -131,6 +141,7 @@ class Keeper:
             self.dropped += len(chunk)
 
     def _close_chunk(self) -> None:
+        """Move the open chunk to the closed chunks and start a new chunk."""
         self._seal()
         whole = self._open[0] if len(self._open) == 1 else Joined(self._open)
         self._chunks.append((self._next - self._open_count, whole, self._open_bytes))
@@ -138,6 +149,7 @@ class Keeper:
         self._open, self._open_count, self._open_bytes = [], 0, 0
 
     def _cut(self, record: Record) -> Record:
+        """Return the record with its value truncated to the maximum length."""
         value = record.value
         if self._longest is None or value is None or len(value) <= self._longest:
             return record
@@ -145,7 +157,7 @@ class Keeper:
 
 
 class Handover:
-    """Records on their way to one consumer, a few megabytes at most: then the reading waits."""
+    """A queue of matched records for a single consumer. Reading waits when it holds a few megabytes."""
 
     def __init__(self) -> None:
         self._waiting: deque[Sequence[Record]] = deque()
@@ -157,6 +169,7 @@ class Handover:
         self.unsure = 0
 
     async def take(self, records: Sequence[Record]) -> None:
+        """Enqueue records, waiting first if the queue is full."""
         while self._bytes > _HANDED_BYTES and not self._is_closed:
             self._changed.clear()
             await self._changed.wait()
@@ -165,7 +178,7 @@ class Handover:
         self._changed.set()
 
     def close(self) -> None:
-        """Nothing more comes; what waits is still handed over."""
+        """Mark the end of the stream. Queued records are still delivered."""
         self._is_closed = True
         self._changed.set()
 
@@ -183,13 +196,16 @@ class Handover:
             await self._changed.wait()
 
     def window(self) -> Window:
+        """Return an empty window, because a queue retains no records for display."""
         return Window()
 
     def restart(self, wanted: Filter | None) -> int:
+        """Do nothing and return 0, because a queue retains no records to refilter."""
         return 0
 
 
 def _size_of(records: Sequence[Record]) -> int:
+    """Return the estimated memory that the records use, in bytes."""
     return (
         records.size().kept
         if isinstance(records, LazyRecords | MixedRecords)
