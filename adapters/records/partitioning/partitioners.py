@@ -39,19 +39,19 @@ def murmur2(key: bytes) -> int:
 
 def murmur2_kafkajs(key: bytes) -> int:
     """Return the murmur2 variant of kafkajs 1, which uses JavaScript floats and also mixes in a short last word."""
-    state: float = float(_signed(_SEED ^ len(key)))
+    state: float = float(_to_signed(_SEED ^ len(key)))
     for position in range(0, len(key), 4):
         four = key[position : position + 4]
         word = float(sum(four[:3][i] << 8 * i for i in range(len(four[:3]))))
-        word += _signed(four[3] << 24) if len(four) > 3 else 0
+        word += _to_signed(four[3] << 24) if len(four) > 3 else 0
         word *= _MULTIPLIER
-        word = float(_signed(_int32(word) ^ _int32(word) >> 24))
+        word = float(_to_signed(_int32(word) ^ _int32(word) >> 24))
         word *= _MULTIPLIER
-        state = float(_signed(_int32(state * _MULTIPLIER) ^ _int32(word)))
+        state = float(_to_signed(_int32(state * _MULTIPLIER) ^ _int32(word)))
     rest = key[len(key) & ~3 :]
     if rest:
-        state = float(_signed(_int32(state) ^ int.from_bytes(rest, "little"))) * _MULTIPLIER
-    state = float(_signed(_int32(state) ^ _int32(state) >> 13)) * _MULTIPLIER
+        state = float(_to_signed(_int32(state) ^ int.from_bytes(rest, "little"))) * _MULTIPLIER
+    state = float(_to_signed(_int32(state) ^ _int32(state) >> 13)) * _MULTIPLIER
     return _int32(state) ^ _int32(state) >> 15
 
 
@@ -84,49 +84,49 @@ def _int32(number: float) -> int:
     return int(number) & _MASK
 
 
-def _signed(number: int) -> int:
+def _to_signed(number: int) -> int:
     """Interpret the low 32 bits of a number as a signed integer."""
     number &= _MASK
     return number - (1 << 32) if number >> 31 else number
 
 
-def _masked(value: int, count: int) -> int:
+def _masked_modulo(value: int, count: int) -> int:
     """Map a hash to a partition after clearing its sign bit."""
     return (value & 0x7FFFFFFF) % count
 
 
-def _unsigned(value: int, count: int) -> int:
+def _unsigned_modulo(value: int, count: int) -> int:
     """Map a hash to a partition, treating the hash as unsigned."""
     return value % count
 
 
-def _absolute(value: int, count: int) -> int:
+def _absolute_modulo(value: int, count: int) -> int:
     """Map a hash to a partition by the absolute value of its signed form, as Go and Java division rounds
     towards zero.
     """
-    return abs(_signed(value)) % count
+    return abs(_to_signed(value)) % count
 
 
 PARTITIONERS: Final[Mapping[str, tuple[Hash, Choose]]] = {
-    "murmur2": (murmur2, _masked),
-    "crc32": (crc32, _unsigned),
-    "fnv1a": (fnv1a, _absolute),
-    "fnv1a-reference": (fnv1a, _masked),
-    "fnv1a-unsigned": (fnv1a, _unsigned),
-    "murmur2-kafkajs": (murmur2_kafkajs, _masked),
-    "murmur2-absolute": (murmur2, _absolute),
-    "murmur2-unsigned": (murmur2, _unsigned),
-    "crc32-absolute": (crc32, _absolute),
-    "crc32-masked": (crc32, _masked),
-    "java-string": (java_string, _absolute),
-    "java-string-masked": (java_string, _masked),
-    "java-bytes": (java_bytes, _absolute),
-    "java-bytes-masked": (java_bytes, _masked),
+    "murmur2": (murmur2, _masked_modulo),
+    "crc32": (crc32, _unsigned_modulo),
+    "fnv1a": (fnv1a, _absolute_modulo),
+    "fnv1a-reference": (fnv1a, _masked_modulo),
+    "fnv1a-unsigned": (fnv1a, _unsigned_modulo),
+    "murmur2-kafkajs": (murmur2_kafkajs, _masked_modulo),
+    "murmur2-absolute": (murmur2, _absolute_modulo),
+    "murmur2-unsigned": (murmur2, _unsigned_modulo),
+    "crc32-absolute": (crc32, _absolute_modulo),
+    "crc32-masked": (crc32, _masked_modulo),
+    "java-string": (java_string, _absolute_modulo),
+    "java-string-masked": (java_string, _masked_modulo),
+    "java-bytes": (java_bytes, _absolute_modulo),
+    "java-bytes-masked": (java_bytes, _masked_modulo),
 }
 """The known partitioners by name, most common first. If several fit the samples, the first is reported."""
 
 
 def partition_of(name: str, key: bytes, count: int) -> int:
     """Return the partition that the named partitioner assigns to a key among `count` partitions."""
-    hashed, choose = PARTITIONERS[name]
-    return choose(hashed(key), count)
+    hash_key, choose = PARTITIONERS[name]
+    return choose(hash_key(key), count)

@@ -9,7 +9,7 @@ from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
 
-_BYTES: Final = 1 << 18
+_FETCH_BYTES: Final = 1 << 18
 _MAX_READS: Final = 50
 """The maximum number of reads per lookup, after which the records found so far are returned."""
 
@@ -25,7 +25,7 @@ class NearbyRecords:
     async def around(self, offset: int, *, before: int, after: int) -> tuple[Record, ...]:
         """Return the record at the offset, if there is one, between its neighbours."""
         log = (await self._reader.range_of(self._partition)).offsets
-        newer = await self._read(self._stream(max(offset, log.start), log.stop), after + 1)
+        newer = await self._read(self._open_stream(max(offset, log.start), log.stop), after + 1)
         newer = newer if newer and newer[0].offset == offset else newer[:after]
         return (*await self.last(range(log.start, min(offset, log.stop)), before), *newer)
 
@@ -38,7 +38,7 @@ class NearbyRecords:
         end, span = offsets.stop, count
         while end > offsets.start and len(found) < count and self._reads_left > 0:
             first = max(offsets.start, end - span)
-            stream = self._stream(first, end)
+            stream = self._open_stream(first, end)
             part: list[Record] = []
             while not stream.is_done and self._reads_left > 0:
                 part = [*part, *await self._read_once(stream, span)][-count:]
@@ -48,9 +48,9 @@ class NearbyRecords:
             end, span = first, span * 4
         return found[max(0, len(found) - count) :]
 
-    def _stream(self, first: int, end: int) -> RecordStream:
+    def _open_stream(self, first: int, end: int) -> RecordStream:
         """Create a record stream for the offsets from `first` up to, but not including, `end`."""
-        return RecordStream(self._reader, self._partition, range(first, end), fetch_bytes=_BYTES)
+        return RecordStream(self._reader, self._partition, range(first, end), fetch_bytes=_FETCH_BYTES)
 
     async def _read(self, stream: RecordStream, count: int) -> list[Record]:
         """Read up to `count` records from a stream, stopping early at the read limit."""

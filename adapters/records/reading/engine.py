@@ -34,15 +34,15 @@ from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 log = logging.getLogger(__name__)
 
 VIEW_S: Final = 0.05
-_LOOK_S: Final = 5.0
+_METADATA_INTERVAL_S: Final = 5.0
 """The interval between metadata refreshes while all partitions are healthy."""
-_TROUBLED_S: Final = 0.25
+_METADATA_RETRY_S: Final = 0.25
 """The interval between metadata refreshes while a partition cannot be read."""
-_GONE_S: Final = 1.0
+_UNKNOWN_TOPIC_GRACE_S: Final = 1.0
 """The time that a topic must be unknown to count as missing, because a broker may not know about it yet."""
-_PATIENCE_S: Final = 15.0
+_GIVE_UP_AFTER_S: Final = 15.0
 """The time that a bounded tail waits for unreadable partitions once all others are done."""
-_DOUBTED: Final = 5
+_MAX_FAILURES_PER_EPOCH: Final = 5
 """The number of consecutive failures after which a lower leader epoch is accepted. By then, it is not just
 stale metadata.
 """
@@ -63,21 +63,21 @@ class Engine:
         self._lookup = lookup
         self._on_view = on_view
         self._readers: dict[int, tuple[BrokerReader, asyncio.Task[None]]] = {}
-        self._looked_at = 0.0
+        self._refreshed_at = 0.0
         self._unknown_since: float | None = None
         self._idle_since: float | None = None
 
     async def run(self) -> None:
         """Read, deliver records and publish snapshots until the tail ends or is cancelled."""
-        publishing = asyncio.create_task(self._publish())
-        handing_on = asyncio.create_task(hand_on(self.state))
+        publishing = asyncio.create_task(self._publish_periodically())
+        delivery = asyncio.create_task(hand_on(self.state))
         try:
             await self.read()
         finally:
             publishing.cancel()
-            await asyncio.wait([publishing, handing_on])
+            await asyncio.wait([publishing, delivery])
             self.state.state = TailState.ENDED
-            self._tell()
+            self._publish_snapshot()
 
     async def read(self) -> None:
         """Read until the tail ends, leaving record delivery and snapshots to the caller."""
@@ -106,155 +106,159 @@ class Engine:
         self._pool, self._lookup = pool, lookup
         self._readers.clear()
         self.state.forget_topic()
-        self._looked_at, self._unknown_since, self._idle_since = 0.0, None, None
+        self._refreshed_at, self._unknown_since, self._idle_since = 0.0, None, None
 
     async def _coordinate(self) -> None:
         """Refresh leaders, position partitions and start readers in a loop until the tail stops."""
-        run = self.state
-        while run.stopped is None:
-            run.wake.clear()
-            await self._look()
-            if run.stopped is None:
-                await place(run, self._lookup)
-                await put_in_range(run, self._lookup)
-                await count_back(run, self._pool)
-            if run.stopped is None and self._must_learn():
-                await self._learn()
-            run.choose()
-            run.widen_after_miss()
-            self._staff()
+        context = self.state
+        while context.stopped is None:
+            context.wake.clear()
+            await self._refresh_metadata()
+            if context.stopped is None:
+                await place(context, self._lookup)
+                await put_in_range(context, self._lookup)
+                await count_back(context, self._pool)
+            if context.stopped is None and self._needs_sampling():
+                await self._learn_partitioner()
+            context.choose()
+            context.widen_after_miss()
+            self._update_readers()
             self._finish_if_done()
             self.name_state()
-            if run.stopped is None:
+            if context.stopped is None:
                 await self._wait()
 
     async def _wait(self) -> None:
         """Wait until the coordinator is woken or the next metadata refresh is due."""
         try:
-            async with asyncio.timeout(self._until_next_look()):
+            async with asyncio.timeout(self._seconds_until_refresh()):
                 await self.state.wake.wait()
         except TimeoutError:
             return
 
-    def _until_next_look(self) -> float:
+    def _seconds_until_refresh(self) -> float:
         """Return the time to wait before checking metadata again, which is short while a partition is failing."""
-        is_troubled = any(self._is_troubled(cursor) for cursor in self.state.cursors.values())
-        pause = _TROUBLED_S if is_troubled or self._unknown_since is not None else _LOOK_S
-        return max(0.01, self._looked_at + pause - _now()) if not is_troubled else _TROUBLED_S / 2
+        is_blocked = any(self._is_blocked(cursor) for cursor in self.state.cursors.values())
+        pause = _METADATA_RETRY_S if is_blocked or self._unknown_since is not None else _METADATA_INTERVAL_S
+        return (
+            max(0.01, self._refreshed_at + pause - _loop_time()) if not is_blocked else _METADATA_RETRY_S / 2
+        )
 
-    def _is_troubled(self, cursor: PartitionCursor) -> bool:
+    def _is_blocked(self, cursor: PartitionCursor) -> bool:
         """Return whether a selected partition has an error, no position or no leader."""
         return cursor.is_read and (cursor.trouble is not None or cursor.position is None or cursor.leader < 0)
 
-    async def _look(self) -> None:
+    async def _refresh_metadata(self) -> None:
         """Fetch the partition leaders if a refresh is due, failing the tail on a fatal error."""
-        run, now = self.state, _now()
-        is_needed = any(cursor.needs_leader or cursor.leader < 0 for cursor in run.cursors.values())
-        pause = _TROUBLED_S if is_needed or self._unknown_since is not None else _LOOK_S
-        if run.cursors and now - self._looked_at < pause:
+        context, now = self.state, _loop_time()
+        is_needed = any(cursor.needs_leader or cursor.leader < 0 for cursor in context.cursors.values())
+        pause = _METADATA_RETRY_S if is_needed or self._unknown_since is not None else _METADATA_INTERVAL_S
+        if context.cursors and now - self._refreshed_at < pause:
             return
         try:
-            found = await self._lookup.find()
+            topic = await self._lookup.find()
         except (AuthorizationError, NotSupported, WrongCluster) as error:
-            run.fail(error)
+            context.fail(error)
             return
         except AdapterError as error:
-            if not run.cursors:
-                run.fail(error)
+            if not context.cursors:
+                context.fail(error)
             else:
-                run.note(f"Cannot find the partition leaders: {error}.")
+                context.note(f"Cannot find the partition leaders: {error}.")
             return
         finally:
-            self._looked_at = _now()
-        if found is None:
-            self._is_unknown()
+            self._refreshed_at = _loop_time()
+        if topic is None:
+            self._handle_unknown_topic()
         else:
             self._unknown_since = None
-            self._take(found)
+            self._apply_metadata(topic)
 
-    def _is_unknown(self) -> None:
+    def _handle_unknown_topic(self) -> None:
         """Stop the tail once the topic has been missing from metadata for the grace period."""
-        run, now = self.state, _now()
+        context, now = self.state, _loop_time()
         if self._unknown_since is None:
             self._unknown_since = now
-        if now - self._unknown_since < _GONE_S:
+        if now - self._unknown_since < _UNKNOWN_TOPIC_GRACE_S:
             return
-        if run.cursors:
-            run.finish(StopReason.DELETED, f"Topic {run.spec.topic} was deleted.")
+        if context.cursors:
+            context.finish(StopReason.DELETED, f"Topic {context.spec.topic} was deleted.")
         else:
-            run.fail(no_such_topic(run.spec.topic))
+            context.fail(no_such_topic(context.spec.topic))
 
-    def _take(self, found: TopicDescription) -> None:
+    def _apply_metadata(self, topic: TopicDescription) -> None:
         """Update the partition cursors from topic metadata.
 
         Stops the tail if the topic was recreated or a requested partition does not exist.
         """
-        run = self.state
-        if run.cursors and run.topic_id is not None and found.id not in (None, run.topic_id):
-            run.finish(
+        context = self.state
+        if context.cursors and context.topic_id is not None and topic.id not in (None, context.topic_id):
+            context.finish(
                 StopReason.DELETED,
-                f"Topic {run.spec.topic} was deleted and recreated.",
+                f"Topic {context.spec.topic} was deleted and recreated.",
             )
             return
-        run.topic_id = found.id
-        before = len(run.cursors)
-        for partition in found.partitions:
-            cursor = run.cursors.get(partition.index)
+        context.topic_id = topic.id
+        before = len(context.cursors)
+        for partition in topic.partitions:
+            cursor = context.cursors.get(partition.index)
             if cursor is None:
-                if before and not run.spec.follows:
+                if before and not context.spec.follows:
                     continue
-                cursor = PartitionCursor(partition.index, is_added=before > 0, patience_s=run.patience_s)
-                run.cursors[partition.index] = cursor
+                cursor = PartitionCursor(partition.index, is_added=before > 0, patience_s=context.patience_s)
+                context.cursors[partition.index] = cursor
             is_newer = partition.leader_epoch >= cursor.leader_epoch
-            if is_newer or cursor.leader < 0 or cursor.failures >= _DOUBTED:
+            if is_newer or cursor.leader < 0 or cursor.failures >= _MAX_FAILURES_PER_EPOCH:
                 cursor.leader, cursor.leader_epoch = partition.leader, partition.leader_epoch
             cursor.needs_leader = False
             if partition.leader < 0:
                 cursor.trouble = "it currently has no leader"
-                cursor.asked(_now())
-        absent = sorted((run.filter.partitions or frozenset()) - run.cursors.keys())
+                cursor.asked(_loop_time())
+        absent = sorted((context.filter.partitions or frozenset()) - context.cursors.keys())
         if not before and absent:
-            run.fail(
+            context.fail(
                 ConfigError(
-                    f"partition {absent[0]} does not exist: topic {run.spec.topic} has {len(run.cursors)} "
-                    f"partitions (0 to {len(run.cursors) - 1})"
+                    f"partition {absent[0]} does not exist: topic {context.spec.topic} has {len(context.cursors)} "
+                    f"partitions (0 to {len(context.cursors) - 1})"
                 )
             )
-        if before and len(run.cursors) > before:
-            self._was_expanded(before)
-        run.is_dirty = True
+        if before and len(context.cursors) > before:
+            self._handle_added_partitions(before)
+        context.is_dirty = True
 
-    def _was_expanded(self, before: int) -> None:
+    def _handle_added_partitions(self, before: int) -> None:
         """Report that partitions were added, and widen a key search to all partitions."""
-        run = self.state
-        run.note(f"The partition count increased from {before} to {len(run.cursors)}.")
-        if run.filter.exact_key is not None:
-            why = f"the partition count increased from {before} to {len(run.cursors)} while reading"
-            run.distrust(why)
+        context = self.state
+        context.note(f"The partition count increased from {before} to {len(context.cursors)}.")
+        if context.filter.exact_key is not None:
+            reason = f"the partition count increased from {before} to {len(context.cursors)} while reading"
+            context.distrust(reason)
 
-    def _must_learn(self) -> bool:
+    def _needs_sampling(self) -> bool:
         """Return whether an exact-key search is ready to sample keys and has not done so yet."""
-        run = self.state
-        wants = run.filter.exact_key is not None and run.filter.partitions is None
-        is_placed = all(cursor.position is not None or cursor.leader < 0 for cursor in run.cursors.values())
-        return wants and run.learner is None and run.why_distrusted is None and is_placed
+        context = self.state
+        is_key_search = context.filter.exact_key is not None and context.filter.partitions is None
+        is_positioned = all(
+            cursor.position is not None or cursor.leader < 0 for cursor in context.cursors.values()
+        )
+        return is_key_search and context.learner is None and context.why_distrusted is None and is_positioned
 
-    async def _learn(self) -> None:
+    async def _learn_partitioner(self) -> None:
         """Sample keys to infer the partitioner, and update the predicted partition of the search key."""
-        run = self.state
-        run.learner = Learner(len(run.cursors))
-        if len(run.cursors) > 1 and not run.spec.reads_all_partitions:
-            run.state = TailState.SAMPLING
-            run.is_dirty = True
-            await Sampling(run, self._pool, run.learner).take()
-        run.judge()
+        context = self.state
+        context.learner = Learner(len(context.cursors))
+        if len(context.cursors) > 1 and not context.spec.reads_all_partitions:
+            context.state = TailState.SAMPLING
+            context.is_dirty = True
+            await Sampling(context, self._pool, context.learner).take()
+        context.judge()
 
-    def _staff(self) -> None:
+    def _update_readers(self) -> None:
         """Start a reader for each broker with partitions to fetch, and remove finished readers.
 
         A fetch is abandoned if all its partitions have moved away.
         """
-        run, now = self.state, _now()
+        context, now = self.state, _loop_time()
         for node, (reader, task) in list(self._readers.items()):
             if task.done():
                 del self._readers[node]
@@ -264,74 +268,74 @@ class Engine:
                 not cursor.is_read or cursor.node(now) != node for cursor in reader.asked
             ):
                 reader.abandon()
-        for cursor in run.cursors.values():
+        for cursor in context.cursors.values():
             node = cursor.node(now)
             if (
                 node >= 0
                 and node not in self._readers
-                and _is_due(cursor, now, is_full=run.order.is_full(cursor.partition))
+                and _is_ready_to_fetch(cursor, now, is_full=context.order.is_full(cursor.partition))
             ):
                 link = self._pool.link(node, Lane.TAIL, timeout_s=ANSWER_S)
-                reader = BrokerReader(run, node, link, self._lookup)
+                reader = BrokerReader(context, node, link, self._lookup)
                 task = asyncio.create_task(reader.read(), name=f"tail of broker {node}")
                 self._readers[node] = reader, task
-                task.add_done_callback(lambda _: run.wake.set())
+                task.add_done_callback(lambda _: context.wake.set())
 
     def _finish_if_done(self) -> None:
         """End a bounded tail when all partitions are read, or when the rest have been stuck for too long."""
-        run, now = self.state, _now()
-        if run.spec.follows or not run.cursors or run.stopped is not None:
+        context, now = self.state, _loop_time()
+        if context.spec.follows or not context.cursors or context.stopped is not None:
             return
-        read = [cursor for cursor in run.cursors.values() if cursor.is_read]
-        left = [cursor for cursor in read if not cursor.is_done or cursor.pending_from is not None]
-        if not left and not run.is_handing_on:
-            run.finish(StopReason.END, how_it_ended(run.damaged, run.counts().held_back))
-        elif left and all(cursor.is_cut_short or self._is_troubled(cursor) for cursor in left):
+        selected = [cursor for cursor in context.cursors.values() if cursor.is_read]
+        remaining = [cursor for cursor in selected if not cursor.is_done or cursor.pending_from is not None]
+        if not remaining and not context.is_handing_on:
+            context.finish(StopReason.END, how_it_ended(context.damaged, context.counts().held_back))
+        elif remaining and all(cursor.is_cut_short or self._is_blocked(cursor) for cursor in remaining):
             self._idle_since = now if self._idle_since is None else self._idle_since
-            if now - self._idle_since > _PATIENCE_S:
-                self._give_up(left)
+            if now - self._idle_since > _GIVE_UP_AFTER_S:
+                self._give_up(remaining)
         else:
             self._idle_since = None
 
-    def _give_up(self, left: list[PartitionCursor]) -> None:
+    def _give_up(self, remaining: list[PartitionCursor]) -> None:
         """End truncated partitions at their current position, and fail the tail if others remain unread."""
-        for cursor in left:
+        for cursor in remaining:
             if cursor.is_cut_short:
                 self.state.note(
                     f"Partition {cursor.partition} was truncated while reading: its end offset dropped from "
                     f"{cursor.stop:,} to {cursor.high_watermark:,}."
                 )
                 cursor.stop = cursor.position
-        if troubled := [cursor for cursor in left if not cursor.is_done]:
-            self.state.fail(UnreadablePartitions(troubled))
+        if unread := [cursor for cursor in remaining if not cursor.is_done]:
+            self.state.fail(UnreadablePartitions(unread))
         self.state.wake.set()
 
     def name_state(self) -> None:
         """Set the state of a running tail to starting, reading or waiting, according to its partitions."""
-        run = self.state
-        if run.stopped is not None:
+        context = self.state
+        if context.stopped is not None:
             return
-        is_placed = any(cursor.position is not None for cursor in run.cursors.values())
-        is_at_work = any(
-            cursor.behind > 0 or cursor.pending_from is not None for cursor in run.cursors.values()
+        is_positioned = any(cursor.position is not None for cursor in context.cursors.values())
+        has_backlog = any(
+            cursor.behind > 0 or cursor.pending_from is not None for cursor in context.cursors.values()
         )
-        has_more = run.is_handing_on or is_at_work
+        has_more = context.is_handing_on or has_backlog
         state = TailState.STARTING
-        if is_placed:
+        if is_positioned:
             state = TailState.READING if has_more else TailState.WAITING
-        if state is not run.state:
-            run.state, run.is_dirty = state, True
+        if state is not context.state:
+            context.state, context.is_dirty = state, True
 
-    async def _publish(self) -> None:
+    async def _publish_periodically(self) -> None:
         """Publish a snapshot whenever something has changed, at most twenty times per second."""
         while True:
-            has_pace = self.state.mark()
-            if self.state.is_dirty or has_pace:
+            has_throughput = self.state.mark()
+            if self.state.is_dirty or has_throughput:
                 self.name_state()
-                self._tell()
+                self._publish_snapshot()
             await asyncio.sleep(VIEW_S)
 
-    def _tell(self) -> None:
+    def _publish_snapshot(self) -> None:
         """Take a snapshot of the tail and pass it to the listener."""
         self.state.is_dirty = False
         self.view = self.state.view()
@@ -341,7 +345,7 @@ class Engine:
     def tell_after_end(self) -> None:
         """Publish pending changes of a stopped tail, whose periodic publisher no longer runs."""
         if self.state.stopped is not None and self.state.is_dirty:
-            self._tell()
+            self._publish_snapshot()
 
     def abandon_all(self) -> None:
         """Abandon the in-flight fetch of every broker reader."""
@@ -374,8 +378,8 @@ class UnreadablePartitions(AdapterError):
     def __init__(self, cursors: list[PartitionCursor]) -> None:
         first = cursors[0]
         more = f" (and {len(cursors) - 1} more)" if len(cursors) > 1 else ""
-        why = first.trouble or "it has no leader"
-        super().__init__(f"Partition {first.partition}{more} could not be read to the end: {why}.")
+        reason = first.trouble or "it has no leader"
+        super().__init__(f"Partition {first.partition}{more} could not be read to the end: {reason}.")
 
 
 def run_view_of(run: TailContext) -> TailSnapshot:
@@ -383,7 +387,7 @@ def run_view_of(run: TailContext) -> TailSnapshot:
     return TailSnapshot(spec=run.spec)
 
 
-def _is_due(cursor: PartitionCursor, now: float, *, is_full: bool) -> bool:
+def _is_ready_to_fetch(cursor: PartitionCursor, now: float, *, is_full: bool) -> bool:
     """Return whether a partition can be fetched now and has no reader."""
     return (
         cursor.is_read
@@ -396,5 +400,5 @@ def _is_due(cursor: PartitionCursor, now: float, *, is_full: bool) -> bool:
     )
 
 
-def _now() -> float:
+def _loop_time() -> float:
     return asyncio.get_running_loop().time()

@@ -13,11 +13,11 @@ from ktui.adapters.records.reading.partition_cursor import SILENT_S, named
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.time_order import next_of
 
-_AT_ONCE: Final = 1_000
+_CHUNK_RECORDS: Final = 1_000
 """The maximum number of records per delivery."""
-_LOOK_S: Final = 0.05
+_SILENCE_CHECK_INTERVAL_S: Final = 0.05
 """The interval between checks for silent partitions while records are waiting."""
-_BREATH_S: Final = 0.001
+_YIELD_S: Final = 0.001
 """The pause that lets the UI thread run, as in the readers."""
 
 
@@ -29,47 +29,49 @@ async def hand_on(run: TailContext, topics: Sequence[TailContext] = ()) -> None:
     pace, parts = StepPace(), topics or (run,)
     while True:
         run.found.clear()
-        holding = [(part, part.order.has_full) for part in parts if len(part.order)]
+        buffering = [(part, part.order.has_full) for part in parts if len(part.order)]
         is_starting = any(not part.cursors and part.stopped is None for part in topics)
-        orders = [(part.order, _awaited(part, is_in_the_way=bool(holding))) for part in parts]
-        some = None if is_starting else next_of(orders)
-        if some is None:
-            if run.stopped is not None and not holding:
+        orders = [(part.order, _awaited_partitions(part, is_in_the_way=bool(buffering))) for part in parts]
+        records = None if is_starting else next_of(orders)
+        if records is None:
+            if run.stopped is not None and not buffering:
                 return
-            await _more(run, _LOOK_S if holding else None)
+            await _wait_for_progress(run, _SILENCE_CHECK_INTERVAL_S if buffering else None)
             continue
-        for start in range(0, len(some), _AT_ONCE):
-            await run.give(some[start : start + _AT_ONCE])
-        for part, had_full in holding:
+        for start in range(0, len(records), _CHUNK_RECORDS):
+            await run.give(records[start : start + _CHUNK_RECORDS])
+        for part, had_full in buffering:
             if had_full or not (part.spec.follows or len(part.order)):
                 part.wake.set()
         if pace.is_over():
-            await asyncio.sleep(_BREATH_S if run.spec.follows else 0)
+            await asyncio.sleep(_YIELD_S if run.spec.follows else 0)
             pace.restart()
 
 
-def _awaited(run: TailContext, *, is_in_the_way: bool) -> list[int]:
+def _awaited_partitions(context: TailContext, *, is_in_the_way: bool) -> list[int]:
     """Return the partitions that may still produce older records.
 
     If records are waiting, add a note about silent partitions that are no longer waited for.
     """
-    if run.stopped is not None:
+    if context.stopped is not None:
         return []
     now = asyncio.get_running_loop().time()
     if is_in_the_way:
-        silent = [at for at, cursor in run.cursors.items() if cursor.is_left_out(now)]
+        silent = [partition for partition, cursor in context.cursors.items() if cursor.is_left_out(now)]
         if silent:
-            run.note_once(left_out(sorted(silent), run.patience_s))
-    if run.is_guess_unconfirmed and not any(cursor.is_left_out(now) for cursor in run.cursors.values()):
-        return list(run.cursors)  # The skipped partitions may still be read, and hold older records.
-    return [at for at, cursor in run.cursors.items() if cursor.is_awaited(now)]
+            context.note_once(left_out(sorted(silent), context.patience_s))
+    if context.is_guess_unconfirmed and not any(
+        cursor.is_left_out(now) for cursor in context.cursors.values()
+    ):
+        return list(context.cursors)  # The skipped partitions may still be read, and hold older records.
+    return [partition for partition, cursor in context.cursors.items() if cursor.is_awaited(now)]
 
 
-async def _more(run: TailContext, within_s: float | None) -> None:
+async def _wait_for_progress(context: TailContext, timeout_s: float | None) -> None:
     """Wait until the readers signal progress or the timeout expires."""
     try:
-        async with asyncio.timeout(within_s):
-            await run.found.wait()
+        async with asyncio.timeout(timeout_s):
+            await context.found.wait()
     except TimeoutError:
         return
 

@@ -39,16 +39,16 @@ class Lookup:
         """
         link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=True)
         raw = await fetch_metadata(link, [self._topic])
-        answer = await in_steps(MetadataDecoder().named(raw))
-        brokers, cluster_id = answer.header.brokers, answer.header.cluster_id
+        response = await in_steps(MetadataDecoder().named(raw))
+        brokers, cluster_id = response.header.brokers, response.header.cluster_id
         if self._expected is not None and cluster_id != self._expected:
             raise WrongCluster(f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}")
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
-        code = answer.topic_errors.get(self._topic, 0)
+        code = response.topic_errors.get(self._topic, 0)
         if code in NO_SUCH_TOPIC:
             return None
         error_codes.check(code, needs=f"Describe on topic {self._topic}")
-        state = next((topic for topic in answer.topics if topic.name == self._topic), None)
+        state = next((topic for topic in response.topics if topic.name == self._topic), None)
         return (
             None
             if state is None
@@ -67,10 +67,13 @@ class Lookup:
         by_leader: defaultdict[int, list[int]] = defaultdict(list)
         for partition, leader in leaders.items():
             by_leader[leader].append(partition)
-        answers = await asyncio.gather(
-            *(self._offsets_at(leader, of, at, reads_committed, lane) for leader, of in by_leader.items())
+        responses = await asyncio.gather(
+            *(
+                self._list_leader_offsets(leader, indexes, at, reads_committed, lane)
+                for leader, indexes in by_leader.items()
+            )
         )
-        return {partition: offset for answer in answers for partition, offset in answer.items()}
+        return {partition: offset for response in responses for partition, offset in response.items()}
 
     async def local_partitions(self, leader: int, offsets: Mapping[int, int]) -> set[int]:
         """Return the partitions whose offset is known to be on this leader's disk, or an empty set after an error."""
@@ -80,17 +83,17 @@ class Lookup:
         except AdapterError:
             return set()
 
-    async def _offsets_at(
+    async def _list_leader_offsets(
         self, leader: int, wanted: Iterable[int], at: OffsetSpec | int, reads_committed: bool, lane: Lane
     ) -> dict[int, int | AdapterError]:
         """List offsets on one leader. If the request fails, return its error for every partition."""
         wanted = list(wanted)
         link = self._pool.link(leader, lane, timeout_s=self._timeout_s)
         try:
-            told = await list_offsets(link, {self._topic: wanted}, at, reads_committed=reads_committed)
+            response = await list_offsets(link, {self._topic: wanted}, at, reads_committed=reads_committed)
         except AdapterError as error:
             return dict.fromkeys(wanted, error)
-        found: Mapping[int, int | RequestError] = told.get(self._topic, {})
+        found: Mapping[int, int | RequestError] = response.get(self._topic, {})
         return dict(found)
 
 

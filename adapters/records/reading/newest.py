@@ -24,9 +24,9 @@ T = TypeVar("T")
 RECORDS: Final = 8
 MOST_PARTITIONS: Final = 12
 """The maximum number of partitions to read. Those with the highest end offsets are chosen."""
-_BYTES: Final = 1 << 15
+_FETCH_BYTES: Final = 1 << 15
 """The size of one fetch. A broker returns the first batch whole, however large it is."""
-_ANSWER_S: Final = 5.0
+_RESPONSE_TIMEOUT_S: Final = 5.0
 
 
 @frozen
@@ -47,32 +47,36 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
 
     Raises AdapterError if no partition can be read.
     """
-    client = KafkaClient(pool, timeout_s=_ANSWER_S)
+    client = KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S)
     reader = PartitionReader(client, topic, read_committed=True, max_throttle_s=BRIEF_THROTTLE_S)
     led = (index for _, indexes in led_by(topic.table) for index in indexes)
-    told = _known(await reader.list_offsets(led, OffsetSpec.LATEST))
-    used = nlargest(MOST_PARTITIONS, (index for index, end in told.items() if end), key=told.__getitem__)
-    ends = {index: told[index] for index in used}
-    unknown = topic.partition_count - sum(not end for end in told.values())
+    end_offsets = _drop_errors(await reader.list_offsets(led, OffsetSpec.LATEST))
+    selected = nlargest(
+        MOST_PARTITIONS, (index for index, end in end_offsets.items() if end), key=end_offsets.__getitem__
+    )
+    ends = {index: end_offsets[index] for index in selected}
+    unknown = topic.partition_count - sum(not end for end in end_offsets.values())
     if not ends:
         return Newest(left_out=unknown)
     if before is not None and (before.ends, before.left_out) == (ends, unknown - len(ends)):
         return before
-    starts = _known(await reader.list_offsets(used, OffsetSpec.EARLIEST))
+    starts = _drop_errors(await reader.list_offsets(selected, OffsetSpec.EARLIEST))
 
     async def last_of(index: int) -> Sequence[Record] | AdapterError:
         try:
-            return await _last(reader, index, starts[index], ends[index])
+            return await _read_last_records(reader, index, starts[index], ends[index])
         except AdapterError as error:
             return error
 
-    read = _known(dict(zip(starts, await asyncio.gather(*map(last_of, starts)), strict=True)))
+    read = _drop_errors(dict(zip(starts, await asyncio.gather(*map(last_of, starts)), strict=True)))
     found = (record for records in read.values() for record in records)
     newest = nlargest(RECORDS, found, key=attrgetter("timestamp", "offset"))
     return Newest(tuple(newest), unknown - len(read), {index: ends[index] for index in read})
 
 
-async def _last(reader: PartitionReader, partition: int, start: int, end: int) -> Sequence[Record]:
+async def _read_last_records(
+    reader: PartitionReader, partition: int, start: int, end: int
+) -> Sequence[Record]:
     """Read the last records of a partition in at most three fetches.
 
     It starts further back than needed, because transaction markers also use offsets. If records are large, only
@@ -83,17 +87,17 @@ async def _last(reader: PartitionReader, partition: int, start: int, end: int) -
     for back in (2 * RECORDS, 2, 1):
         if reached < end:
             first = max(reached, end - back)
-            kept = records if first == reached else ()
-            stream = RecordStream(reader, partition, range(first, end), fetch_bytes=_BYTES)
-            records = (*kept, *await stream.read())
+            retained = records if first == reached else ()
+            stream = RecordStream(reader, partition, range(first, end), fetch_bytes=_FETCH_BYTES)
+            records = (*retained, *await stream.read())
             reached = end if stream.is_done else stream.position
     return records
 
 
-def _known(answers: Mapping[int, T | AdapterError]) -> dict[int, T]:
+def _drop_errors(results: Mapping[int, T | AdapterError]) -> dict[int, T]:
     """Return the results that are not errors. Raises the first error if there are none."""
-    known = {index: answer for index, answer in answers.items() if not isinstance(answer, AdapterError)}
-    if not known:
-        errors = (answer for answer in answers.values() if isinstance(answer, AdapterError))
+    successes = {index: result for index, result in results.items() if not isinstance(result, AdapterError)}
+    if not successes:
+        errors = (result for result in results.values() if isinstance(result, AdapterError))
         raise next(errors, NoResponseError("no partition has a leader"))
-    return known
+    return successes

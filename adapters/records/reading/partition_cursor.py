@@ -123,8 +123,8 @@ class PartitionCursor:
     def is_awaited(self, now: float) -> bool:
         """Return whether this partition may soon produce records older than those of other partitions."""
         is_busy = self.stop is None and now < self.busy_until
-        is_at_work = self.is_read and (self.pending_from is not None or is_busy)
-        return is_at_work or (self._has_more and not self._is_silent(now))
+        is_active = self.is_read and (self.pending_from is not None or is_busy)
+        return is_active or (self._has_more and not self._is_silent(now))
 
     def is_left_out(self, now: float) -> bool:
         """Return whether the partition has unread records but has been silent too long for others to wait."""

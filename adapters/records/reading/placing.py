@@ -22,10 +22,10 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Since, Start, StartOffsets
 
-_RETRY_S = 0.2
-_NONE = -1
+_RETRY_BACKOFF_S = 0.2
+_NO_OFFSET = -1
 """The offset that a broker returns if no record is at or after a timestamp."""
-_BEGIN_ELSEWHERE = "Start at an offset instead, e.g. -100, +5000 or earliest"
+_USE_OFFSET_HINT = "Start at an offset instead, e.g. -100, +5000 or earliest"
 
 PartitionEnds = Mapping[int, int | AdapterError]
 
@@ -36,7 +36,7 @@ class NoTimes(NotSupported):
     def __init__(self, topic: str) -> None:
         super().__init__(
             f"The records in {topic} have no timestamps, because their message format is older than 0.10. "
-            f"{_BEGIN_ELSEWHERE}."
+            f"{_USE_OFFSET_HINT}."
         )
 
 
@@ -47,7 +47,9 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     """
     now = asyncio.get_running_loop().time()
     cursors = [
-        s for s in run.cursors.values() if s.position is None and s.leader >= 0 and now >= s.not_before
+        cursor
+        for cursor in run.cursors.values()
+        if cursor.position is None and cursor.leader >= 0 and now >= cursor.not_before
     ]
     if not cursors:
         return
@@ -58,20 +60,24 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
     earliest, (watermarks, latest), since = await asyncio.gather(
         lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
-        _ends(lookup, leaders, lane, reads_committed=committed),
-        _since(lookup, leaders, start, lane),
+        _list_end_offsets(lookup, leaders, lane, reads_committed=committed),
+        _list_start_time_offsets(lookup, leaders, start, lane),
     )
-    empty = [of for of, offset in since.items() if offset == _NONE and earliest.get(of) != latest.get(of)]
-    untimed = await _without_times(lookup, {of: leaders[of] for of in empty})
+    empty = [
+        partition
+        for partition, offset in since.items()
+        if offset == _NO_OFFSET and earliest.get(partition) != latest.get(partition)
+    ]
+    untimed = await _find_untimed_partitions(lookup, {partition: leaders[partition] for partition in empty})
     if generation != run.generation:
         return
     if untimed:
         run.note(
             f"{named(untimed)}: the records have no timestamps, so they cannot be found by time. "
-            f"{_BEGIN_ELSEWHERE}."
+            f"{_USE_OFFSET_HINT}."
         )
     for cursor in cursors:
-        _put(run, cursor, (earliest, watermarks, latest, since), start)
+        _initialize_cursor(run, cursor, (earliest, watermarks, latest, since), start)
     run.is_dirty = True
 
 
@@ -87,10 +93,10 @@ async def put_in_range(run: TailContext, lookup: Lookup) -> None:
     for cursor in cursors:
         first, end = earliest.get(cursor.partition), latest.get(cursor.partition)
         if isinstance(first, int) and isinstance(end, int) and cursor.position is not None:
-            _put_in_range(run, cursor, first, end)
+            _clamp_position(run, cursor, first, end)
 
 
-def _put_in_range(run: TailContext, cursor: PartitionCursor, first: int, end: int) -> None:
+def _clamp_position(context: TailContext, cursor: PartitionCursor, first: int, end: int) -> None:
     """Clamp a partition's position to its log, and report the deleted or truncated records."""
     assert cursor.position is not None
     before = cursor.position
@@ -98,22 +104,22 @@ def _put_in_range(run: TailContext, cursor: PartitionCursor, first: int, end: in
     cursor.works()
     if before < first:
         skipped = first - before if cursor.stop is None else max(0, min(first, cursor.stop) - before)
-        run.lost += skipped
+        context.lost += skipped
         cursor.position = first
-        run.note(
+        context.note(
             f"Partition {cursor.partition}: {skipped:,} offsets starting at {before:,} were deleted before "
             "they could be read."
         )
     elif before > end:
         cursor.position, cursor.last_epoch = end, -1
-        run.note(
+        context.note(
             f"Partition {cursor.partition} was truncated to offset {end:,}, which removed records that were "
             "already read."
         )
-    run.is_dirty = True
+    context.is_dirty = True
 
 
-async def _ends(
+async def _list_end_offsets(
     lookup: Lookup, leaders: Mapping[int, int], lane: Lane, *, reads_committed: bool
 ) -> tuple[PartitionEnds, PartitionEnds]:
     """Return the high watermarks and the readable end offsets.
@@ -124,35 +130,41 @@ async def _ends(
     watermarks = await lookup.offsets(leaders, OffsetSpec.LATEST, lane=lane)
     if not reads_committed:
         return watermarks, watermarks
-    responsive = {one: leader for one, leader in leaders.items() if isinstance(watermarks.get(one), int)}
+    responsive = {
+        partition: leader
+        for partition, leader in leaders.items()
+        if isinstance(watermarks.get(partition), int)
+    }
     return watermarks, await lookup.offsets(responsive, OffsetSpec.LATEST, reads_committed=True, lane=lane)
 
 
-async def _since(lookup: Lookup, leaders: Mapping[int, int], start: Start, lane: Lane) -> PartitionEnds:
+async def _list_start_time_offsets(
+    lookup: Lookup, leaders: Mapping[int, int], start: Start, lane: Lane
+) -> PartitionEnds:
     """Return the offsets for the start time, or an empty mapping if the tail does not start at a time."""
     return await lookup.offsets(leaders, start.at_ms, lane=lane) if isinstance(start, Since) else {}
 
 
-async def _without_times(lookup: Lookup, leaders: Mapping[int, int]) -> list[int]:
+async def _find_untimed_partitions(lookup: Lookup, leaders: Mapping[int, int]) -> list[int]:
     """Return the partitions in which no record has a timestamp, by looking up timestamp 0."""
-    told = await lookup.offsets(leaders, 0) if leaders else {}
-    return sorted(partition for partition, offset in told.items() if offset == _NONE)
+    offsets = await lookup.offsets(leaders, 0) if leaders else {}
+    return sorted(partition for partition, offset in offsets.items() if offset == _NO_OFFSET)
 
 
-def _put(
-    run: TailContext,
+def _initialize_cursor(
+    context: TailContext,
     cursor: PartitionCursor,
-    told: tuple[PartitionEnds, PartitionEnds, PartitionEnds, PartitionEnds],
+    results: tuple[PartitionEnds, PartitionEnds, PartitionEnds, PartitionEnds],
     start: Start,
 ) -> None:
     """Set a cursor's start, end and stop from the listed offsets, or record why the lookup failed."""
-    values = [one.get(cursor.partition) for one in told]
+    values = [result.get(cursor.partition) for result in results]
     error = next((value for value in values if isinstance(value, AdapterError)), None)
     if isinstance(error, AuthorizationError | WrongCluster):
-        run.fail(error)
+        context.fail(error)
         return
     if isinstance(error, RequestError) and error.code == ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT:
-        run.fail(NoTimes(run.spec.topic))
+        context.fail(NoTimes(context.spec.topic))
         return
     earliest, watermark, latest, since = (value if isinstance(value, int) else None for value in values)
     if error is not None or earliest is None or watermark is None or latest is None:
@@ -160,19 +172,21 @@ def _put(
         cursor.failed(
             asyncio.get_running_loop().time(),
             str(error or "the broker did not return its offsets"),
-            pause_s=_RETRY_S,
+            pause_s=_RETRY_BACKOFF_S,
         )
         return
     cursor.works()
     cursor.log_start, cursor.end = earliest, latest
     cursor.high_watermark = cursor.first_end = max(watermark, latest)
-    wanted = earliest if cursor.is_added else _first(start, cursor.partition, earliest, latest, since)
-    cursor.start = cursor.position = min(max(wanted, earliest), max(latest, earliest))
+    requested = (
+        earliest if cursor.is_added else _requested_offset(start, cursor.partition, earliest, latest, since)
+    )
+    cursor.start = cursor.position = min(max(requested, earliest), max(latest, earliest))
     cursor.reaches_back = isinstance(start, Back) and earliest < cursor.start < latest
-    cursor.stop = None if run.spec.follows else max(latest, cursor.start)
+    cursor.stop = None if context.spec.follows else max(latest, cursor.start)
 
 
-def _first(start: Start, partition: int, earliest: int, latest: int, since: int | None) -> int:
+def _requested_offset(start: Start, partition: int, earliest: int, latest: int, since: int | None) -> int:
     """Return the offset that the start option selects in a partition, before it is clamped to the log."""
     match start:
         case Latest():

@@ -19,10 +19,10 @@ from ktui.adapters.records.tail_start import Back
 
 MOST: Final = 1_000
 """The maximum number of records to count back. Larger counts use offsets, because counting reads each record twice."""
-_MOST_PARTITIONS: Final = 100
-_PROBED: Final = 3
+_MAX_PARTITIONS: Final = 100
+_PROBED_PARTITIONS: Final = 3
 """The number of partitions whose last offset is probed. A last offset without a record shows that there are gaps."""
-_AT_ONCE: Final = 4
+_CONCURRENCY: Final = 4
 
 
 async def count_back(run: TailContext, pool: BrokerPool) -> None:
@@ -32,7 +32,7 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
     for cursor in cursors:
         cursor.reaches_back = False
     cursors = [cursor for cursor in cursors if run.filter.takes_partition(cursor.partition)]
-    if not isinstance(start, Back) or not 0 < start.count <= MOST or not 0 < len(cursors) <= _MOST_PARTITIONS:
+    if not isinstance(start, Back) or not 0 < start.count <= MOST or not 0 < len(cursors) <= _MAX_PARTITIONS:
         return
     reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
 
@@ -46,22 +46,22 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
             return None  # The partition's reader will hit the same error and report it.
         return records[0].offset if records else None
 
-    probed = [cursor for cursor in cursors if cursor.end][:_PROBED]
+    probed = [cursor for cursor in cursors if cursor.end][:_PROBED_PARTITIONS]
     newest = await asyncio.gather(*(first(cursor, 1, (cursor.end or 0) - 1) for cursor in probed))
     if None not in newest:
         return
-    for some in _in_turn(cursors):
-        found = await asyncio.gather(*(first(cursor, start.count, cursor.log_start or 0) for cursor in some))
+    for group in _split_into_groups(cursors):
+        found = await asyncio.gather(*(first(cursor, start.count, cursor.log_start or 0) for cursor in group))
         if run.generation != generation:
             return
-        for cursor, offset in zip(some, found, strict=True):
+        for cursor, offset in zip(group, found, strict=True):
             if offset is not None and cursor.position is not None:
                 cursor.start = cursor.position = min(offset, cursor.position)
 
 
-def _in_turn(cursors: Sequence[PartitionCursor]) -> list[Sequence[PartitionCursor]]:
+def _split_into_groups(cursors: Sequence[PartitionCursor]) -> list[Sequence[PartitionCursor]]:
     """Split cursors into groups that are read concurrently."""
-    return [cursors[at : at + _AT_ONCE] for at in range(0, len(cursors), _AT_ONCE)]
+    return [cursors[start : start + _CONCURRENCY] for start in range(0, len(cursors), _CONCURRENCY)]
 
 
 __getattr__ = old_names_of(__name__)

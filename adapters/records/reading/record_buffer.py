@@ -12,10 +12,10 @@ from ktui.adapters.records.lazy_records import Joined, LazyRecords, MixedRecords
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import Window
 
-_CHUNK: Final = 256
-_CHUNKS_LEAST: Final = 32
+_CHUNK_RECORDS: Final = 256
+_MIN_CHUNKS: Final = 32
 """The minimum number of chunks in a full buffer, so that each eviction drops only a small part."""
-_HANDED_BYTES: Final = 4 << 20
+_MAX_QUEUED_BYTES: Final = 4 << 20
 
 
 class Receiver(Protocol):
@@ -48,8 +48,8 @@ class Keeper:
     """A memory-bounded buffer of the newest matched records. Batches of records are materialized on access."""
 
     def __init__(self, kept_bytes: int, longest_value: int | None) -> None:
-        self._most = kept_bytes
-        self._longest = longest_value
+        self._max_bytes = kept_bytes
+        self._max_value_bytes = longest_value
         self._chunks: deque[tuple[int, Sequence[Record], int]] = deque()
         """The closed chunks, as tuples of first sequence number, records and size in bytes."""
         self._open: list[Sequence[Record]] = []
@@ -58,29 +58,29 @@ class Keeper:
         """
         self._open_count = self._open_bytes = 0
         self._bytes = 0
-        self._next = 0
+        self._next_number = 0
         self.dropped = 0
         self.unsure = 0
 
     @property
     def shown(self) -> int:
         """Return the number of records in the buffer."""
-        first = self._chunks[0][0] if self._chunks else self._next - self._open_count
-        return self._next - first
+        first = self._chunks[0][0] if self._chunks else self._next_number - self._open_count
+        return self._next_number - first
 
     async def take(self, records: Sequence[Record]) -> None:
         """Append records, truncating long values and evicting the oldest chunks if the buffer is full."""
         if isinstance(records, LazyRecords | MixedRecords):
-            kept, longest = records.size()
-            is_short = self._longest is None or longest <= self._longest
-            if is_short and kept * _CHUNKS_LEAST <= self._most:
-                self._make_room(kept)
+            size, longest = records.size()
+            is_short = self._max_value_bytes is None or longest <= self._max_value_bytes
+            if is_short and size * _MIN_CHUNKS <= self._max_bytes:
+                self._close_chunk_if_full(size)
                 self._seal()
                 self._open.append(records)
-                self._count(len(records), kept)
+                self._account_and_evict(len(records), size)
                 return
         for record in records:
-            self._add(self._cut(record))
+            self._add(self._truncate_value(record))
 
     def window(self) -> Window:
         """Return an immutable snapshot of the buffered records."""
@@ -89,8 +89,8 @@ class Keeper:
         if self._open_count:
             self._seal()
             chunks.append(Joined(self._open))
-            firsts.append(self._next - self._open_count)
-        return Window(tuple(chunks), tuple(firsts), self._bytes + self._open_bytes, self._next)
+            firsts.append(self._next_number - self._open_count)
+        return Window(tuple(chunks), tuple(firsts), self._bytes + self._open_bytes, self._next_number)
 
     def restart(self, wanted: Filter | None) -> int:
         """Keep only the records that match `wanted`, or none if it is None, and return how many were tested."""
@@ -110,18 +110,18 @@ class Keeper:
     def _add(self, record: Record) -> None:
         """Append a single record to the open chunk."""
         size = record.kept_bytes()
-        self._make_room(size)
+        self._close_chunk_if_full(size)
         last = self._open[-1] if self._open else None
         if isinstance(last, list):
             last.append(record)
         else:
             self._open.append([record])
-        self._count(1, size)
+        self._account_and_evict(1, size)
 
-    def _make_room(self, size: int) -> None:
+    def _close_chunk_if_full(self, size: int) -> None:
         """Close the open chunk if it is full or has no room for `size` more bytes."""
         if self._open_count and (
-            self._open_count >= _CHUNK or (self._open_bytes + size) * _CHUNKS_LEAST > self._most
+            self._open_count >= _CHUNK_RECORDS or (self._open_bytes + size) * _MIN_CHUNKS > self._max_bytes
         ):
             self._close_chunk()
 
@@ -130,12 +130,12 @@ class Keeper:
         if self._open and isinstance(self._open[-1], list):
             self._open[-1] = tuple(self._open[-1])
 
-    def _count(self, records: int, size: int) -> None:
+    def _account_and_evict(self, records: int, size: int) -> None:
         """Count newly added records, and evict the oldest chunks while the buffer is over its limit."""
         self._open_count += records
         self._open_bytes += size
-        self._next += records
-        while self._chunks and self._bytes + self._open_bytes > self._most:
+        self._next_number += records
+        while self._chunks and self._bytes + self._open_bytes > self._max_bytes:
             _, chunk, freed = self._chunks.popleft()
             self._bytes -= freed
             self.dropped += len(chunk)
@@ -144,16 +144,16 @@ class Keeper:
         """Move the open chunk to the closed chunks and start a new chunk."""
         self._seal()
         whole = self._open[0] if len(self._open) == 1 else Joined(self._open)
-        self._chunks.append((self._next - self._open_count, whole, self._open_bytes))
+        self._chunks.append((self._next_number - self._open_count, whole, self._open_bytes))
         self._bytes += self._open_bytes
         self._open, self._open_count, self._open_bytes = [], 0, 0
 
-    def _cut(self, record: Record) -> Record:
+    def _truncate_value(self, record: Record) -> Record:
         """Return the record with its value truncated to the maximum length."""
         value = record.value
-        if self._longest is None or value is None or len(value) <= self._longest:
+        if self._max_value_bytes is None or value is None or len(value) <= self._max_value_bytes:
             return record
-        return record._replace(value=value[: self._longest], cut=len(value) - self._longest)
+        return record._replace(value=value[: self._max_value_bytes], cut=len(value) - self._max_value_bytes)
 
 
 class Handover:
@@ -170,11 +170,11 @@ class Handover:
 
     async def take(self, records: Sequence[Record]) -> None:
         """Enqueue records, waiting first if the queue is full."""
-        while self._bytes > _HANDED_BYTES and not self._is_closed:
+        while self._bytes > _MAX_QUEUED_BYTES and not self._is_closed:
             self._changed.clear()
             await self._changed.wait()
         self._waiting.append(records)
-        self._bytes += _size_of(records)
+        self._bytes += _memory_size(records)
         self._changed.set()
 
     def close(self) -> None:
@@ -186,7 +186,7 @@ class Handover:
         while True:
             while self._waiting:
                 records = self._waiting.popleft()
-                self._bytes -= _size_of(records)
+                self._bytes -= _memory_size(records)
                 self._changed.set()
                 yield records
                 self.shown += len(records)
@@ -204,10 +204,10 @@ class Handover:
         return 0
 
 
-def _size_of(records: Sequence[Record]) -> int:
+def _memory_size(records: Sequence[Record]) -> int:
     """Return the estimated memory that the records use, in bytes."""
     return (
         records.size().kept
         if isinstance(records, LazyRecords | MixedRecords)
-        else sum(one.kept_bytes() for one in records)
+        else sum(record.kept_bytes() for record in records)
     )

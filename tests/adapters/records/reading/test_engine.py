@@ -36,12 +36,12 @@ def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> Topic
 
 def test_a_topic_that_was_made_again_is_read_when_the_tail_begins_again() -> None:
     tail = engine()
-    tail._take(topic(b"A", partitions=2, epoch=5))
-    tail._take(topic(b"B"))
+    tail._apply_metadata(topic(b"A", partitions=2, epoch=5))
+    tail._apply_metadata(topic(b"B"))
     assert tail.state.stopped is StopReason.DELETED
     tail.state.restart_places()
     tail.begin_again(UNASKED, UNASKED)
-    tail._take(topic(b"B"))
+    tail._apply_metadata(topic(b"B"))
     assert tail.state.stopped is None
     assert [(cursor.partition, cursor.leader_epoch) for cursor in tail.state.cursors.values()] == [(0, 0)]
 
@@ -49,20 +49,20 @@ def test_a_topic_that_was_made_again_is_read_when_the_tail_begins_again() -> Non
 def test_a_lower_leader_epoch_is_believed_when_the_higher_one_is_refused_again_and_again() -> None:
     """Before Kafka 2.8 nothing else tells a topic that was made again."""
     tail = engine()
-    tail._take(topic(None, epoch=5))
+    tail._apply_metadata(topic(None, epoch=5))
     cursor = tail.state.cursors[0]
-    tail._take(topic(None))
+    tail._apply_metadata(topic(None))
     assert cursor.leader_epoch == 5
     for _ in range(5):
         cursor.failed(0.0, "UNKNOWN_LEADER_EPOCH", pause_s=0.1)
-    tail._take(topic(None))
+    tail._apply_metadata(topic(None))
     assert cursor.leader_epoch == 0
 
 
 def test_a_tail_with_an_end_ends_where_the_log_was_cut_before_it(monkeypatch: pytest.MonkeyPatch) -> None:
     """By an election of a leader that was not in sync."""
     tail, times = engine(), iter((0.0, 14.0, 16.0, 16.1))
-    monkeypatch.setattr(engine_module, "_now", lambda: next(times))
+    monkeypatch.setattr(engine_module, "_loop_time", lambda: next(times))
     tail.state.spec = TailSpec("t", follows=False)
     cursor = PartitionCursor(0, leader=1, start=0, position=90, stop=100, end=90, high_watermark=90)
     tail.state.cursors[0] = cursor
@@ -87,7 +87,7 @@ async def test_the_last_records_are_those_next_to_the_end(
     for _ in range(1_000):
         log.append([(None, b"v")])
         log.append_gap(1)
-    monkeypatch.setattr(around, "_BYTES", records_per_response * len(log.batches[0].data))
+    monkeypatch.setattr(around, "_FETCH_BYTES", records_per_response * len(log.batches[0].data))
     reader = PartitionReader(cluster.client, cluster.topic("t"), read_committed=True)
     found = await around.NearbyRecords(reader, 0).last(range(2_000), 300)
     assert [record.offset for record in found] == list(range(2_000 - 2 * count, 2_000, 2))

@@ -56,8 +56,8 @@ DATA = batch([Made(n, 1, b"k", b"v", []) for n in range(3)], last=5)
 
 async def test_the_position_is_after_the_batch() -> None:
     run, cursor, reader = of_one()
-    assert reader._claimed() == [cursor]
-    (job,) = reader._taken(answer(DATA, high_watermark=12, last_stable=9), [cursor])
+    assert reader._claim_partitions() == [cursor]
+    (job,) = reader._process_response(answer(DATA, high_watermark=12, last_stable=9), [cursor])
     assert (cursor.position, cursor.end, cursor.pending_from, cursor.behind, cursor.held_back) == (
         6,
         9,
@@ -65,7 +65,7 @@ async def test_the_position_is_after_the_batch() -> None:
         3,
         3,
     )
-    await reader._work_through([job], run.generation)
+    await reader._scan_or_fail([job], run.generation)
     assert (run.seen, len(run.order), cursor.pending_from) == (3, 3, None)
 
 
@@ -75,8 +75,8 @@ async def test_records_without_a_time_are_told_where_one_is_wanted(magic: int) -
     data = batch(untimed) if magic else legacy(untimed, magic=0)
     run, cursor, reader = of_one()
     run.spec = TailSpec("t", EARLIEST, Filter((Within(since=5),)))
-    reader._claimed()
-    await reader._work_through(reader._taken(answer(data), [cursor]), run.generation)
+    reader._claim_partitions()
+    await reader._scan_or_fail(reader._process_response(answer(data), [cursor]), run.generation)
     assert (run.seen, len(run.order), run.view().notes) == (1, 0, (NO_TIME,))
 
 
@@ -91,9 +91,9 @@ async def test_an_expression_that_would_never_end_ends_the_tail(
     long = b"a" * 60
     run, cursor, reader = of_one()
     run.spec = TailSpec("t", EARLIEST, parse_filter(text, 0))
-    reader._claimed()
+    reader._claim_partitions()
     data = batch([Made(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
-    await reader._work_through(reader._taken(answer(data), [cursor]), run.generation)
+    await reader._scan_or_fail(reader._process_response(answer(data), [cursor]), run.generation)
     assert run.stopped is StopReason.FAILED
     assert "is too slow on a text of" in str(run.sentence)
 
@@ -106,10 +106,10 @@ async def test_what_takes_long_in_some_values_is_found_all_the_same(monkeypatch:
     monkeypatch.setattr(TakesTooLong, "settle", lambda slow: (settled.append(len(slow.text)), settle(slow)))
     run, cursor, reader = of_one()
     run.spec = TailSpec("t", EARLIEST, parse_filter("value~a+b+!", 0))
-    reader._claimed()
+    reader._claim_partitions()
     values = [b"a" * 7_000 + end * n for n in range(1, 4) for end in (b"b!", b"c!")]
     data = batch([Made(n, 1, b"k", value, []) for n, value in enumerate(values)])
-    await reader._work_through(reader._taken(answer(data), [cursor]), run.generation)
+    await reader._scan_or_fail(reader._process_response(answer(data), [cursor]), run.generation)
     assert (run.stopped, run.seen, len(run.order)) == (None, 6, 3)
     assert 3 <= len(settled) <= 6
 
@@ -152,7 +152,7 @@ async def test_an_answer_that_is_not_wanted_any_more_is_not_waited_for() -> None
 
     _, cursor, reader = of_one()
     reader._link = Silent()
-    fetching = asyncio.create_task(reader._fetched([cursor]))
+    fetching = asyncio.create_task(reader._fetch([cursor]))
     await asyncio.wait_for(asked.wait(), PATIENCE_S)
     for _ in range(3):
         reader.abandon()
@@ -164,20 +164,20 @@ async def test_an_answer_that_is_not_wanted_any_more_is_not_waited_for() -> None
 
 async def test_what_was_handed_on_is_left_to_the_other() -> None:
     _, cursor, reader = of_one()
-    reader._claimed()
+    reader._claim_partitions()
     cursor.leader = 2
-    reader._hand_on()
+    reader._release_partitions()
     assert cursor.holder is None
-    assert reader._taken(answer(DATA), [cursor]) == []
+    assert reader._process_response(answer(DATA), [cursor]) == []
     assert cursor.position == 0
 
 
 async def test_a_generation_that_is_over_gives_nothing() -> None:
     run, cursor, reader = of_one()
-    reader._claimed()
-    jobs = reader._taken(answer(DATA), [cursor])
+    reader._claim_partitions()
+    jobs = reader._process_response(answer(DATA), [cursor])
     run.restart_places()
-    await reader._work_through(jobs, run.generation - 1)
+    await reader._scan_or_fail(jobs, run.generation - 1)
     assert (run.seen, cursor.position) == (0, None)
 
 
@@ -187,7 +187,7 @@ async def test_a_broker_that_does_not_answer() -> None:
     assert cursor.trouble == "h:1: connect: connection refused"
     assert (cursor.needs_leader, cursor.holder, cursor.failures) == (True, None, 1)
     assert run.stopped is None
-    assert reader._claimed() == []
+    assert reader._claim_partitions() == []
 
 
 @pytest.mark.parametrize(
@@ -200,8 +200,8 @@ async def test_a_broker_that_does_not_answer() -> None:
 )
 async def test_refusals_of_a_partition(code: ErrorCode, is_out_of_range: bool) -> None:
     run, cursor, reader = of_one()
-    reader._claimed()
-    assert reader._taken(answer(error=code), [cursor]) == []
+    reader._claim_partitions()
+    assert reader._process_response(answer(error=code), [cursor]) == []
     assert (cursor.is_out_of_range, cursor.needs_leader) == (is_out_of_range, not is_out_of_range)
     assert cursor.trouble is not None
     assert run.wake.is_set()
@@ -209,8 +209,8 @@ async def test_refusals_of_a_partition(code: ErrorCode, is_out_of_range: bool) -
 
 async def test_a_missing_right_ends_it() -> None:
     run, cursor, reader = of_one()
-    reader._claimed()
-    reader._taken(answer(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), [cursor])
+    reader._claim_partitions()
+    reader._process_response(answer(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), [cursor])
     assert (run.stopped, run.sentence) == (StopReason.FAILED, "needs Read on topic t")
     assert isinstance(run.error, AuthorizationError)
 
@@ -218,45 +218,45 @@ async def test_a_missing_right_ends_it() -> None:
 async def test_a_log_that_was_cut_back() -> None:
     run, cursor, reader = of_one()
     cursor.position, cursor.last_epoch = 120, 4
-    reader._claimed()
-    assert reader._taken(answer(diverged_at=100), [cursor]) == []
+    reader._claim_partitions()
+    assert reader._process_response(answer(diverged_at=100), [cursor]) == []
     assert (cursor.position, cursor.last_epoch) == (100, -1)
     assert "truncated to offset 100" in run.view().notes[0]
 
 
 async def test_a_follower_that_is_nearer() -> None:
     _, cursor, reader = of_one()
-    reader._claimed()
-    assert reader._taken(answer(preferred=3), [cursor]) == []
-    reader._hand_on()
+    reader._claim_partitions()
+    assert reader._process_response(answer(preferred=3), [cursor]) == []
+    reader._release_partitions()
     assert (cursor.preferred, cursor.holder) == (3, None)
-    assert reader._claimed() == []
-    near = BrokerReader(reader._run, 3, DeadLink())
-    assert near._claimed() == [cursor]
-    near._taken(answer(error=ErrorCode.OFFSET_OUT_OF_RANGE), [cursor])
+    assert reader._claim_partitions() == []
+    near = BrokerReader(reader._context, 3, DeadLink())
+    assert near._claim_partitions() == [cursor]
+    near._process_response(answer(error=ErrorCode.OFFSET_OUT_OF_RANGE), [cursor])
     assert (cursor.preferred, cursor.is_out_of_range) == (None, False)
 
 
 async def test_a_batch_that_does_not_fit_is_asked_for_with_more() -> None:
     run, cursor, reader = of_one()
-    reader._claimed()
-    assert reader._taken(answer(DATA[:-1]), [cursor]) == []
+    reader._claim_partitions()
+    assert reader._process_response(answer(DATA[:-1]), [cursor]) == []
     assert cursor.max_bytes == 2 * run.budget.partition_bytes
-    (ask,) = reader._asks([cursor])
+    (ask,) = reader._partition_fetches([cursor])
     assert (ask.max_bytes, ask.epoch) == (cursor.max_bytes, 4)
 
 
 async def test_a_partition_alone_gets_a_whole_fetch_and_many_no_less_than_their_share() -> None:
     run, cursor, reader = of_one()
-    reader._portion = run.budget.fetch_bytes
-    (alone,) = reader._asks([cursor])
+    reader._fetch_bytes = run.budget.fetch_bytes
+    (alone,) = reader._partition_fetches([cursor])
     assert alone.max_bytes == run.budget.fetch_bytes
-    assert {ask.max_bytes for ask in reader._asks([cursor] * 9)} == {run.budget.partition_bytes}
+    assert {ask.max_bytes for ask in reader._partition_fetches([cursor] * 9)} == {run.budget.partition_bytes}
 
 
 async def test_malformed_records_are_trouble_of_the_partition() -> None:
     _, cursor, reader = of_one()
-    reader._claimed()
-    assert reader._taken(answer(b"\xff" * 80), [cursor]) == []
+    reader._claim_partitions()
+    assert reader._process_response(answer(b"\xff" * 80), [cursor]) == []
     assert cursor.trouble is not None
     assert cursor.position == 0
