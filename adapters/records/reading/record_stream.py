@@ -1,4 +1,4 @@
-"""Decodes what a `PartitionReader` fetches into records, a bounded amount at a time."""
+"""Decoding of the batches that a `PartitionReader` fetches into records, a bounded amount at a time."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record
 
 END_OF_LOG: Final = 1 << 62
-"""The end of a range that reaches as far as the partition does."""
+"""The stop offset for a range that extends to the end of the partition."""
 DECODED_BYTES: Final = 8 << 20
 
 
@@ -26,14 +26,16 @@ class Everything:
         return EVERYTHING
 
     def looks(self, records: int) -> int:
+        """Return 0, because this filter samples no keys."""
         return 0
 
     def hear(self, partition: int, key: bytes | None) -> None:
+        """Ignore a sampled key."""
         return
 
 
 class RecordStream:
-    """The records in an offset range of one partition, in order.
+    """A stream of the records in an offset range of one partition, in order.
 
     Between reads it holds one compressed response and nothing decoded, so many streams can be open at once.
     """
@@ -47,12 +49,14 @@ class RecordStream:
         fetch_bytes: int,
         decoded_bytes: int = DECODED_BYTES,
     ) -> None:
-        """`fetch_bytes` limits a response, and `decoded_bytes` the memory of the records that one read returns."""
+        """Create a stream. `fetch_bytes` limits each response, and `decoded_bytes` limits the memory of one
+        read's records.
+        """
         self.position = offsets.start
         """The next offset to read."""
         self.stop = offsets.stop
         self.damage: dict[int, str] = {}
-        """Why a batch could not be decoded and was skipped, by its first offset."""
+        """The error of each batch that could not be decoded and was skipped, keyed by its first offset."""
         self._reader = reader
         self._partition = partition
         self._fetch_bytes = fetch_bytes
@@ -62,14 +66,14 @@ class RecordStream:
 
     @property
     def is_done(self) -> bool:
-        """Whether it has reached the end of the range, the end of the log, or an open transaction."""
+        """Return whether the stream has reached the end of the range, the end of the log, or an open transaction."""
         fetched = self._fetched
         is_drained = fetched is not None and not self._pending and self.position >= fetched.readable_end
         return is_drained or self.position >= self.stop
 
     @property
     def is_held_back(self) -> bool:
-        """Whether an open transaction has ended it before the end of the range."""
+        """Return whether an open transaction stopped the stream before the end of the range."""
         fetched = self._fetched
         return self.is_done and self.position < self.stop and fetched is not None and fetched.is_held_back
 
@@ -85,7 +89,7 @@ class RecordStream:
             self._pending = deque(self._fetched.visible)
         records: list[Record] = []
         room = self._decoded_bytes
-        # Stopping at half of the room avoids cutting most batches, which would have to be decompressed twice.
+        # Stopping at half of the budget avoids splitting most batches, which would be decompressed twice.
         while self._pending and 2 * room > self._decoded_bytes:
             for record in self._decode(self._fetched.data, self._pending[0]):
                 records.append(record)
@@ -114,6 +118,7 @@ class RecordStream:
         return []
 
     async def _fetch(self) -> RecordSet:
+        """Fetch batches at the current position. Raises NoResponseError if the broker returns none before the end."""
         fetched = await self._reader.fetch(self._partition, self.position, self._fetch_bytes)
         if fetched.next_offset <= self.position < fetched.readable_end:
             where = f"{self._reader.topic.name}-{self._partition}"
@@ -121,6 +126,7 @@ class RecordStream:
         return fetched
 
     def _decode(self, data: bytes, batch: RecordBatch) -> Iterator[Record]:
+        """Yield the records of a batch that are in range, recording the error if the batch is corrupt."""
         job = ScanJob(self._reader.topic.name, self._partition, data, [batch], self.position, self.stop, None)
         for step in scan(job, Everything()):
             if step.damage is not None:
@@ -128,4 +134,5 @@ class RecordStream:
             yield from step.matched
 
     def _advance(self, offset: int) -> None:
+        """Move the position forward to `offset`, but not past the stop offset."""
         self.position = min(self.stop, max(self.position, offset))

@@ -1,4 +1,4 @@
-"""What the parts of one running tail share: its spec, its partitions, its counts, and what is known of keys."""
+"""The state shared by the parts of a running tail: its spec, partitions, counters and partitioner evidence."""
 
 from __future__ import annotations
 
@@ -36,41 +36,44 @@ _MOST_NOTES: Final = 20
 
 
 class TailContext:
-    """Used on the feed's loop only. Implements `Wish`."""
+    """The mutable state of one running tail, shared by its coordinator, readers and delivery task.
+
+    It is used only on the feed's event loop, and implements `ScanFilter`.
+    """
 
     def __init__(self, spec: TailSpec, receiver: Receiver) -> None:
         self.spec = spec
         self.receiver = receiver
         self.order = TimeOrder()
         self.found = asyncio.Event()
-        """Something for whoever hands records on: there are more, or a partition was read further."""
+        """Wakes the delivery task when there are new matches or a partition has advanced."""
         self._is_giving = False
         self.patience_s = SILENT_S
-        """How long records wait for a partition that gives none."""
+        """The time that records wait for a silent partition."""
         self.budget = Budget(spec.bytes_per_s)
         self.topic_id: bytes | None = None
         self.cursors: dict[int, PartitionCursor] = {}
         self.learner: Learner | None = None
         self.why_distrusted: str | None = None
-        """Why no evidence is sought any more; None: it is."""
+        """The reason why partition prediction was abandoned, or None."""
         self.confirms_absence = False
-        """Whether to read all partitions when the key is not in the one that its hash points to."""
+        """True if all partitions are read when the key is not found in its predicted partition."""
         self.evidence = Evidence()
         self.state = TailState.STARTING
         self.stopped: StopReason | None = None
         self.sentence: str | None = None
         self.error: AdapterError | None = None
-        """What made it fail."""
+        """The error that failed the tail."""
         self.generation = 0
-        """Goes up when what is under way is not wanted any more."""
+        """Incremented to invalidate in-flight work."""
         self.filter_revision = 0
         self.wake = asyncio.Event()
-        """Something for the coordinator to look at."""
+        """Wakes the coordinator."""
         self.is_dirty = True
-        """Whether a new view would differ."""
+        """True if the state has changed since the last snapshot."""
         self.seen = self.matched = self.lost = self.bytes = self.damaged = 0
         self.has_undecoded = False
-        """Whether the filter met a key or value that it could not decode."""
+        """True if the filter met a key or value that it could not decode."""
         self._seen_ever = 0
         self._weighed_bytes = self._weighed_offsets = 0
         self._byte_meter, self._record_meter = PaceMeter(), PaceMeter()
@@ -82,12 +85,12 @@ class TailContext:
 
     @property
     def is_trusting(self) -> bool:
-        """Whether partitions are left out on the strength of the evidence."""
+        """Return whether only the predicted partition of the search key is being read."""
         return self.evidence.partition is not None
 
     @property
     def is_guess_unconfirmed(self) -> bool:
-        """Whether the skipped partitions will be read unless the guessed one turns out to have a match."""
+        """Return whether the skipped partitions will still be read unless the predicted partition has a match."""
         if not (self.confirms_absence and self.is_trusting) or self.matched or len(self.order):
             return False
         skipped = (cursor for cursor in self.cursors.values() if not cursor.is_read)
@@ -95,7 +98,9 @@ class TailContext:
         return not self.spec.follows or any(not cursor.is_read_through for cursor in skipped)
 
     def widen_after_miss(self) -> None:
-        """Read all partitions if the guessed one has no match: samples can miss a producer or an expansion."""
+        """Read all partitions if the predicted partition has no match, since samples can miss a producer or an
+        expansion.
+        """
         if self.is_guess_unconfirmed and all(
             one.is_caught_up for one in self.cursors.values() if one.is_read
         ):
@@ -103,10 +108,11 @@ class TailContext:
             self.choose()
 
     def looks(self, records: int) -> int:
+        """Return how many keys of a batch to sample, which is 0 unless a partition is predicted."""
         return self.learner.looks(records) if self.learner is not None and self.is_trusting else 0
 
     def hear(self, partition: int, key: bytes | None) -> None:
-        """A key that contradicts the evidence ends the trust in it."""
+        """Pass a sampled key to the learner, and drop the predicted partition if the key contradicts it."""
         if self.learner is None:
             return
         self.learner.hear(partition, key)
@@ -116,7 +122,7 @@ class TailContext:
         self.is_dirty = True
 
     def judge(self) -> None:
-        """What the evidence says of the key that is wanted now."""
+        """Recompute which partition, if any, is predicted to hold the key that the filter searches for."""
         self.is_dirty = True
         key = self.filter.exact_key
         if key is None or self.filter.partitions is not None:
@@ -132,18 +138,18 @@ class TailContext:
         self.evidence = found
 
     def distrust(self, why: str) -> None:
-        """All partitions are read from here on, whatever samples say."""
+        """Stop predicting the key's partition, so that all partitions are read regardless of the samples."""
         self.why_distrusted, self.learner = why, None
         self.judge()
 
     def restart_counts(self, looked_through: int) -> None:
-        """Another filter or start is in force: what is kept was looked through, and counts begin with that."""
+        """Reset the counters after a change of filter or start. `looked_through` is the number of records refiltered."""
         self.seen, self.matched = looked_through, self.receiver.shown
         self.filter_revision += 1
         self.is_dirty = True
 
     def restart_places(self) -> None:
-        """Every partition is to be placed anew; what is under way is not wanted any more."""
+        """Discard in-flight work and clear every partition's position, so that start offsets are looked up again."""
         self.generation += 1
         self.order.look_through(None)
         self.stopped = self.sentence = self.error = None
@@ -157,12 +163,12 @@ class TailContext:
 
     @property
     def offsets_read(self) -> int:
-        """Since it started, of the partitions that are read."""
+        """Return the number of offsets read from the selected partitions since the start."""
         cursors = (cursor for cursor in self.cursors.values() if cursor.is_read)
         return sum((cursor.position or 0) - (cursor.start or 0) for cursor in cursors)
 
     def reread(self) -> None:
-        """From where it started, for another filter."""
+        """Discard in-flight work and move every partition back to its start offset, for a new filter."""
         self.generation += 1
         self.order.look_through(None)
         for cursor in self.cursors.values():
@@ -170,13 +176,13 @@ class TailContext:
         self.wake.set()
 
     def forget_topic(self) -> None:
-        """It may be another one of that name by now."""
+        """Discard the topic ID, cursors and samples, because the topic may have been recreated."""
         self.topic_id = self.learner = self.why_distrusted = None
         self.cursors.clear()
         self.judge()
 
     def reader(self, pool: BrokerPool, *, read_committed: bool) -> PartitionReader:
-        """Return a reader for optional reads beside the tail. It starts from the leaders that the tail knows."""
+        """Return a reader for auxiliary reads, initialized with the leaders that the tail knows."""
         partitions = tuple(
             Partition(index, cursor.leader, cursor.leader_epoch, (), (), (), -1)
             for index, cursor in sorted(self.cursors.items())
@@ -187,7 +193,7 @@ class TailContext:
         )
 
     def choose(self) -> None:
-        """Which partitions are read now."""
+        """Mark the partitions to read, according to the filter and the predicted partition."""
         only = self.evidence.partition
         for cursor in self.cursors.values():
             cursor.is_read = self.filter.takes_partition(cursor.partition) and only in (
@@ -196,45 +202,46 @@ class TailContext:
             )
 
     def note(self, sentence: str) -> None:
-        """Something that happened to the reading; the same sentence twice in a row is told once."""
+        """Add a note for the user, unless it repeats the previous note."""
         if not self._notes or self._notes[-1] != sentence:
             self._notes = [*self._notes[1 - _MOST_NOTES :], sentence]
             self.is_dirty = True
 
     def note_once(self, sentence: str) -> None:
-        """What many records would say."""
+        """Add a note for the user, unless it is already in the list."""
         if sentence not in self._notes:
             self.note(sentence)
 
     def look_for_older(self) -> None:
-        """A partition was read further: records that waited for what it may bring may be handed on."""
+        """Wake the delivery task if records are waiting, because a partition has advanced."""
         if len(self.order):
             self.found.set()
 
     def count_seen(self, records: int) -> None:
+        """Add to the number of records scanned."""
         self.seen += records
         self._seen_ever += records
         self.is_dirty = True
 
     def count_bytes(self, count: int) -> None:
-        """An answer of this many bytes came."""
+        """Count the bytes of a response and deduct them from the bandwidth budget."""
         self.bytes += count
         self.budget.spend(count)
         self.is_dirty = True
 
     def weigh(self, batches: Sequence[RecordBatch]) -> None:
-        """Neighbours that were fetched tell how many bytes an offset is."""
+        """Update the estimate of bytes per offset from consecutive fetched batches."""
         if batches:
             self._weighed_bytes += batches[-1].end - batches[0].start
             self._weighed_offsets += batches[-1].last_offset + 1 - batches[0].base_offset
 
     @property
     def is_handing_on(self) -> bool:
-        """Whether records that were found are still on their way to the receiver."""
+        """Return whether matched records have yet to reach the receiver."""
         return self._is_giving or bool(len(self.order))
 
     async def give(self, records: Sequence[Record]) -> None:
-        """Matched records, as far as there is room below the maximum; ends the tail when that is reached."""
+        """Pass matched records to the receiver up to the record limit, and end the tail when the limit is reached."""
         most = self.spec.max_records
         if most is not None:
             records = records[: max(0, most - self.matched)]
@@ -253,7 +260,7 @@ class TailContext:
             )
 
     def finish(self, reason: StopReason, sentence: str) -> None:
-        """It ends; the first reason counts."""
+        """Stop the tail with a reason and a message, unless it has already stopped."""
         if self.stopped is None:
             self.stopped, self.sentence = reason, sentence
             self.generation += 1
@@ -261,12 +268,13 @@ class TailContext:
             self.wake.set()
 
     def fail(self, error: AdapterError) -> None:
-        """It cannot go on."""
+        """Stop the tail because of an error."""
         if self.stopped is None:
             self.error = error
         self.finish(StopReason.FAILED, str(error))
 
     def counts(self) -> Counts:
+        """Return the current record and byte counts and rates."""
         now = time.monotonic()
         cursors = self.cursors.values()
         return Counts(
@@ -284,16 +292,17 @@ class TailContext:
         )
 
     def mark(self) -> bool:
-        """Note the pace; whether it is different from what a view would have shown before."""
+        """Sample the byte and record counters, and return whether the displayed rates need refreshing."""
         now = time.monotonic()
         before = self._byte_meter.per_s(self.bytes, now), self._record_meter.per_s(self._seen_ever, now)
         is_noted = self._byte_meter.mark(self.bytes, now)
-        if self._seen_ever:  # The time for logins and samples would make a short search look long.
+        # Exclude the time for authentication and sampling, which would make a short search look slow.
+        if self._seen_ever:
             self._record_meter.mark(self._seen_ever, now)
         return is_noted and any(before)
 
     def view(self) -> TailSnapshot:
-        """Everything as it is now."""
+        """Return an immutable snapshot of the tail's current state."""
         now = asyncio.get_running_loop().time()
         counts = self.counts()
         return TailSnapshot(
@@ -312,6 +321,9 @@ class TailContext:
         )
 
     def _is_read_through(self) -> bool:
+        """Return whether the search is conclusive: all initial records were scanned and no match can have been
+        missed.
+        """
         is_first_under_way = len(self.order) > 0 and not self.matched
         read = [cursor for cursor in self.cursors.values() if cursor.is_read]
         if self.is_trusting and not self.matched:
@@ -321,6 +333,7 @@ class TailContext:
         return all(cursor.is_read_through for cursor in read)
 
     def _progress(self, records_per_s: float) -> TailProgress:
+        """Estimate the progress, total size and remaining time across the selected partitions."""
         done = total = 0
         for cursor in self.cursors.values():
             end = cursor.stop if cursor.stop is not None else cursor.end

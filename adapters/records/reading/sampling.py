@@ -1,4 +1,4 @@
-"""Some records from the head and the tail of every partition, by which the partitioner is learned."""
+"""Sampling of keys from the head and tail of every partition, to infer the partitioner."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.frozen import frozen
 
 _BYTES: Final = 4_096
-"""Asked for of each end of a partition; a batch that is larger comes whole (KIP-74)."""
+"""The fetch size for each end of a partition. A larger batch is returned whole (KIP-74)."""
 _BACK: Final = 50
-"""Offsets before the end at which the tail's sample begins."""
+"""The number of offsets before the end at which a tail sample starts."""
 _MOST_OF_ONE: Final = 50
 _MOST_OF_ALL: Final = 6_000
 _LEAST_OF_ONE: Final = 3
 _AT_ONCE: Final = 4
 _CHEAP: Final = 0.01
-"""The part of the topic's bytes that samples may cost; beyond it they end early where evidence is strong."""
+"""The fraction of the topic's bytes after which sampling ends early if the evidence is strong."""
 _STRONG: Final = 100
-"""Keys that make it so."""
+"""The number of distinct keys that counts as strong evidence."""
 
 
 @frozen
 class _End:
-    """One end of a partition."""
+    """An offset at the head or tail of a partition from which keys are sampled."""
 
     partition: int
     offset: int
@@ -39,7 +39,10 @@ class _End:
 
 
 class Sampling:
-    """One round. A broker that does not answer costs its own partitions, and a note."""
+    """A single pass that samples keys from all partitions for the partitioner learner.
+
+    If a broker does not respond, only its partitions are skipped, with a note.
+    """
 
     def __init__(self, run: TailContext, pool: BrokerPool, learner: Learner) -> None:
         self._run = run
@@ -51,7 +54,9 @@ class Sampling:
         self._each = max(_LEAST_OF_ONE, min(_MOST_OF_ONE, _MOST_OF_ALL // max(1, 2 * len(run.cursors))))
 
     async def take(self) -> None:
-        """Let the learner hear the keys."""
+        """Fetch samples and pass their keys to the learner, stopping early if throttled or if more is not worth
+        the cost.
+        """
         ends = list(self._ends())
         for start in range(0, len(ends), _AT_ONCE):
             await asyncio.gather(*map(self._take, ends[start : start + _AT_ONCE]))
@@ -59,9 +64,9 @@ class Sampling:
                 return
 
     def _ends(self) -> Iterator[_End]:
-        """Heads from the first partition on and tails from the last one, in turn.
+        """Yield heads from the first partition onwards, alternating with tails from the last partition backwards.
 
-        Of a topic that was expanded the first partitions are the old ones, where old records still lie.
+        In a topic that was expanded, the first partitions are the original ones and still hold the old records.
         """
         cursors = [cursor for _, cursor in sorted(self._run.cursors.items()) if cursor.leader >= 0]
         for first, last in zip(cursors, reversed(cursors), strict=True):
@@ -71,7 +76,7 @@ class Sampling:
                 yield _End(last.partition, last.end - _BACK, is_tail=True)
 
     def _is_dear(self) -> bool:
-        """Whether the samples cost more than their part of what the whole topic is likely to hold."""
+        """Return whether the samples exceed the allowed fraction of the topic's estimated size."""
         if not self._records:
             return False
         cursors = self._run.cursors.values()
@@ -79,6 +84,7 @@ class Sampling:
         return self._bytes > _CHEAP * offsets * self._bytes / self._records
 
     async def _take(self, end: _End) -> None:
+        """Fetch one sample and pass its keys to the learner, or add a note if the fetch fails."""
         run = self._run
         try:
             fetched = await self._reader.fetch(end.partition, end.offset, _BYTES)
@@ -90,6 +96,7 @@ class Sampling:
             run.note(f"Cannot sample partition {end.partition}: {error}.")
 
     def _hear(self, end: _End, data: bytes, batches: Sequence[RecordBatch]) -> None:
+        """Pass a limited number of keys from the fetched batches to the learner."""
         self._run.weigh(batches)
         left = self._each
         for batch in reversed(batches) if end.is_tail else batches:
@@ -101,6 +108,7 @@ class Sampling:
                     self._learner.hear(end.partition, key)
 
     def _keys(self, data: bytes, batch: RecordBatch, most: int) -> list[bytes | None]:
+        """Return the first keys of a batch, and flag the learner if they use a schema."""
         if batch.magic < 2:
             return [raw.key for chunk in chunks_of(data, batch) for raw in chunk][:most]
         body = body_of(data, batch) if batch.codec else None

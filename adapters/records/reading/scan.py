@@ -1,7 +1,8 @@
-"""The records of one partition's answer that are wanted: headers first, then a search in bytes, then the reader.
+"""Filtering of the fetched batches of one partition: first by batch header, then by byte search, then record by
+record.
 
-The checksum of a batch is checked before any of its records is given out. Batches in which a search finds nothing
-are passed over unchecked, as is what lies before the start: checking would cost more than the search.
+A batch's checksum is verified before any of its records is returned. Batches that the byte search rules out, or
+that precede the start offset, are skipped unverified, because verifying would cost more than the search.
 """
 
 from __future__ import annotations
@@ -32,55 +33,59 @@ from ktui.adapters.records.record import TimestampType
 from ktui.adapters.typed.json_fields import NotYet
 
 _SMALL: Final = 2_000
-"""Mean bytes of a record above which the reader, which jumps over values, is quicker for keys than a search."""
+"""The mean record size above which parsing, which skips over values, finds keys faster than a byte search."""
 
 
 class ScanFilter(Protocol):
-    """What is wanted now; looked at before each batch, so that a change is in force at once."""
+    """The source of the current filter for a scan, and the receiver of its sampled keys.
+
+    The filter is read before each batch, so a change takes effect immediately.
+    """
 
     @property
     def filter(self) -> Filter: ...
 
     def looks(self, records: int) -> int:
-        """How many keys of a batch are to be told to `hear`."""
+        """Return how many keys to sample from a batch of `records` records."""
 
-    def hear(self, partition: int, key: bytes | None) -> None: ...
+    def hear(self, partition: int, key: bytes | None) -> None:
+        """Receive a sampled key and the partition it was found in."""
 
 
 class ScanStep(NamedTuple):
-    """What a step of the scan gave."""
+    """The result of one scan step: the number of records seen, and the matching records."""
 
     seen: int
     matched: LazyRecords | tuple[()] = ()
     damage: str | None = None
-    """A batch that cannot be read, in one sentence; its records are neither seen nor matched."""
+    """The error message for an unreadable batch, whose records count as neither seen nor matched."""
     missing: NotYet | None = None
-    """What the next step needs; whoever takes the steps waits for it."""
+    """A dependency that the caller must wait for before the next step."""
 
 
 @dataclass(slots=True)
 class ScanJob:
-    """Batches of one partition that were answered together."""
+    """The batches of one partition from one fetch response, and the offset range to scan."""
 
     topic: str
     partition: int
     data: bytes
     batches: Sequence[RecordBatch]
     first: int
-    """Records below this offset were not asked for: an answer begins with a whole batch."""
+    """The first offset to include. A response starts with a whole batch, which may begin earlier."""
     stop: int | None
-    """Records at and above this offset are not wanted; None: all are."""
+    """The first offset to exclude, or None for no limit."""
     aborted: Aborted | None
-    """None: aborted transactions are not hidden."""
+    """The aborted transactions to hide, or None to show their records."""
     _searches: dict[tuple[bytes, ...], _Search] = field(default_factory=dict, init=False)
 
     def is_whole(self, batch: RecordBatch) -> bool:
-        """Whether all of its records are wanted as far as offsets go, and their number is known."""
+        """Return whether a batch lies entirely within the offset range and has a known record count."""
         inside = batch.base_offset >= self.first and (self.stop is None or batch.last_offset < self.stop)
         return inside and batch.records != LEGACY
 
     def has_nothing_for(self, wanted: Filter) -> bool:
-        """Whether one search in all of them says that no record matches, as in most answers when few do."""
+        """Return whether a single byte search over all batches proves that no record matches."""
         if not wanted.ways or not (self.is_whole(self.batches[0]) and self.is_whole(self.batches[-1])):
             return False
         if any(batch.magic < 2 or batch.attributes & NOT_PLAIN for batch in self.batches):
@@ -93,6 +98,7 @@ class ScanJob:
         )
 
     def _searched_for(self, needles: tuple[bytes, ...]) -> _Search:
+        """Return the cached byte search for these needles, creating it on first use."""
         search = self._searches.get(needles)
         if search is None:
             search = self._searches[needles] = _Search(self.data, self.batches, needles)
@@ -100,7 +106,7 @@ class ScanJob:
 
 
 def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
-    """Step by step, each at most some thousand records, in the order of the offsets."""
+    """Filter the batches of a job in offset order, yielding steps of at most a few thousand records."""
     if job.has_nothing_for(wish.filter):
         yield from _passed_over(job, wish)
         return
@@ -117,7 +123,7 @@ def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
 
 
 def _passed_over(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
-    """An answer that has nothing that is wanted; some of its keys may be worth a look."""
+    """Count the records of a job that has no matches, still sampling some of its keys."""
     seen = 0
     for batch in job.batches:
         try:
@@ -131,10 +137,12 @@ def _passed_over(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
 
 
 def _damage(job: ScanJob, error: AdapterError) -> ScanStep:
+    """Build the scan step that reports an unreadable batch."""
     return ScanStep(0, damage=f"partition {job.partition}: {error}")
 
 
 def _batch(job: ScanJob, batch: RecordBatch, wish: ScanFilter) -> Iterator[ScanStep]:
+    """Yield the scan steps of one batch, skipping it if its timestamps or a byte search rule out a match."""
     wanted, is_whole, body = wish.filter, job.is_whole(batch), None
     looks = wish.looks(batch.records) if is_whole else 0
     if is_whole and not looks and _is_out_of_range(batch, wanted):
@@ -165,7 +173,10 @@ def _batch(job: ScanJob, batch: RecordBatch, wish: ScanFilter) -> Iterator[ScanS
 
 
 def _matching(wish: ScanFilter, raws: Sequence[Raw]) -> Generator[ScanStep, None, Sequence[Raw]]:
-    """Yields while something is missing; what was looked at before is not looked at again, unless by another filter."""
+    """Return the raw records that match, yielding a step whenever the filter has to wait.
+
+    After a wait it resumes where it stopped, unless the filter has changed.
+    """
     wanted: Filter | None = None
     matching: list[Raw] = []
     looked_at = 0
@@ -186,11 +197,15 @@ def _matching(wish: ScanFilter, raws: Sequence[Raw]) -> Generator[ScanStep, None
 
 
 def _is_inside(job: ScanJob, raw: Raw) -> bool:
+    """Return whether a record is within the job's offset range."""
     return raw.offset >= job.first and (job.stop is None or raw.offset < job.stop)
 
 
 def _is_out_of_range(batch: RecordBatch, wanted: Filter) -> bool:
-    """Whether its header says that it is too old, or, where one time holds for all records, too young."""
+    """Return whether the batch header shows that all its records are outside the filter's time range.
+
+    The upper bound applies only with log append time, where all records share one timestamp.
+    """
     at = batch.max_timestamp
     if at < 0:
         return False
@@ -200,7 +215,7 @@ def _is_out_of_range(batch: RecordBatch, wanted: Filter) -> bool:
 
 
 def _may_match(job: ScanJob, batch: RecordBatch, wanted: Filter, body: bytes | None) -> bool:
-    """False when bytes that every match contains are not there."""
+    """Return False if a batch lacks bytes that every matching record contains, and True otherwise."""
     if not wanted.ways or _may_read_otherwise(job.data, batch, body, wanted):
         return True
     if _is_read_sooner(wanted, _size(batch, body), batch.records):
@@ -213,25 +228,29 @@ def _may_match(job: ScanJob, batch: RecordBatch, wanted: Filter, body: bytes | N
 
 
 def _may_read_otherwise(data: bytes, batch: RecordBatch, body: bytes | None, wanted: Filter) -> bool:
-    """Whether a schema may make other texts of its bytes than those that are searched for."""
+    """Return whether the filter must decode this batch with a schema, which makes a byte search unreliable."""
     if wanted.reads_values and has_values_by_schema(data, batch, body):
         return True
     return wanted.reads_keys and has_keys_by_schema(data, batch, body)
 
 
 def _is_read_sooner(wanted: Filter, size: int, records: int) -> bool:
+    """Return whether parsing is faster than a byte search, which is the case for key-only filters on large records."""
     return size > records * _SMALL and all(
         isinstance(leaf, OF_KEYS) for one in wanted.conditions for leaf in leaves_of(one)
     )
 
 
 def _size(batch: RecordBatch, body: bytes | None) -> int:
-    """Bytes of a batch as far as they are known."""
+    """Return the decompressed size of a batch if it is known, and otherwise its stored size."""
     return len(body) if body is not None else batch.end - batch.start
 
 
 class _Search:
-    """One for many batches that are not compressed: behind the last hit and before the next one there is none."""
+    """A byte search shared by consecutive uncompressed batches.
+
+    It remembers the next and last occurrence of each needle, so batches without an occurrence need no search.
+    """
 
     def __init__(self, data: bytes, batches: Sequence[RecordBatch], needles: tuple[bytes, ...]) -> None:
         start, end = batches[0].start, batches[-1].end
@@ -241,6 +260,7 @@ class _Search:
         self.is_in_none = any(last < 0 for last in self._last.values())
 
     def may_be_in(self, batch: RecordBatch) -> bool:
+        """Return whether every needle occurs in the batch. Call it for batches in order."""
         start = batch.start + HEADER_BYTES
         for needle, last in self._last.items():
             if last < start:

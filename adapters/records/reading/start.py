@@ -1,4 +1,4 @@
-"""Starting a tail on a cluster: for a screen in another thread, or for a command that takes every record."""
+"""The entry points that start a tail: for a screen in another thread, or for a command that consumes every record."""
 
 from __future__ import annotations
 
@@ -37,11 +37,11 @@ if TYPE_CHECKING:
     from ktui.adapters.records.decoding.schemas import SchemaRegistry
 
 _MOST_REREAD: Final = 200_000
-"""Offsets that are read once more for another filter: some seconds of a polite tail."""
+"""The maximum number of offsets to reread for a new filter. This takes a few seconds on a rate-limited tail."""
 
 
 class TailedCluster(Protocol):
-    """What a tail is read from."""
+    """The connection settings and broker pool that a tail reads from."""
 
     @property
     def target(self) -> ConnectionConfig: ...
@@ -51,7 +51,7 @@ class TailedCluster(Protocol):
 
 
 async def start_tail(cluster: TailedCluster, spec: TailSpec, on_view: OnView | None = None) -> LiveTail:
-    """Begin on the running loop; the tail goes on by itself until it ends, is stopped, or the loop ends."""
+    """Start a tail on the running event loop. It runs until it ends, is stopped, or the loop closes."""
     tail = LiveTail(cluster, spec, on_view)
     tail.begin()
     return tail
@@ -59,7 +59,10 @@ async def start_tail(cluster: TailedCluster, spec: TailSpec, on_view: OnView | N
 
 @asynccontextmanager
 async def handed_over(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Engine, Handover]]:
-    """A tail whose records are taken one by one, each once; reading waits while nobody takes them."""
+    """Run a tail for the duration of the context, and yield its engine and a queue of its records.
+
+    Each record is delivered once, and reading pauses while the queue is full.
+    """
     spec = with_rack(spec, cluster.target)
     pool, receiver = cluster.pool.sibling(), Handover()
     run = TailContext(spec, receiver)
@@ -70,7 +73,7 @@ async def handed_over(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[t
     try:
         yield engine, receiver
     finally:
-        receiver.close()  # What was found is counted, and waits for nobody.
+        receiver.close()  # Unblock delivery, so that the remaining matches are counted.
         task.cancel()
         await asyncio.wait([task])
         await pool.close()
@@ -79,13 +82,13 @@ async def handed_over(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[t
 
 
 class LiveTail:
-    """A `RunningTail`: methods may be called from any thread."""
+    """A `RunningTail` that reads one topic into a buffer. Its methods may be called from any thread."""
 
     def __init__(self, cluster: TailedCluster, spec: TailSpec, on_view: OnView | None) -> None:
         self.spec = spec
-        """What was asked for last."""
+        """The most recently requested spec."""
         self._taken = spec
-        """What was looked at last on the loop."""
+        """The spec that was last applied on the event loop."""
         spec = with_rack(spec, cluster.target)
         self._cluster = cluster
         self._loop = asyncio.get_running_loop()
@@ -99,29 +102,34 @@ class LiveTail:
         self._engine = Engine(self._run, self._pool, self._lookup, on_view)
         self._task: asyncio.Task[None] | None = None
         self._later: asyncio.Task[None] | None = None
-        """Waits to set the filter."""
+        """The task that waits to apply a filter."""
 
     @property
     def view(self) -> TailSnapshot:
+        """Return the most recently published snapshot of the tail."""
         return self._engine.view
 
     def begin(self) -> None:
-        """Run, or run again after an end; on the loop."""
+        """Start or restart the engine task. Call this on the event loop."""
         self._task = asyncio.create_task(self._until_end(), name=f"tail of {self._run.spec.topic}")
 
     def want(self, spec: TailSpec) -> None:
+        """Request a new spec, which is applied asynchronously on the event loop."""
         self.spec = spec
         self._call(lambda: self._take(spec))
 
     def around(
         self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
     ) -> Future[tuple[Record, ...]]:
+        """Return a future for the unfiltered records before and after an offset."""
         return look_around(self._loop, self._cluster, self._run, (partition, offset), (before, after))
 
     def stop(self) -> None:
+        """Request that the tail stop, without waiting for it."""
         self._call(self._stop)
 
     async def _until_end(self) -> None:
+        """Run the engine until it ends, then close its connection pool."""
         pool = self._pool
         try:
             await self._engine.run()
@@ -129,6 +137,7 @@ class LiveTail:
             await pool.close()
 
     def _take(self, spec: TailSpec) -> None:
+        """Apply the changes in a new spec: bandwidth limit, partition selection, filter and start."""
         before, self._taken = self._taken, spec
         run = self._run
         if spec.bytes_per_s != before.bytes_per_s:
@@ -143,6 +152,7 @@ class LiveTail:
             self._start_at(spec.start)
 
     def _want(self, wanted: Filter) -> None:
+        """Apply a filter now, or schedule it if it has to wait for a schema or a slow match."""
         self._wanted = wanted
         try:
             self._set_filter(wanted)
@@ -150,6 +160,7 @@ class LiveTail:
             self._later = asyncio.create_task(self._want_later(wanted, missing))
 
     async def _want_later(self, wanted: Filter, missing: NotYet) -> None:
+        """Wait for a filter's dependency, then apply the filter unless a newer filter has replaced it."""
         try:
             await missing.over()
         except TakesTooLong as error:
@@ -162,6 +173,11 @@ class LiveTail:
         self._engine.tell_after_end()
 
     def _set_filter(self, wanted: Filter) -> None:
+        """Switch to a new filter.
+
+        If the old filter excluded records and few offsets were read, they are read again. Otherwise the
+        buffered records are refiltered.
+        """
         run = self._run
         has_left_out = run.seen > run.receiver.shown + len(run.order) and not wanted.narrows(run.filter)
         is_reread = has_left_out and run.stopped is None and 0 < run.offsets_read <= _MOST_REREAD
@@ -186,6 +202,7 @@ class LiveTail:
         run.wake.set()
 
     def _start_at(self, start: Start) -> None:
+        """Discard the buffered records and read from a new start, restarting the engine if it has ended."""
         run = self._run
         if run.stopped is not None and self._task is not None and not self._task.done():
             self._task.add_done_callback(lambda _: self._start_at(start))
@@ -202,6 +219,7 @@ class LiveTail:
             self.begin()
 
     def _read_all(self, wanted: bool) -> None:
+        """Choose between reading all partitions and reading only the search key's predicted partition."""
         run = self._run
         run.spec = replace(run.spec, reads_all_partitions=wanted)
         if not wanted and run.learner is not None and not run.learner.samples:
@@ -215,6 +233,7 @@ class LiveTail:
             self._task.cancel()
 
     def _call(self, change: Callable[[], None]) -> None:
+        """Schedule a change on the event loop from any thread, and publish its result even if the tail has ended."""
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(change)
             self._loop.call_soon_threadsafe(self._engine.tell_after_end)
@@ -227,7 +246,10 @@ def look_around(
     at: tuple[int, int],
     span: tuple[int, int],
 ) -> Future[tuple[Record, ...]]:
-    """`RunningTail.around`, from any thread. `at`: partition and offset; `span`: this many before and after."""
+    """Return a future for the records around an offset. This may be called from any thread.
+
+    `at` is the partition and offset, and `span` is the number of records before and after.
+    """
 
     async def look() -> tuple[Record, ...]:
         client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
@@ -245,14 +267,14 @@ def look_around(
 
 
 def with_rack(spec: TailSpec, target: ConnectionConfig) -> TailSpec:
-    """Our rack is what the client's properties say, unless the spec says it."""
+    """Return the spec with its rack taken from the client properties, unless it already has a rack."""
     if spec.rack is not None:
         return spec
     return replace(spec, rack=read_rack(target.command_config) if target.command_config else target.rack)
 
 
 def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
-    """None: no schemas are known."""
+    """Create the schema cache for a connection, or return None if it has no registry or schema files."""
     if not (target.schema_registry or target.schema_files):
         return None
     from ktui.adapters.records.decoding.schemas import schemas_of
@@ -262,7 +284,10 @@ def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
 
 
 def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filter], Filter]:
-    """What makes filters look at keys and values by their schemas, and tell of those that cannot be read."""
+    """Return a function that makes a filter decode keys and values with their schemas.
+
+    Data that cannot be decoded is reported in the tail's notes.
+    """
     topic = run.spec.topic
 
     def told(sentence: str) -> None:
@@ -286,5 +311,6 @@ def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filt
 
 
 def lookup_of(pool: BrokerPool, cluster: TailedCluster, topic: str) -> Lookup:
+    """Create a metadata and offset lookup for a topic with the cluster's timeout and expected cluster ID."""
     target = cluster.target
     return Lookup(pool, topic, timeout_s=target.timeout_s, expect_cluster_id=target.expect_cluster_id)

@@ -1,4 +1,6 @@
-"""Matched records of several partitions in the order of their time, as far as nothing older can still come."""
+"""Merging of matched records from several partitions into timestamp order, releasing them once nothing older
+can arrive.
+"""
 
 from __future__ import annotations
 
@@ -14,35 +16,36 @@ from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords, Origin, Size
 
 _STRETCH: Final = 2_000
-"""Records of a partition that are merged in one step: the thread that paints does not wait long for it."""
+"""The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
 MOST_HELD: Final = 16 << 20
-"""Bytes of memory for records that wait, all partitions together."""
+"""The memory limit for waiting records, across all partitions."""
 _ALL: Final = 1 << 63
-"""Younger than any timestamp."""
+"""A value later than any timestamp."""
 
 
 @dataclass(slots=True)
 class _Stretch:
-    """Neighbours on one partition."""
+    """A run of consecutive matched records from one partition."""
 
     origins: list[Origin] = field(default_factory=list)
     raws: list[Raw] = field(default_factory=list)
     times: list[int] = field(default_factory=list)
-    """Never falling: a record that is older than one before it counts as young as that one."""
+    """Non-decreasing sort times. A record that is older than its predecessor gets the predecessor's time."""
     kept: int = 0
     longest: int = 0
 
 
 class _Waiting:
-    """What was found in one partition and not handed on yet."""
+    """The matched records of one partition that have not been delivered yet."""
 
     def __init__(self) -> None:
         self.stretches: deque[_Stretch] = deque()
         self.kept = 0
         self.read_to = -1
-        """Everything that comes counts as this old or younger."""
+        """The lower bound on the sort time of all future records."""
 
     def add(self, records: LazyRecords) -> None:
+        """Append records to the last segment, starting a new segment if it is full."""
         size = records.size()
         times = [raw.timestamp or -1 for raw in records.raws]
         if not self.stretches or len(self.stretches[-1].raws) >= _STRETCH:
@@ -57,7 +60,7 @@ class _Waiting:
         self.read_to = last.times[-1]
 
     def take(self, until: int) -> _Stretch | None:
-        """Of the first stretch what is as old as this or older; None: nothing is."""
+        """Remove and return the records of the first segment up to the time `until`, or None if there are none."""
         first = self.stretches[0]
         count = bisect_right(first.times, until)
         if not count:
@@ -74,54 +77,62 @@ class _Waiting:
 
 
 class TimeOrder:
-    """Within a partition the order stays as it is, whatever its timestamps say."""
+    """A buffer that merges the records of several partitions by timestamp.
+
+    Records of one partition stay in offset order, whatever their timestamps are.
+    """
 
     def __init__(self, most_held: int | None = None) -> None:
         self._most_held = most_held or MOST_HELD
         self._by_partition: dict[int, _Waiting] = {}
 
     def add(self, partition: int, records: LazyRecords) -> None:
-        """The next ones that were found in a partition."""
+        """Queue the next matched records of a partition."""
         self._of(partition).add(records)
 
     def passed(self, partition: int, time_ms: int) -> None:
-        """So far it has been looked through, whether anything was found or not."""
+        """Record that a partition has been scanned up to a timestamp, with or without matches."""
         waiting = self._of(partition)
         waiting.read_to = max(waiting.read_to, time_ms)
 
     def is_full(self, partition: int) -> bool:
-        """Whether it has its share of the memory, so that others shall be read before it goes on."""
+        """Return whether a partition exceeds its share of memory, so that others must be read first."""
         waiting = self._by_partition.get(partition)
         return waiting is not None and waiting.kept > self.share
 
     @property
     def has_full(self) -> bool:
+        """Return whether any partition exceeds its share of memory."""
         return any(map(self.is_full, self._by_partition))
 
     @property
     def share(self) -> int:
-        """Bytes that may wait of one partition."""
+        """Return the number of bytes that each partition may buffer."""
         return self._most_held // max(1, len(self._by_partition))
 
     def __len__(self) -> int:
         return sum(len(one.raws) for waiting in self._by_partition.values() for one in waiting.stretches)
 
     def next(self, awaited: Iterable[int]) -> MixedRecords | None:
-        """Some records that come before all that `awaited` partitions can still bring; None: there are none now."""
+        """Remove and return records that precede anything the `awaited` partitions can still produce, or None."""
         return next_of([(self, awaited)])
 
     def safe_until(self, awaited: Iterable[int]) -> int:
-        """The time up to which everything is in the first stretches."""
+        """Return the latest timestamp up to which records can be released in order from the first segments."""
         longer = (waiting for waiting in self._by_partition.values() if len(waiting.stretches) > 1)
         ends = [waiting.stretches[0].times[-1] for waiting in longer]
         return min(chain(ends, (self._of(partition).read_to for partition in awaited)), default=_ALL)
 
     def take(self, until: int) -> list[_Stretch]:
+        """Remove and return the records up to the time `until` from the first segment of each partition."""
         full = [waiting for waiting in self._by_partition.values() if waiting.stretches]
         return [some for waiting in full if (some := waiting.take(until)) is not None]
 
     def look_through(self, wanted: Filter | None) -> int:
-        """Keep what another filter takes, or nothing (None); how many were looked through. `NotYet`, as a filter."""
+        """Keep only the waiting records that match a new filter, or none if it is None.
+
+        Returns the number of records tested. Raises `NotYet` if the filter cannot run yet.
+        """
         if wanted is None:
             self._by_partition.clear()
             return 0
@@ -132,6 +143,7 @@ class TimeOrder:
         return count
 
     def _of(self, partition: int) -> _Waiting:
+        """Return the queue of a partition, creating it if needed."""
         waiting = self._by_partition.get(partition)
         if waiting is None:
             waiting = self._by_partition[partition] = _Waiting()
@@ -139,13 +151,17 @@ class TimeOrder:
 
 
 def next_of(orders: Sequence[tuple[TimeOrder, Iterable[int]]]) -> MixedRecords | None:
-    """`TimeOrder.next` for several topics, each with the partitions of it that are awaited."""
+    """Remove and merge the records that are safe to deliver across several topics, or return None.
+
+    Each topic's buffer is paired with its awaited partitions.
+    """
     until = min(order.safe_until(awaited) for order, awaited in orders)
     taken = [some for order, _ in orders for some in order.take(until)]
     return _merged(taken) if taken else None
 
 
 def _merged(taken: list[_Stretch]) -> MixedRecords:
+    """Merge segments into one sequence of records, sorted by time."""
     size = Size(sum(some.kept for some in taken), max(some.longest for some in taken))
     if len(taken) == 1:
         return MixedRecords(taken[0].origins, taken[0].raws, size)
@@ -157,6 +173,7 @@ def _merged(taken: list[_Stretch]) -> MixedRecords:
 
 
 def _filtered(old: _Waiting, wanted: Filter) -> _Waiting:
+    """Return a copy of a partition queue with only the records that match the filter."""
     anew = _Waiting()
     for some in old.stretches:
         for origin, raw in zip(some.origins, some.raws, strict=True):

@@ -1,4 +1,4 @@
-"""What conditions could not look at, told in the notes of a tail: else it would seem that nothing matches."""
+"""Decoder wrappers that report data a filter cannot inspect. Without these notes, it would seem that nothing matches."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ KEYS_AS_BYTES: Final = (
     "keys, specify the format, e.g. key:int64=5."
 )
 _MOST_UNKNOWN: Final = 20
-"""Beginnings of keys that the registry does not know, after which they are taken for numbers."""
+"""The number of unknown schema IDs in keys after which the keys are assumed to be numbers."""
 
 
 class Fields:
-    """The JSON of values as `read` gives it, read once for all conditions of a filter."""
+    """A callable that parses a value as JSON once for all conditions of a filter, and reports values it cannot parse."""
 
     def __init__(self, read: ReadJson | None, tell: Callable[[str], object]) -> None:
-        """`read`: by the schemas of a registry; None: none is known."""
+        """Create the reader. `read` decodes values with their schemas, and is None if no schemas are configured."""
         self._read = read
         self._tell = tell
         self._last: tuple[bytes | None, Headers, object] = (None, (), ABSENT)
@@ -44,6 +44,7 @@ class Fields:
         return found
 
     def _tell_of(self, value: bytes, headers: Headers) -> None:
+        """Report that a value is not JSON, or that decoding it requires a Schema Registry."""
         if not _has_schema(value, headers, _VALUE_HEADER):
             self._tell(NO_JSON)
         elif self._read is None:
@@ -51,7 +52,7 @@ class Fields:
 
 
 def keys_as_bytes(tell: Callable[[str], object]) -> Callable[[bytes | None, Headers], None]:
-    """For keys where no registry is known: none has a text, and those that would have one are told of."""
+    """Return a key reader for use without a registry. It decodes nothing, and reports keys that use a schema."""
 
     def read(key: bytes | None, headers: Headers) -> None:
         if key and _has_schema(key, headers, _KEY_HEADER):
@@ -61,12 +62,15 @@ def keys_as_bytes(tell: Callable[[str], object]) -> Callable[[bytes | None, Head
 
 
 class Keys:
-    """The texts of keys as `read` gives them. Where the registry knows none of many, they are not ids of schemas."""
+    """A callable that returns the schema-decoded text of a key, or None.
+
+    It gives up after many unknown schema IDs without a success, because the prefixes are then not schema IDs.
+    """
 
     _HEADER = _KEY_HEADER
 
     def __init__(self, read: ReadText, *, reads_all: bool = False) -> None:
-        """`reads_all`: every one has a schema, whatever its bytes are."""
+        """Wrap `read`. `reads_all` means that every key has a schema, regardless of its bytes."""
         self._read = read
         self._reads_all = reads_all
         self._unknown: set[bytes] = set()
@@ -86,10 +90,11 @@ class Keys:
 
 
 class Values(Keys):
-    """The same for values."""
+    """A callable that returns the schema-decoded text of a value, or None. It gives up like the key reader."""
 
     _HEADER = _VALUE_HEADER
 
 
 def _has_schema(data: bytes, headers: Headers, header: str) -> bool:
+    """Return whether data starts with a schema ID prefix or the record has the named schema ID header."""
     return has_schema_prefix(data) or any(name == header for name, _ in headers)
