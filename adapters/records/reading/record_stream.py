@@ -88,13 +88,13 @@ class RecordStream:
             self._fetched = await self._fetch()
             self._pending = deque(self._fetched.visible)
         records: list[Record] = []
-        room = self._decoded_bytes
+        budget = self._decoded_bytes
         # Stopping at half of the budget avoids splitting most batches, which would be decompressed twice.
-        while self._pending and 2 * room > self._decoded_bytes:
+        while self._pending and 2 * budget > self._decoded_bytes:
             for record in self._decode(self._fetched.data, self._pending[0]):
                 records.append(record)
-                room -= record.kept_bytes()
-                if room <= 0 or len(records) >= max_records:
+                budget -= record.kept_bytes()
+                if budget <= 0 or len(records) >= max_records:
                     self.position = record.offset + 1
                     return records
             self._advance(self._pending.popleft().last_offset + 1)

@@ -32,7 +32,7 @@ from ktui.adapters.records.tail_view import (
     TailState,
 )
 
-_MOST_NOTES: Final = 20
+_MAX_NOTES: Final = 20
 
 
 class TailContext:
@@ -47,7 +47,7 @@ class TailContext:
         self.order = TimeOrder()
         self.found = asyncio.Event()
         """Wakes the delivery task when there are new matches or a partition has advanced."""
-        self._is_giving = False
+        self._is_delivering = False
         self.patience_s = SILENT_S
         """The time that records wait for a silent partition."""
         self.budget = Budget(spec.bytes_per_s)
@@ -74,8 +74,8 @@ class TailContext:
         self.seen = self.matched = self.lost = self.bytes = self.damaged = 0
         self.has_undecoded = False
         """True if the filter met a key or value that it could not decode."""
-        self._seen_ever = 0
-        self._weighed_bytes = self._weighed_offsets = 0
+        self._total_seen = 0
+        self._measured_bytes = self._measured_offsets = 0
         self._byte_meter, self._record_meter = PaceMeter(), PaceMeter()
         self._notes: list[str] = []
 
@@ -102,7 +102,7 @@ class TailContext:
         expansion.
         """
         if self.is_guess_unconfirmed and all(
-            one.is_caught_up for one in self.cursors.values() if one.is_read
+            cursor.is_caught_up for cursor in self.cursors.values() if cursor.is_read
         ):
             self.distrust(f"no match in partition {self.evidence.partition}, where the key was expected")
             self.choose()
@@ -131,11 +131,11 @@ class TailContext:
         if self.learner is None:
             self.evidence = Evidence(why_all=self.why_distrusted)
             return
-        found = self.learner.evidence(key)
+        evidence = self.learner.evidence(key)
         if self.spec.reads_all_partitions:
-            why = found.why_all if found.samples else None
-            found = replace(found, partition=None, why_all=why or "all partitions were requested")
-        self.evidence = found
+            reason = evidence.why_all if evidence.samples else None
+            evidence = replace(evidence, partition=None, why_all=reason or "all partitions were requested")
+        self.evidence = evidence
 
     def distrust(self, why: str) -> None:
         """Stop predicting the key's partition, so that all partitions are read regardless of the samples."""
@@ -194,9 +194,9 @@ class TailContext:
 
     def choose(self) -> None:
         """Mark the partitions to read, according to the filter and the predicted partition."""
-        only = self.evidence.partition
+        predicted = self.evidence.partition
         for cursor in self.cursors.values():
-            cursor.is_read = self.filter.takes_partition(cursor.partition) and only in (
+            cursor.is_read = self.filter.takes_partition(cursor.partition) and predicted in (
                 None,
                 cursor.partition,
             )
@@ -204,7 +204,7 @@ class TailContext:
     def note(self, sentence: str) -> None:
         """Add a note for the user, unless it repeats the previous note."""
         if not self._notes or self._notes[-1] != sentence:
-            self._notes = [*self._notes[1 - _MOST_NOTES :], sentence]
+            self._notes = [*self._notes[1 - _MAX_NOTES :], sentence]
             self.is_dirty = True
 
     def note_once(self, sentence: str) -> None:
@@ -220,7 +220,7 @@ class TailContext:
     def count_seen(self, records: int) -> None:
         """Add to the number of records scanned."""
         self.seen += records
-        self._seen_ever += records
+        self._total_seen += records
         self.is_dirty = True
 
     def count_bytes(self, count: int) -> None:
@@ -232,30 +232,30 @@ class TailContext:
     def weigh(self, batches: Sequence[RecordBatch]) -> None:
         """Update the estimate of bytes per offset from consecutive fetched batches."""
         if batches:
-            self._weighed_bytes += batches[-1].end - batches[0].start
-            self._weighed_offsets += batches[-1].last_offset + 1 - batches[0].base_offset
+            self._measured_bytes += batches[-1].end - batches[0].start
+            self._measured_offsets += batches[-1].last_offset + 1 - batches[0].base_offset
 
     @property
     def is_handing_on(self) -> bool:
         """Return whether matched records have yet to reach the receiver."""
-        return self._is_giving or bool(len(self.order))
+        return self._is_delivering or bool(len(self.order))
 
     async def give(self, records: Sequence[Record]) -> None:
         """Pass matched records to the receiver up to the record limit, and end the tail when the limit is reached."""
-        most = self.spec.max_records
-        if most is not None:
-            records = records[: max(0, most - self.matched)]
+        limit = self.spec.max_records
+        if limit is not None:
+            records = records[: max(0, limit - self.matched)]
         self.matched += len(records)
         self.is_dirty = True
         if records:
-            self._is_giving = True
+            self._is_delivering = True
             await self.receiver.take(records)
-            self._is_giving = False
-        if most is not None and self.matched >= most:
+            self._is_delivering = False
+        if limit is not None and self.matched >= limit:
             self.finish(
                 StopReason.MAX,
-                f"Stopped after {most} matching records."
-                if most != 1
+                f"Stopped after {limit} matching records."
+                if limit != 1
                 else "Stopped after 1 matching record.",
             )
 
@@ -288,18 +288,18 @@ class TailContext:
             damaged=self.damaged,
             bytes=self.bytes,
             bytes_per_s=self._byte_meter.per_s(self.bytes, now),
-            records_per_s=self._record_meter.per_s(self._seen_ever, now),
+            records_per_s=self._record_meter.per_s(self._total_seen, now),
         )
 
     def mark(self) -> bool:
         """Sample the byte and record counters, and return whether the displayed rates need refreshing."""
         now = time.monotonic()
-        before = self._byte_meter.per_s(self.bytes, now), self._record_meter.per_s(self._seen_ever, now)
-        is_noted = self._byte_meter.mark(self.bytes, now)
+        before = self._byte_meter.per_s(self.bytes, now), self._record_meter.per_s(self._total_seen, now)
+        is_recorded = self._byte_meter.mark(self.bytes, now)
         # Exclude the time for authentication and sampling, which would make a short search look slow.
-        if self._seen_ever:
-            self._record_meter.mark(self._seen_ever, now)
-        return is_noted and any(before)
+        if self._total_seen:
+            self._record_meter.mark(self._total_seen, now)
+        return is_recorded and any(before)
 
     def view(self) -> TailSnapshot:
         """Return an immutable snapshot of the tail's current state."""
@@ -324,13 +324,13 @@ class TailContext:
         """Return whether the search is conclusive: all initial records were scanned and no match can have been
         missed.
         """
-        is_first_under_way = len(self.order) > 0 and not self.matched
-        read = [cursor for cursor in self.cursors.values() if cursor.is_read]
+        is_first_match_pending = len(self.order) > 0 and not self.matched
+        selected = [cursor for cursor in self.cursors.values() if cursor.is_read]
         if self.is_trusting and not self.matched:
             return False
-        if not read or self.lost or self.damaged or self.has_undecoded or is_first_under_way:
+        if not selected or self.lost or self.damaged or self.has_undecoded or is_first_match_pending:
             return False
-        return all(cursor.is_read_through for cursor in read)
+        return all(cursor.is_read_through for cursor in selected)
 
     def _progress(self, records_per_s: float) -> TailProgress:
         """Estimate the progress, total size and remaining time across the selected partitions."""
@@ -346,6 +346,6 @@ class TailContext:
                 done += min(cursor.position, end) - cursor.start if end > cursor.start else 0
                 total += max(0, end - cursor.start)
         size = None if total else 0
-        if self._weighed_offsets > 0:
-            size = total * self._weighed_bytes // self._weighed_offsets
+        if self._measured_offsets > 0:
+            size = total * self._measured_bytes // self._measured_offsets
         return TailProgress.at_pace(done, total, size, records_per_s, self.budget.bytes_per_s)

@@ -32,7 +32,7 @@ from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.record import TimestampType
 from ktui.adapters.typed.json_fields import NotYet
 
-_SMALL: Final = 2_000
+_LARGE_RECORD_BYTES: Final = 2_000
 """The mean record size above which parsing, which skips over values, finds keys faster than a byte search."""
 
 
@@ -77,7 +77,7 @@ class ScanJob:
     """The first offset to exclude, or None for no limit."""
     aborted: Aborted | None
     """The aborted transactions to hide, or None to show their records."""
-    _searches: dict[tuple[bytes, ...], _Search] = field(default_factory=dict, init=False)
+    _searches: dict[tuple[bytes, ...], _NeedleSearch] = field(default_factory=dict, init=False)
 
     def is_whole(self, batch: RecordBatch) -> bool:
         """Return whether a batch lies entirely within the offset range and has a known record count."""
@@ -91,24 +91,24 @@ class ScanJob:
         if any(batch.magic < 2 or batch.attributes & NOT_PLAIN for batch in self.batches):
             return False
         size = self.batches[-1].end - self.batches[0].start
-        if _is_read_sooner(wanted, size, sum(batch.records for batch in self.batches)):
+        if _is_parsing_faster(wanted, size, sum(batch.records for batch in self.batches)):
             return False
-        return all(self._searched_for(needles).is_in_none for needles in wanted.ways) and not any(
-            _may_read_otherwise(self.data, batch, None, wanted) for batch in self.batches
+        return all(self._get_search(needles).is_in_none for needles in wanted.ways) and not any(
+            _needs_schema_decoding(self.data, batch, None, wanted) for batch in self.batches
         )
 
-    def _searched_for(self, needles: tuple[bytes, ...]) -> _Search:
+    def _get_search(self, needles: tuple[bytes, ...]) -> _NeedleSearch:
         """Return the cached byte search for these needles, creating it on first use."""
         search = self._searches.get(needles)
         if search is None:
-            search = self._searches[needles] = _Search(self.data, self.batches, needles)
+            search = self._searches[needles] = _NeedleSearch(self.data, self.batches, needles)
         return search
 
 
 def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
     """Filter the batches of a job in offset order, yielding steps of at most a few thousand records."""
     if job.has_nothing_for(wish.filter):
-        yield from _passed_over(job, wish)
+        yield from _skip_job(job, wish)
         return
     for batch in job.batches:
         hidden = job.aborted.hides(batch) if job.aborted is not None else batch.is_control
@@ -117,42 +117,44 @@ def scan(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
         if job.stop is not None and batch.base_offset >= job.stop and batch.records != LEGACY:
             return
         try:
-            yield from _batch(job, batch, wish)
+            yield from _scan_batch(job, batch, wish)
         except AdapterError as error:
-            yield _damage(job, error)
+            yield _error_step(job, error)
 
 
-def _passed_over(job: ScanJob, wish: ScanFilter) -> Iterator[ScanStep]:
+def _skip_job(job: ScanJob, scan_filter: ScanFilter) -> Iterator[ScanStep]:
     """Count the records of a job that has no matches, still sampling some of its keys."""
     seen = 0
     for batch in job.batches:
         try:
-            looks = wish.looks(batch.records)
-            for key in first_keys(job.data, batch, None, looks) if looks else ():
-                wish.hear(job.partition, key)
+            sample_count = scan_filter.looks(batch.records)
+            for key in first_keys(job.data, batch, None, sample_count) if sample_count else ():
+                scan_filter.hear(job.partition, key)
             seen += batch.records
         except AdapterError as error:
-            yield _damage(job, error)
+            yield _error_step(job, error)
     yield ScanStep(seen)
 
 
-def _damage(job: ScanJob, error: AdapterError) -> ScanStep:
+def _error_step(job: ScanJob, error: AdapterError) -> ScanStep:
     """Build the scan step that reports an unreadable batch."""
     return ScanStep(0, damage=f"partition {job.partition}: {error}")
 
 
-def _batch(job: ScanJob, batch: RecordBatch, wish: ScanFilter) -> Iterator[ScanStep]:
+def _scan_batch(job: ScanJob, batch: RecordBatch, scan_filter: ScanFilter) -> Iterator[ScanStep]:
     """Yield the scan steps of one batch, skipping it if its timestamps or a byte search rule out a match."""
-    wanted, is_whole, body = wish.filter, job.is_whole(batch), None
-    looks = wish.looks(batch.records) if is_whole else 0
-    if is_whole and not looks and _is_out_of_range(batch, wanted):
+    record_filter, is_whole, body = scan_filter.filter, job.is_whole(batch), None
+    sample_count = scan_filter.looks(batch.records) if is_whole else 0
+    if is_whole and not sample_count and _is_outside_time_range(batch, record_filter):
         yield ScanStep(batch.records)
         return
-    if batch.magic > 1 and batch.codec and (looks or (is_whole and wanted.ways)):
+    if batch.magic > 1 and batch.codec and (sample_count or (is_whole and record_filter.ways)):
         body = body_of(job.data, batch)
-    for key in first_keys(job.data, batch, body, looks) if looks else ():
-        wish.hear(job.partition, key)
-    if is_whole and (_is_out_of_range(batch, wanted) or not _may_match(job, batch, wanted, body)):
+    for key in first_keys(job.data, batch, body, sample_count) if sample_count else ():
+        scan_filter.hear(job.partition, key)
+    if is_whole and (
+        _is_outside_time_range(batch, record_filter) or not _may_match(job, batch, record_filter, body)
+    ):
         yield ScanStep(batch.records)
         return
     if not is_intact(job.data, batch):
@@ -163,90 +165,93 @@ def _batch(job: ScanJob, batch: RecordBatch, wish: ScanFilter) -> Iterator[ScanS
             "mismatch)",
         )
         return
-    kind = _timestamp_type(batch)
+    timestamp_type = _timestamp_type(batch)
     for chunk in chunks_of(job.data, batch, body):
-        inside = chunk if is_whole else [raw for raw in chunk if _is_inside(job, raw)]
-        matching = yield from _matching(wish, inside)
+        inside = chunk if is_whole else [raw for raw in chunk if _is_in_offset_range(job, raw)]
+        matching = yield from _filter_records(scan_filter, inside)
         is_known = len(matching) == batch.records and (body is not None or not batch.codec)
-        most = _size(batch, body) if is_known else None
-        yield ScanStep(len(inside), LazyRecords(job.topic, job.partition, kind, matching, most))
+        max_size = _batch_size(batch, body) if is_known else None
+        yield ScanStep(len(inside), LazyRecords(job.topic, job.partition, timestamp_type, matching, max_size))
 
 
-def _matching(wish: ScanFilter, raws: Sequence[Raw]) -> Generator[ScanStep, None, Sequence[Raw]]:
+def _filter_records(scan_filter: ScanFilter, raws: Sequence[Raw]) -> Generator[ScanStep, None, Sequence[Raw]]:
     """Return the raw records that match, yielding a step whenever the filter has to wait.
 
     After a wait it resumes where it stopped, unless the filter has changed.
     """
-    wanted: Filter | None = None
+    record_filter: Filter | None = None
     matching: list[Raw] = []
-    looked_at = 0
+    tested = 0
     while True:
-        if wanted is not wish.filter:
-            wanted, matching, looked_at = wish.filter, [], 0
-            if wanted.takes_all:
+        if record_filter is not scan_filter.filter:
+            record_filter, matching, tested = scan_filter.filter, [], 0
+            if record_filter.takes_all:
                 return raws
         try:
-            for raw in raws[looked_at:] if looked_at else raws:
-                if wanted.holds(raw):
+            for raw in raws[tested:] if tested else raws:
+                if record_filter.holds(raw):
                     matching.append(raw)
-                looked_at += 1
+                tested += 1
         except NotYet as missing:
             yield ScanStep(0, missing=missing)
         else:
             return matching
 
 
-def _is_inside(job: ScanJob, raw: Raw) -> bool:
+def _is_in_offset_range(job: ScanJob, raw: Raw) -> bool:
     """Return whether a record is within the job's offset range."""
     return raw.offset >= job.first and (job.stop is None or raw.offset < job.stop)
 
 
-def _is_out_of_range(batch: RecordBatch, wanted: Filter) -> bool:
+def _is_outside_time_range(batch: RecordBatch, record_filter: Filter) -> bool:
     """Return whether the batch header shows that all its records are outside the filter's time range.
 
     The upper bound applies only with log append time, where all records share one timestamp.
     """
-    at = batch.max_timestamp
-    if at < 0:
+    timestamp = batch.max_timestamp
+    if timestamp < 0:
         return False
-    if wanted.since is not None and at < wanted.since:
+    if record_filter.since is not None and timestamp < record_filter.since:
         return True
-    return wanted.until is not None and batch.has_log_append_time and at >= wanted.until
+    return record_filter.until is not None and batch.has_log_append_time and timestamp >= record_filter.until
 
 
-def _may_match(job: ScanJob, batch: RecordBatch, wanted: Filter, body: bytes | None) -> bool:
+def _may_match(job: ScanJob, batch: RecordBatch, record_filter: Filter, body: bytes | None) -> bool:
     """Return False if a batch lacks bytes that every matching record contains, and True otherwise."""
-    if not wanted.ways or _may_read_otherwise(job.data, batch, body, wanted):
+    if not record_filter.ways or _needs_schema_decoding(job.data, batch, body, record_filter):
         return True
-    if _is_read_sooner(wanted, _size(batch, body), batch.records):
+    if _is_parsing_faster(record_filter, _batch_size(batch, body), batch.records):
         return True
     if body is not None:
         return any(
-            all(last_in(body, needle, 0, len(body)) >= 0 for needle in needles) for needles in wanted.ways
+            all(last_in(body, needle, 0, len(body)) >= 0 for needle in needles)
+            for needles in record_filter.ways
         )
-    return any(job._searched_for(needles).may_be_in(batch) for needles in wanted.ways)
+    return any(job._get_search(needles).may_be_in(batch) for needles in record_filter.ways)
 
 
-def _may_read_otherwise(data: bytes, batch: RecordBatch, body: bytes | None, wanted: Filter) -> bool:
+def _needs_schema_decoding(
+    data: bytes, batch: RecordBatch, body: bytes | None, record_filter: Filter
+) -> bool:
     """Return whether the filter must decode this batch with a schema, which makes a byte search unreliable."""
-    if wanted.reads_values and has_values_by_schema(data, batch, body):
+    if record_filter.reads_values and has_values_by_schema(data, batch, body):
         return True
-    return wanted.reads_keys and has_keys_by_schema(data, batch, body)
+    return record_filter.reads_keys and has_keys_by_schema(data, batch, body)
 
 
-def _is_read_sooner(wanted: Filter, size: int, records: int) -> bool:
+def _is_parsing_faster(record_filter: Filter, size: int, records: int) -> bool:
     """Return whether parsing is faster than a byte search, which is the case for key-only filters on large records."""
-    return size > records * _SMALL and all(
-        isinstance(leaf, OF_KEYS) for one in wanted.conditions for leaf in leaves_of(one)
+    return size > records * _LARGE_RECORD_BYTES and all(
+        isinstance(leaf, OF_KEYS) for condition in record_filter.conditions for leaf in leaves_of(condition)
     )
 
 
-def _size(batch: RecordBatch, body: bytes | None) -> int:
+def _batch_size(batch: RecordBatch, body: bytes | None) -> int:
     """Return the decompressed size of a batch if it is known, and otherwise its stored size."""
     return len(body) if body is not None else batch.end - batch.start
 
 
-class _Search:
+class _NeedleSearch:
     """A byte search shared by consecutive uncompressed batches.
 
     It remembers the next and last occurrence of each needle, so batches without an occurrence need no search.
@@ -265,10 +270,10 @@ class _Search:
         for needle, last in self._last.items():
             if last < start:
                 return False
-            at = self._next[needle]
-            if at < start:
-                at = self._next[needle] = self._data.find(needle, start, last + len(needle))
-            if at + len(needle) > batch.end:
+            index = self._next[needle]
+            if index < start:
+                index = self._next[needle] = self._data.find(needle, start, last + len(needle))
+            if index + len(needle) > batch.end:
                 return False
         return True
 

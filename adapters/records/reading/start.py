@@ -36,7 +36,7 @@ from ktui.adapters.typed.json_fields import NotYet
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.schemas import SchemaRegistry
 
-_MOST_REREAD: Final = 200_000
+_MAX_REREAD_OFFSETS: Final = 200_000
 """The maximum number of offsets to reread for a new filter. This takes a few seconds on a rate-limited tail."""
 
 
@@ -65,9 +65,9 @@ async def handed_over(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[t
     """
     spec = with_rack(spec, cluster.target)
     pool, receiver = cluster.pool.sibling(), Handover()
-    run = TailContext(spec, receiver)
-    run.spec = replace(spec, filter=fitting(registry_for(cluster.target), run)(spec.filter))
-    engine = Engine(run, pool, lookup_of(pool, cluster, spec.topic))
+    context = TailContext(spec, receiver)
+    context.spec = replace(spec, filter=fitting(registry_for(cluster.target), context)(spec.filter))
+    engine = Engine(context, pool, lookup_of(pool, cluster, spec.topic))
     task = asyncio.create_task(engine.run(), name=f"tail of {spec.topic}")
     task.add_done_callback(lambda _: receiver.close())
     try:
@@ -87,21 +87,21 @@ class LiveTail:
     def __init__(self, cluster: TailedCluster, spec: TailSpec, on_view: OnView | None) -> None:
         self.spec = spec
         """The most recently requested spec."""
-        self._taken = spec
+        self._applied_spec = spec
         """The spec that was last applied on the event loop."""
         spec = with_rack(spec, cluster.target)
         self._cluster = cluster
         self._loop = asyncio.get_running_loop()
         self._pool: BrokerPool = cluster.pool.sibling()
-        self._keeper = Keeper(spec.kept_bytes, spec.longest_value)
-        self._run = TailContext(spec, self._keeper)
-        self._fitted = fitting(registry_for(cluster.target), self._run)
-        self._run.spec = replace(spec, filter=self._fitted(spec.filter))
-        self._wanted = spec.filter
+        self._buffer = Keeper(spec.kept_bytes, spec.longest_value)
+        self._context = TailContext(spec, self._buffer)
+        self._with_decoders = fitting(registry_for(cluster.target), self._context)
+        self._context.spec = replace(spec, filter=self._with_decoders(spec.filter))
+        self._requested_filter = spec.filter
         self._lookup = lookup_of(self._pool, cluster, spec.topic)
-        self._engine = Engine(self._run, self._pool, self._lookup, on_view)
+        self._engine = Engine(self._context, self._pool, self._lookup, on_view)
         self._task: asyncio.Task[None] | None = None
-        self._later: asyncio.Task[None] | None = None
+        self._pending_filter_task: asyncio.Task[None] | None = None
         """The task that waits to apply a filter."""
 
     @property
@@ -111,24 +111,24 @@ class LiveTail:
 
     def begin(self) -> None:
         """Start or restart the engine task. Call this on the event loop."""
-        self._task = asyncio.create_task(self._until_end(), name=f"tail of {self._run.spec.topic}")
+        self._task = asyncio.create_task(self._run_engine(), name=f"tail of {self._context.spec.topic}")
 
     def want(self, spec: TailSpec) -> None:
         """Request a new spec, which is applied asynchronously on the event loop."""
         self.spec = spec
-        self._call(lambda: self._take(spec))
+        self._call_on_loop(lambda: self._apply_spec(spec))
 
     def around(
         self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
     ) -> Future[tuple[Record, ...]]:
         """Return a future for the unfiltered records before and after an offset."""
-        return look_around(self._loop, self._cluster, self._run, (partition, offset), (before, after))
+        return look_around(self._loop, self._cluster, self._context, (partition, offset), (before, after))
 
     def stop(self) -> None:
         """Request that the tail stop, without waiting for it."""
-        self._call(self._stop)
+        self._call_on_loop(self._cancel_task)
 
-    async def _until_end(self) -> None:
+    async def _run_engine(self) -> None:
         """Run the engine until it ends, then close its connection pool."""
         pool = self._pool
         try:
@@ -136,40 +136,40 @@ class LiveTail:
         finally:
             await pool.close()
 
-    def _take(self, spec: TailSpec) -> None:
+    def _apply_spec(self, spec: TailSpec) -> None:
         """Apply the changes in a new spec: bandwidth limit, partition selection, filter and start."""
-        before, self._taken = self._taken, spec
-        run = self._run
+        before, self._applied_spec = self._applied_spec, spec
+        context = self._context
         if spec.bytes_per_s != before.bytes_per_s:
-            run.spec = replace(run.spec, bytes_per_s=spec.bytes_per_s)
-            run.budget.set(spec.bytes_per_s)
-            run.is_dirty = True
+            context.spec = replace(context.spec, bytes_per_s=spec.bytes_per_s)
+            context.budget.set(spec.bytes_per_s)
+            context.is_dirty = True
         if spec.reads_all_partitions != before.reads_all_partitions:
-            self._read_all(spec.reads_all_partitions)
+            self._set_reads_all_partitions(spec.reads_all_partitions)
         if spec.filter is not before.filter:
-            self._want(self._fitted(spec.filter))
+            self._request_filter(self._with_decoders(spec.filter))
         if spec.begun != before.begun:
-            self._start_at(spec.start)
+            self._restart_from(spec.start)
 
-    def _want(self, wanted: Filter) -> None:
+    def _request_filter(self, wanted: Filter) -> None:
         """Apply a filter now, or schedule it if it has to wait for a schema or a slow match."""
-        self._wanted = wanted
+        self._requested_filter = wanted
         try:
             self._set_filter(wanted)
         except NotYet as missing:
-            self._later = asyncio.create_task(self._want_later(wanted, missing))
+            self._pending_filter_task = asyncio.create_task(self._apply_filter_when_ready(wanted, missing))
 
-    async def _want_later(self, wanted: Filter, missing: NotYet) -> None:
+    async def _apply_filter_when_ready(self, wanted: Filter, missing: NotYet) -> None:
         """Wait for a filter's dependency, then apply the filter unless a newer filter has replaced it."""
         try:
             await missing.over()
         except TakesTooLong as error:
-            if self._run.stopped is None:
-                self._run.fail(AdapterError(str(error)))
-            self._run.note(str(error))
+            if self._context.stopped is None:
+                self._context.fail(AdapterError(str(error)))
+            self._context.note(str(error))
         else:
-            if self._wanted is wanted:
-                self._want(wanted)
+            if self._requested_filter is wanted:
+                self._request_filter(wanted)
         self._engine.tell_after_end()
 
     def _set_filter(self, wanted: Filter) -> None:
@@ -178,61 +178,65 @@ class LiveTail:
         If the old filter excluded records and few offsets were read, they are read again. Otherwise the
         buffered records are refiltered.
         """
-        run = self._run
-        has_left_out = run.seen > run.receiver.shown + len(run.order) and not wanted.narrows(run.filter)
-        is_reread = has_left_out and run.stopped is None and 0 < run.offsets_read <= _MOST_REREAD
-        waiting = run.order.look_through(None if is_reread else wanted)
-        looked_through = waiting + run.receiver.restart(None if is_reread else wanted)
+        context = self._context
+        has_excluded = context.seen > context.receiver.shown + len(context.order) and not wanted.narrows(
+            context.filter
+        )
+        is_reread = (
+            has_excluded and context.stopped is None and 0 < context.offsets_read <= _MAX_REREAD_OFFSETS
+        )
+        waiting = context.order.look_through(None if is_reread else wanted)
+        refiltered = waiting + context.receiver.restart(None if is_reread else wanted)
         if is_reread:
-            run.reread()
+            context.reread()
             self._engine.abandon_all()
-        elif has_left_out:
-            run.note(
+        elif has_excluded:
+            context.note(
                 "Records excluded by the previous filter were not searched. Use :from to read them again."
             )
-        run.spec = replace(run.spec, filter=wanted)
-        run.restart_counts(looked_through)
-        if wanted.looks_at_values and (unsure := run.receiver.unsure):
-            run.note(
+        context.spec = replace(context.spec, filter=wanted)
+        context.restart_counts(refiltered)
+        if wanted.looks_at_values and (unsure := context.receiver.unsure):
+            context.note(
                 f"Long values are truncated in memory, so {unsure:,} could not be searched in full. Use :from "
                 "to read them again."
             )
-        run.judge()
-        run.choose()
-        run.wake.set()
+        context.judge()
+        context.choose()
+        context.wake.set()
 
-    def _start_at(self, start: Start) -> None:
+    def _restart_from(self, start: Start) -> None:
         """Discard the buffered records and read from a new start, restarting the engine if it has ended."""
-        run = self._run
-        if run.stopped is not None and self._task is not None and not self._task.done():
-            self._task.add_done_callback(lambda _: self._start_at(start))
+        context = self._context
+        if context.stopped is not None and self._task is not None and not self._task.done():
+            self._task.add_done_callback(lambda _: self._restart_from(start))
             return
-        run.spec = replace(run.spec, start=start)
-        run.receiver.restart(None)
-        run.restart_counts(0)
-        run.restart_places()
+        context.spec = replace(context.spec, start=start)
+        context.receiver.restart(None)
+        context.restart_counts(0)
+        context.restart_places()
         self._engine.abandon_all()
         if self._task is not None and self._task.done():
             self._pool = self._cluster.pool.sibling()
-            self._lookup = lookup_of(self._pool, self._cluster, run.spec.topic)
+            self._lookup = lookup_of(self._pool, self._cluster, context.spec.topic)
             self._engine.begin_again(self._pool, self._lookup)
             self.begin()
 
-    def _read_all(self, wanted: bool) -> None:
+    def _set_reads_all_partitions(self, reads_all: bool) -> None:
         """Choose between reading all partitions and reading only the search key's predicted partition."""
-        run = self._run
-        run.spec = replace(run.spec, reads_all_partitions=wanted)
-        if not wanted and run.learner is not None and not run.learner.samples:
-            run.learner = None
-        run.judge()
-        run.choose()
-        run.wake.set()
+        context = self._context
+        context.spec = replace(context.spec, reads_all_partitions=reads_all)
+        if not reads_all and context.learner is not None and not context.learner.samples:
+            context.learner = None
+        context.judge()
+        context.choose()
+        context.wake.set()
 
-    def _stop(self) -> None:
+    def _cancel_task(self) -> None:
         if self._task is not None:
             self._task.cancel()
 
-    def _call(self, change: Callable[[], None]) -> None:
+    def _call_on_loop(self, change: Callable[[], None]) -> None:
         """Schedule a change on the event loop from any thread, and publish its result even if the tail has ended."""
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(change)
@@ -290,10 +294,10 @@ def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filt
     """
     topic = run.spec.topic
 
-    def told(sentence: str) -> None:
+    def told(message: str) -> None:
         """A value that is plain text has been looked at, and has no fields; any other may have been a match."""
-        run.has_undecoded |= sentence != NO_JSON
-        run.note_once(sentence)
+        run.has_undecoded |= message != NO_JSON
+        run.note_once(message)
 
     if registry is None or not registry.may_know(topic):
         return lambda wanted: wanted.reading_by(Fields(None, told), Texts(keys_as_bytes(told)))

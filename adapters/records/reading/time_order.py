@@ -15,16 +15,16 @@ from ktui.adapters.client.batches.compiled_reader import Raw
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords, Origin, Size
 
-_STRETCH: Final = 2_000
+_SEGMENT_RECORDS: Final = 2_000
 """The number of records per partition that are merged in one step, so that the UI thread is not kept waiting."""
 MOST_HELD: Final = 16 << 20
 """The memory limit for waiting records, across all partitions."""
-_ALL: Final = 1 << 63
+_MAX_TIMESTAMP: Final = 1 << 63
 """A value later than any timestamp."""
 
 
 @dataclass(slots=True)
-class _Stretch:
+class _Segment:
     """A run of consecutive matched records from one partition."""
 
     origins: list[Origin] = field(default_factory=list)
@@ -35,11 +35,11 @@ class _Stretch:
     longest: int = 0
 
 
-class _Waiting:
+class _PartitionQueue:
     """The matched records of one partition that have not been delivered yet."""
 
     def __init__(self) -> None:
-        self.stretches: deque[_Stretch] = deque()
+        self.stretches: deque[_Segment] = deque()
         self.kept = 0
         self.read_to = -1
         """The lower bound on the sort time of all future records."""
@@ -48,8 +48,8 @@ class _Waiting:
         """Append records to the last segment, starting a new segment if it is full."""
         size = records.size()
         times = [raw.timestamp or -1 for raw in records.raws]
-        if not self.stretches or len(self.stretches[-1].raws) >= _STRETCH:
-            self.stretches.append(_Stretch())
+        if not self.stretches or len(self.stretches[-1].raws) >= _SEGMENT_RECORDS:
+            self.stretches.append(_Segment())
         last = self.stretches[-1]
         last.origins += [records.origin] * len(records)
         last.raws += records.raws
@@ -59,7 +59,7 @@ class _Waiting:
         self.kept += size.kept
         self.read_to = last.times[-1]
 
-    def take(self, until: int) -> _Stretch | None:
+    def take(self, until: int) -> _Segment | None:
         """Remove and return the records of the first segment up to the time `until`, or None if there are none."""
         first = self.stretches[0]
         count = bisect_right(first.times, until)
@@ -68,11 +68,11 @@ class _Waiting:
         if count == len(first.times):
             self.kept -= first.kept
             return self.stretches.popleft()
-        kept = first.kept * count // len(first.times)
-        taken = _Stretch(first.origins[:count], first.raws[:count], first.times[:count], kept, first.longest)
+        size = first.kept * count // len(first.times)
+        taken = _Segment(first.origins[:count], first.raws[:count], first.times[:count], size, first.longest)
         del first.origins[:count], first.raws[:count], first.times[:count]
-        first.kept -= kept
-        self.kept -= kept
+        first.kept -= size
+        self.kept -= size
         return taken
 
 
@@ -84,15 +84,15 @@ class TimeOrder:
 
     def __init__(self, most_held: int | None = None) -> None:
         self._most_held = most_held or MOST_HELD
-        self._by_partition: dict[int, _Waiting] = {}
+        self._by_partition: dict[int, _PartitionQueue] = {}
 
     def add(self, partition: int, records: LazyRecords) -> None:
         """Queue the next matched records of a partition."""
-        self._of(partition).add(records)
+        self._queue_for(partition).add(records)
 
     def passed(self, partition: int, time_ms: int) -> None:
         """Record that a partition has been scanned up to a timestamp, with or without matches."""
-        waiting = self._of(partition)
+        waiting = self._queue_for(partition)
         waiting.read_to = max(waiting.read_to, time_ms)
 
     def is_full(self, partition: int) -> bool:
@@ -111,7 +111,9 @@ class TimeOrder:
         return self._most_held // max(1, len(self._by_partition))
 
     def __len__(self) -> int:
-        return sum(len(one.raws) for waiting in self._by_partition.values() for one in waiting.stretches)
+        return sum(
+            len(segment.raws) for waiting in self._by_partition.values() for segment in waiting.stretches
+        )
 
     def next(self, awaited: Iterable[int]) -> MixedRecords | None:
         """Remove and return records that precede anything the `awaited` partitions can still produce, or None."""
@@ -121,12 +123,14 @@ class TimeOrder:
         """Return the latest timestamp up to which records can be released in order from the first segments."""
         longer = (waiting for waiting in self._by_partition.values() if len(waiting.stretches) > 1)
         ends = [waiting.stretches[0].times[-1] for waiting in longer]
-        return min(chain(ends, (self._of(partition).read_to for partition in awaited)), default=_ALL)
+        return min(
+            chain(ends, (self._queue_for(partition).read_to for partition in awaited)), default=_MAX_TIMESTAMP
+        )
 
-    def take(self, until: int) -> list[_Stretch]:
+    def take(self, until: int) -> list[_Segment]:
         """Remove and return the records up to the time `until` from the first segment of each partition."""
-        full = [waiting for waiting in self._by_partition.values() if waiting.stretches]
-        return [some for waiting in full if (some := waiting.take(until)) is not None]
+        non_empty = [waiting for waiting in self._by_partition.values() if waiting.stretches]
+        return [segment for waiting in non_empty if (segment := waiting.take(until)) is not None]
 
     def look_through(self, wanted: Filter | None) -> int:
         """Keep only the waiting records that match a new filter, or none if it is None.
@@ -138,15 +142,17 @@ class TimeOrder:
             return 0
         count = len(self)
         if count:
-            kept = ((one, old) for one, old in self._by_partition.items() if wanted.takes_partition(one))
-            self._by_partition = {partition: _filtered(old, wanted) for partition, old in kept}
+            retained = (
+                (index, old) for index, old in self._by_partition.items() if wanted.takes_partition(index)
+            )
+            self._by_partition = {partition: _filter_queue(old, wanted) for partition, old in retained}
         return count
 
-    def _of(self, partition: int) -> _Waiting:
+    def _queue_for(self, partition: int) -> _PartitionQueue:
         """Return the queue of a partition, creating it if needed."""
         waiting = self._by_partition.get(partition)
         if waiting is None:
-            waiting = self._by_partition[partition] = _Waiting()
+            waiting = self._by_partition[partition] = _PartitionQueue()
         return waiting
 
 
@@ -156,28 +162,28 @@ def next_of(orders: Sequence[tuple[TimeOrder, Iterable[int]]]) -> MixedRecords |
     Each topic's buffer is paired with its awaited partitions.
     """
     until = min(order.safe_until(awaited) for order, awaited in orders)
-    taken = [some for order, _ in orders for some in order.take(until)]
-    return _merged(taken) if taken else None
+    taken = [segment for order, _ in orders for segment in order.take(until)]
+    return _merge_segments(taken) if taken else None
 
 
-def _merged(taken: list[_Stretch]) -> MixedRecords:
+def _merge_segments(segments: list[_Segment]) -> MixedRecords:
     """Merge segments into one sequence of records, sorted by time."""
-    size = Size(sum(some.kept for some in taken), max(some.longest for some in taken))
-    if len(taken) == 1:
-        return MixedRecords(taken[0].origins, taken[0].raws, size)
-    times = [time for some in taken for time in some.times]
-    origins = [origin for some in taken for origin in some.origins]
-    raws = [raw for some in taken for raw in some.raws]
+    size = Size(sum(segment.kept for segment in segments), max(segment.longest for segment in segments))
+    if len(segments) == 1:
+        return MixedRecords(segments[0].origins, segments[0].raws, size)
+    times = [time for segment in segments for time in segment.times]
+    origins = [origin for segment in segments for origin in segment.origins]
+    raws = [raw for segment in segments for raw in segment.raws]
     order = sorted(range(len(times)), key=times.__getitem__)
-    return MixedRecords([origins[at] for at in order], [raws[at] for at in order], size)
+    return MixedRecords([origins[index] for index in order], [raws[index] for index in order], size)
 
 
-def _filtered(old: _Waiting, wanted: Filter) -> _Waiting:
+def _filter_queue(old: _PartitionQueue, wanted: Filter) -> _PartitionQueue:
     """Return a copy of a partition queue with only the records that match the filter."""
-    anew = _Waiting()
-    for some in old.stretches:
-        for origin, raw in zip(some.origins, some.raws, strict=True):
+    filtered = _PartitionQueue()
+    for segment in old.stretches:
+        for origin, raw in zip(segment.origins, segment.raws, strict=True):
             if wanted.holds(raw):
-                anew.add(LazyRecords(*origin, [raw]))
-    anew.read_to = old.read_to
-    return anew
+                filtered.add(LazyRecords(*origin, [raw]))
+    filtered.read_to = old.read_to
+    return filtered

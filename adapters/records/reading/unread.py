@@ -20,7 +20,7 @@ KEYS_AS_BYTES: Final = (
     "Some keys use a schema and were compared as bytes. Use --schema-registry to decode them. For numeric "
     "keys, specify the format, e.g. key:int64=5."
 )
-_MOST_UNKNOWN: Final = 20
+_MAX_UNKNOWN_IDS: Final = 20
 """The number of unknown schema IDs in keys after which the keys are assumed to be numbers."""
 
 
@@ -30,25 +30,25 @@ class Fields:
     def __init__(self, read: ReadJson | None, tell: Callable[[str], object]) -> None:
         """Create the reader. `read` decodes values with their schemas, and is None if no schemas are configured."""
         self._read = read
-        self._tell = tell
+        self._report = tell
         self._last: tuple[bytes | None, Headers, object] = (None, (), ABSENT)
 
     def __call__(self, value: bytes | None, headers: Headers = ()) -> object:
-        last, last_headers, found = self._last
+        last, last_headers, document = self._last
         if value is last and headers == last_headers:
-            return found
-        found = json_of(value) if self._read is None else self._read(value, headers)
-        if found is ABSENT and value:
-            self._tell_of(value, headers)
-        self._last = value, headers, found
-        return found
+            return document
+        document = json_of(value) if self._read is None else self._read(value, headers)
+        if document is ABSENT and value:
+            self._report_unparsed(value, headers)
+        self._last = value, headers, document
+        return document
 
-    def _tell_of(self, value: bytes, headers: Headers) -> None:
+    def _report_unparsed(self, value: bytes, headers: Headers) -> None:
         """Report that a value is not JSON, or that decoding it requires a Schema Registry."""
         if not _has_schema(value, headers, _VALUE_HEADER):
-            self._tell(NO_JSON)
+            self._report(NO_JSON)
         elif self._read is None:
-            self._tell(NO_REGISTRY)
+            self._report(NO_REGISTRY)
 
 
 def keys_as_bytes(tell: Callable[[str], object]) -> Callable[[bytes | None, Headers], None]:
@@ -79,7 +79,7 @@ class Keys:
     def __call__(self, key: bytes | None, headers: Headers = ()) -> str | None:
         if self._reads_all:
             return self._read(key, headers)
-        if not key or not _has_schema(key, headers, self._HEADER) or len(self._unknown) > _MOST_UNKNOWN:
+        if not key or not _has_schema(key, headers, self._HEADER) or len(self._unknown) > _MAX_UNKNOWN_IDS:
             return None
         text = self._read(key, headers)
         if text is not None:

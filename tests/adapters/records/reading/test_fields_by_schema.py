@@ -97,15 +97,15 @@ async def test_records_that_are_kept_are_looked_through_once_the_schema_is_there
 ) -> None:
     registry.pause.clear()
     tail = LiveTail(Unconnected(ConnectionConfig(schema_registry=registry.url)), TailSpec("t"), None)
-    await given(tail._run)
+    await given(tail._context)
     tail.want(replace(tail.spec, filter=parse_filter('.customer == "c1"', 0)))
     tail.want(replace(tail.spec, filter=parse_filter(WANTED, 0)))
     await asyncio.sleep(0.01)
-    assert len(tail._run.receiver.window()) == len(values())
-    assert tail._run.filter == Filter()
+    assert len(tail._context.receiver.window()) == len(values())
+    assert tail._context.filter == Filter()
     registry.pause.set()
     async with asyncio.timeout(PATIENCE_S):
-        while tail._run.filter == Filter():  # noqa: ASYNC110 - a thread of the registry's client comes between
+        while tail._context.filter == Filter():  # noqa: ASYNC110 - a thread of the registry's client comes between
             await asyncio.sleep(0.005)
-    assert tail._run.filter == parse_filter(WANTED, 0)
-    assert [record.offset for record in tail._run.receiver.window()] == [2, 5, 8, 9]
+    assert tail._context.filter == parse_filter(WANTED, 0)
+    assert [record.offset for record in tail._context.receiver.window()] == [2, 5, 8, 9]

@@ -33,21 +33,21 @@ from tests.support.patience import PATIENCE_S
 )
 async def test_what_the_last_filter_left_out(before: str, after: str, is_told: bool) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter(before, 0)), None)
-    run = tail._run
+    run = tail._context
     run.count_seen(10 if before else 1)
     await run.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a")])
     tail.want(replace(tail.spec, filter=parse_filter(after, 0)))
     await asyncio.sleep(0.01)
     assert run.filter.text == after
     assert any("were not searched" in note for note in run.view().notes) is is_told
-    tail._run.restart_places()
+    tail._context.restart_places()
     assert run.view().notes == ()
 
 
 @pytest.mark.parametrize(("read", "position"), [(100, 500), (1_000_000, 1_000_500)])
 async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, position: int) -> None:
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter("key=c1", 0)), None)
-    run = tail._run
+    run = tail._context
     run.cursors[0] = PartitionCursor(0, leader=1, start=500, position=500 + read)
     run.count_seen(read)
     await run.give([Record("t", 0, 7, 1, TimestampType.CREATE, b"c1", b"a")])
@@ -61,8 +61,8 @@ async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, posi
 async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() -> None:
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
-    await tail._run.give([Record("t", 1, n, 1, TimestampType.CREATE, b"c%d" % n, b"a") for n in range(3)])
-    tail._run.finish(StopReason.INTERRUPT, "Reading was stopped.")
+    await tail._context.give([Record("t", 1, n, 1, TimestampType.CREATE, b"c%d" % n, b"a") for n in range(3)])
+    tail._context.finish(StopReason.INTERRUPT, "Reading was stopped.")
     tail.want(replace(tail.spec, filter=parse_filter("key=c1", 0)))
     view = await asyncio.wait_for(views.get(), PATIENCE_S)
     assert [record.key for record in view.window] == [b"c1"]
@@ -75,9 +75,9 @@ async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
     monkeypatch.setattr(expressions, "PATIENCE_S", 0.1)
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
-    await tail._run.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])
+    await tail._context.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])
     if has_ended:
-        tail._run.finish(StopReason.END, "All records were read.")
+        tail._context.finish(StopReason.END, "All records were read.")
     tail.want(replace(tail.spec, filter=parse_filter(r"value~(\w|\w\w)+[!?]", 0)))
     while not (view := await asyncio.wait_for(views.get(), PATIENCE_S)).notes:
         pass  # It is still being looked at.

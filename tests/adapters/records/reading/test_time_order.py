@@ -46,7 +46,7 @@ def test_by_time_and_in_the_order_of_each_partition(seed: int, monkeypatch: pyte
     times = [
         [chance.randint(-1, 40) for _ in range(chance.randint(0, 30))] for _ in range(chance.randint(1, 5))
     ]
-    monkeypatch.setattr(time_order, "_STRETCH", chance.randint(1, 6))
+    monkeypatch.setattr(time_order, "_SEGMENT_RECORDS", chance.randint(1, 6))
     order, given_on = TimeOrder(), []
     left = dict.fromkeys(range(len(times)), 0)
     while left:
