@@ -72,6 +72,7 @@ def reader_of(schema: Schema) -> SchemaReader:
     is_bytes = is_plain_bytes(parsed)
 
     def read(payload: bytes) -> str:
+        """Decode a payload to JSON. For a `bytes` schema, retry as data without a length prefix."""
         try:
             return read_whole(payload)
         except FAILURES:
@@ -80,6 +81,7 @@ def reader_of(schema: Schema) -> SchemaReader:
         return read_whole(written("bytes", payload))
 
     def read_whole(payload: bytes) -> str:
+        """Decode a payload to JSON. Raises ValueError if bytes are left over."""
         source = io.BytesIO(payload)
         content = fastavro.schemaless_reader(source, parsed, None, handle_unicode_errors="backslashreplace")
         if source.tell() != len(payload):
@@ -90,6 +92,7 @@ def reader_of(schema: Schema) -> SchemaReader:
             return _dump_json(_stringify_non_finite(content))
 
     def type_of(payload: bytes) -> str:
+        """Return the name of the payload's type, which for a union is the branch that was written."""
         if not isinstance(parsed, list):
             return type_name(parsed, named)
         index: Any = fastavro.schemaless_reader(io.BytesIO(payload), "long", None)

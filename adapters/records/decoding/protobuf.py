@@ -54,6 +54,7 @@ def reader_of(schema: Schema) -> SchemaReader:
 
     @cache
     def class_at(path: tuple[int, ...]) -> Any:
+        """Return the message class at an index path."""
         found = messages[path[0]]
         for step in path[1:]:
             found = found.nested_types[step]
@@ -61,11 +62,12 @@ def reader_of(schema: Schema) -> SchemaReader:
 
     @cache
     def path_of(name: str) -> tuple[int, ...]:
-        """Apicurio names a nested message without those that it stands in."""
+        """Return the index path of a message by name. Apicurio names nested messages without their parents."""
         nested = (path for path, found in _walk_messages(messages, ()) if found.name == name)
         return min(nested, key=len, default=None) or message_in(file, name)[0]
 
     def kind_of(payload: bytes) -> tuple[Any, int]:
+        """Return the message class for a payload, and the offset at which the message starts."""
         if reference := type_reference(payload):
             return class_at(path_of(reference[3:].decode())), len(reference)
         path, start = message_path(payload)

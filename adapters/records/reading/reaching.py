@@ -37,7 +37,7 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
     reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
 
     async def first(cursor: PartitionCursor, count: int, farthest: int) -> int | None:
-        """The offset of the record that is this many before the end; None: it is not known."""
+        """Return the offset of the record that is `count` records before the end, or None if it is unknown."""
         try:
             records = await NearbyRecords(reader, cursor.partition).last(
                 range(farthest, cursor.end or 0), count

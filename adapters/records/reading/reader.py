@@ -298,10 +298,10 @@ class BrokerReader:
     async def _skip_gaps(
         self, response: FetchResponse, cursors: Sequence[PartitionCursor], generation: int
     ) -> None:
-        """After a response without any records, move past the offsets that compaction has emptied.
+        """Move past offsets that compaction has emptied, after a response without any records.
 
-        A leader returns the next batch from its disk whatever its size, so there is none. Slow tiered storage and
-        followers prove nothing.
+        A leader returns the next batch on its disk whatever its size, so an empty response means that there is
+        none. An empty response from slow tiered storage or from a follower proves nothing.
         """
         context = self._context
         served = {part.partition for part in response.parts if not part.error and part.diverged_at < 0}

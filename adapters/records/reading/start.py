@@ -295,7 +295,7 @@ def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filt
     topic = run.spec.topic
 
     def told(message: str) -> None:
-        """A value that is plain text has been looked at, and has no fields; any other may have been a match."""
+        """Add a note, and mark the search as inconclusive unless the value was simply not JSON."""
         run.has_undecoded |= message != NO_JSON
         run.note_once(message)
 

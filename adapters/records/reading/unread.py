@@ -1,4 +1,7 @@
-"""Decoder wrappers that report data a filter cannot inspect. Without these notes, it would seem that nothing matches."""
+"""Decoder wrappers that report data a filter cannot inspect.
+
+Without these notes, it would seem that nothing matches.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ _MAX_UNKNOWN_IDS: Final = 20
 
 
 class Fields:
-    """A callable that parses a value as JSON once for all conditions of a filter, and reports values it cannot parse."""
+    """A callable that parses a value as JSON once for all conditions, and reports values it cannot parse."""
 
     def __init__(self, read: ReadJson | None, tell: Callable[[str], object]) -> None:
         """Create the reader. `read` decodes values with their schemas, and is None if no schemas are configured."""
