@@ -57,10 +57,10 @@ class _RaisingErrorListener:
     """A parser error listener that raises ValueError. The default listener prints the error and continues."""
 
     def syntaxError(
-        self, _by: object, _at: object, line: int, _column: int, said: str, _error: object
+        self, _by: object, _at: object, line: int, _column: int, reason: str, _error: object
     ) -> NoReturn:
         """Raise ValueError with the line number and the parser's message."""
-        raise ValueError(f"line {line}: {said}")
+        raise ValueError(f"line {line}: {reason}")
 
     def reportAmbiguity(self, *_: object) -> None:
         """Ignore the report, because an ambiguity is not an error."""

@@ -91,7 +91,7 @@ class Learner:
     def __init__(self, count: int) -> None:
         self.count = count
         self.samples = 0
-        self._alive = list(PARTITIONERS)
+        self._viable = list(PARTITIONERS)
         self._pairs: set[tuple[int, bytes]] = set()
         self._keys: set[bytes] = set()
         self._records_read = 0
@@ -131,14 +131,14 @@ class Learner:
 
     def _eliminate_partitioners(self, partition: int, key: bytes) -> None:
         """Drop the candidate partitioners that would put this key in another partition."""
-        self._alive = [name for name in self._alive if partition_of(name, key, self.count) == partition]
+        self._viable = [name for name in self._viable if partition_of(name, key, self.count) == partition]
 
     @property
     def is_contradicted(self) -> bool:
         """Return whether partitions cannot be predicted, because no partitioner fits the samples or keys use a
         schema.
         """
-        return not self._alive or self.knows_schemas
+        return not self._viable or self.knows_schemas
 
     def evidence(self, key: bytes) -> Evidence:
         """Return the predicted partition of a key, or the reason why all partitions must be read."""
@@ -147,30 +147,30 @@ class Learner:
             return base
         if self.knows_schemas and is_text(key):
             return self._inconclusive(base, "keys use a schema, so the key's partition is unknown")
-        if not self._alive:
+        if not self._viable:
             return self._inconclusive(base, self._explain_mismatch())
-        if not key and _LIBRDKAFKA in self._alive:
+        if not key and _LIBRDKAFKA in self._viable:
             return self._inconclusive(base, "librdkafka sends empty keys to any partition")
         if not self._has_enough_keys():
             key_count = f"{self.keys} distinct keys" if self.keys != 1 else "1 distinct key"
             return self._inconclusive(
                 base, f"too few keys to identify the partitioner ({key_count} in {self.samples} samples)"
             )
-        partitions = {partition_of(name, key, self.count) for name in self._alive}
+        partitions = {partition_of(name, key, self.count) for name in self._viable}
         if len(partitions) > 1:
-            names = " and ".join(self._alive[:2])
+            names = " and ".join(self._viable[:2])
             return self._inconclusive(
                 base, f"{names} both match the samples but map this key to different partitions"
             )
-        return Evidence(self._alive[0], self.samples, self.keys, partitions.pop())
+        return Evidence(self._viable[0], self.samples, self.keys, partitions.pop())
 
     def best_fit(self) -> Fit | None:
         """Return the partitioner that best explains every sample, with today's partition count or one earlier count.
 
         Return None if the samples contradict every known partitioner.
         """
-        if self._alive:
-            return Fit(self._alive[0], self._has_enough_keys())
+        if self._viable:
+            return Fit(self._viable[0], self._has_enough_keys())
         evidence = {name: bits for name in PARTITIONERS if (bits := self._bits_if_grown(name)) is not None}
         if not evidence:
             return None

@@ -355,13 +355,13 @@ class Engine:
 
 def how_it_ended(unreadable: int, held_back: int = 0) -> str:
     """Return the message for a tail that reached its end, mentioning unreadable batches and held-back records."""
-    what = "1 batch" if unreadable == 1 else f"{unreadable:,} batches"
+    batches = "1 batch" if unreadable == 1 else f"{unreadable:,} batches"
     if held_back:
-        also = f", and {what} could not be read" if unreadable else ""
+        also = f", and {batches} could not be read" if unreadable else ""
         return f"Records after the start of an open transaction were not read{also}."
     if not unreadable:
         return "All records were read."
-    return f"Reached the end, but {what} could not be read."
+    return f"Reached the end, but {batches} could not be read."
 
 
 def no_such_topic(name: str) -> RequestError:
