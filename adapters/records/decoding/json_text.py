@@ -30,7 +30,7 @@ def is_json(text: str) -> bool:
 
 
 def laid_out(text: str) -> list[str]:
-    """Lines of JSON, indented. Duplicate names and digits stay as they are; the text must be JSON.
+    """Format valid JSON text as indented lines, preserving duplicate keys and the digits of numbers.
 
     >>> laid_out('{"a":[1,{}],"b":1.0}')
     ['{', '  "a": [', '    1,', '    {}', '  ],', '  "b": 1.0', '}']

@@ -25,7 +25,7 @@ class JsonValues:
         self._report = tell
 
     def __call__(self, value: bytes | None, headers: Headers = ()) -> object:
-        reading = self._decoder.reading(value, RecordPart.VALUE, headers)
+        reading = self._decoder.decode(value, RecordPart.VALUE, headers)
         if reading is None:
             return json_of(value)
         if not reading.is_by_schema:
@@ -51,7 +51,7 @@ class KeyTexts:
         self._report = tell
 
     def __call__(self, key: bytes | None, headers: Headers = ()) -> str | None:
-        reading = self._decoder.reading(key, self._PART, headers)
+        reading = self._decoder.decode(key, self._PART, headers)
         if reading is None:
             return None
         if not reading.is_by_schema:
@@ -69,7 +69,7 @@ class ValueTexts(KeyTexts):
 
 
 def key_text(reading: Reading) -> str:
-    """What a person types to find a decoded key.
+    """Return a decoded key as a user would type it: a string without its quotes, and anything else as JSON.
 
     >>> from ktui.adapters.common.decoded_text import TextForm
     >>> key_text(Reading('"c42"', TextForm.AVRO)), key_text(Reading('{"id":7}', TextForm.AVRO))
@@ -89,7 +89,7 @@ class _NonBlockingDecoder:
         self._topic = topic
         self._decoder = Decoder(registry)
 
-    def reading(self, data: bytes | None, part: RecordPart, headers: Headers) -> Reading | None:
+    def decode(self, data: bytes | None, part: RecordPart, headers: Headers) -> Reading | None:
         """Decode a key or value, or return None if it has no schema. Raises `NotYet` while the schema is loading."""
         reference = None if data is None else found_by(self._registry, data, self._topic, part, headers)
         if reference is None:

@@ -61,24 +61,24 @@ def reader_of(schema: Schema) -> SchemaReader:
         return message_factory.GetMessageClass(found)
 
     @cache
-    def path_of(name: str) -> tuple[int, ...]:
+    def find_path(name: str) -> tuple[int, ...]:
         """Return the index path of a message by name. Apicurio names nested messages without their parents."""
         nested = (path for path, found in _walk_messages(messages, ()) if found.name == name)
         return min(nested, key=len, default=None) or message_in(file, name)[0]
 
-    def kind_of(payload: bytes) -> tuple[Any, int]:
+    def resolve_class(payload: bytes) -> tuple[Any, int]:
         """Return the message class for a payload, and the offset at which the message starts."""
         if reference := type_reference(payload):
-            return class_at(path_of(reference[3:].decode())), len(reference)
+            return class_at(find_path(reference[3:].decode())), len(reference)
         path, start = message_path(payload)
         return class_at(default_path if path == _FIRST_MESSAGE_PATH else path), start
 
     def read(payload: bytes) -> str:
-        kind, start = kind_of(payload)
+        kind, start = resolve_class(payload)
         content = writer.json_of(kind.FromString(payload[start:]))
         return json.dumps(content, ensure_ascii=False, separators=(",", ":"))
 
-    return SchemaReader(read, lambda payload: str(kind_of(payload)[0].DESCRIPTOR.full_name))
+    return SchemaReader(read, lambda payload: str(resolve_class(payload)[0].DESCRIPTOR.full_name))
 
 
 def message_in(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:

@@ -45,21 +45,21 @@ def encoder_of(schema: Schema) -> Encoder:
     types = tuple(filter(None, (type_name(branch, named) for branch in branches)))
     is_raw = is_plain_bytes(parsed) and not (isinstance(parsed, dict) and "logicalType" in parsed)
 
-    def encode_by(converter: _AvroConverter) -> Encode:
+    def make_encode(converter: _AvroConverter) -> Encode:
         def encode(content: object) -> bytes:
             if is_raw:
-                return converter.bytes_of(content)
+                return converter.convert_raw_bytes(content)
             if schema.message is None or not isinstance(parsed, list):
-                return written(parsed, converter.of(parsed, content, ""))
+                return written(parsed, converter.convert(parsed, content, ""))
             branch = next(candidate for candidate in parsed if type_name(candidate, named) == schema.message)
-            return written(parsed, (schema.message, converter.of(branch, content, "")))
+            return written(parsed, (schema.message, converter.convert(branch, content, "")))
 
         return encode
 
     return Encoder(
-        encode_by(_AvroConverter(named)),
+        make_encode(_AvroConverter(named)),
         reader=reader_of(schema),
-        encode_read=encode_by(_AvroConverter(named, is_strict=True)),
+        encode_read=make_encode(_AvroConverter(named, is_strict=True)),
         types=types,
     )
 
@@ -81,7 +81,7 @@ class _AvroConverter:
         self._is_default = is_default
         self._is_strict = is_strict
 
-    def of(self, schema: Any, content: object, path: str) -> object:
+    def convert(self, schema: Any, content: object, path: str) -> object:
         """Convert a JSON value according to `schema`. Raises `Misfit` if it does not match."""
         if isinstance(schema, list):
             return self._convert_union(schema, content, path)
@@ -112,7 +112,7 @@ class _AvroConverter:
             for branch in branches:
                 if _branch_name(branch) == name:
                     try:
-                        return name, self.of(branch, wrapped, path)
+                        return name, self.convert(branch, wrapped, path)
                     except Misfit:
                         break  # It may be a record with a field of this name.
         preferred = _PREFERRED_BRANCHES.get(type(content), ())
@@ -122,7 +122,7 @@ class _AvroConverter:
             if matches and not self._is_strict and self._plain_type(branch) not in _RECORDS:
                 continue
             try:
-                matches.append((_branch_name(branch), self.of(branch, content, path)))
+                matches.append((_branch_name(branch), self.convert(branch, content, path)))
             except _AmbiguousUnionError:
                 raise
             except Misfit as error:
@@ -184,7 +184,7 @@ class _AvroConverter:
             raise expected("string", path, content)
         return content
 
-    def bytes_of(self, content: object) -> bytes:
+    def convert_raw_bytes(self, content: object) -> bytes:
         """Convert the value for a schema whose top-level type is `bytes`."""
         data = self._convert_bytes({"type": "bytes"}, content, "")
         assert isinstance(data, bytes)
@@ -212,12 +212,12 @@ class _AvroConverter:
     def _convert_array(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, list):
             raise expected("array", path, content)
-        return [self.of(node["items"], item, f"{path}[{index}]") for index, item in enumerate(content)]
+        return [self.convert(node["items"], item, f"{path}[{index}]") for index, item in enumerate(content)]
 
     def _convert_map(self, node: Any, content: object, path: str) -> object:
         if not isinstance(content, dict):
             raise expected("map", path, content)
-        return {name: self.of(node["values"], item, inner(path, name)) for name, item in content.items()}
+        return {name: self.convert(node["values"], item, inner(path, name)) for name, item in content.items()}
 
     def _convert_record(self, node: Any, content: object, path: str) -> object:
         """Convert a JSON object to an Avro record, rejecting unknown fields and filling in defaults."""
@@ -234,22 +234,32 @@ class _AvroConverter:
     def _convert_field(self, field: Any, content: dict[str, object], path: str) -> object:
         """Convert one field of a record, using its default if the field is missing."""
         if field["name"] in content:
-            return self.of(field["type"], content[field["name"]], path)
+            return self.convert(field["type"], content[field["name"]], path)
         if DEFAULT not in field:
             branches = field["type"] if isinstance(field["type"], list) else [field["type"]]
             raise Misfit(
                 path, f"missing field with no default; expected {' or '.join(map(_describe_type, branches))}"
             )
-        return _AvroConverter(self._named, is_default=True).of(field["type"], field[DEFAULT], path)
+        return _AvroConverter(self._named, is_default=True).convert(field["type"], field[DEFAULT], path)
 
 
 _Convert = Callable[[_AvroConverter, Any, object, str], object]
 _CONVERTERS: Final[dict[str, _Convert]] = {
-    "null": _AvroConverter._convert_null, "boolean": _AvroConverter._convert_boolean, "int": _AvroConverter._convert_integer, "long": _AvroConverter._convert_integer,
-    "float": _AvroConverter._convert_float, "double": _AvroConverter._convert_float, "string": _AvroConverter._convert_string, "bytes": _AvroConverter._convert_bytes,
-    "fixed": _AvroConverter._convert_bytes, "enum": _AvroConverter._convert_enum, "array": _AvroConverter._convert_array, "map": _AvroConverter._convert_map,
-    "record": _AvroConverter._convert_record, "error": _AvroConverter._convert_record,
-}  # fmt: skip
+    "null": _AvroConverter._convert_null,
+    "boolean": _AvroConverter._convert_boolean,
+    "int": _AvroConverter._convert_integer,
+    "long": _AvroConverter._convert_integer,
+    "float": _AvroConverter._convert_float,
+    "double": _AvroConverter._convert_float,
+    "string": _AvroConverter._convert_string,
+    "bytes": _AvroConverter._convert_bytes,
+    "fixed": _AvroConverter._convert_bytes,
+    "enum": _AvroConverter._convert_enum,
+    "array": _AvroConverter._convert_array,
+    "map": _AvroConverter._convert_map,
+    "record": _AvroConverter._convert_record,
+    "error": _AvroConverter._convert_record,
+}
 
 
 def _branch_name(branch: Any) -> str:

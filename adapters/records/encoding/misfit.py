@@ -19,9 +19,10 @@ class Misfit(ValueError):
 
 
 def expected(what: str, path: str, content: object) -> Misfit:
-    """
+    """Build the error for a value at `path` that is not of the expected type `what`.
+
     >>> str(expected("double", "items[1].price", "abc"))
-    'items[1].price: expected double, not "abc"'
+    'items[1].price: expected double, got "abc"'
     """
     text = json.dumps(content, ensure_ascii=False)
     excerpt = text if len(text) <= _MAX_VALUE_LENGTH else f"{text[: _MAX_VALUE_LENGTH - 1]}…"

@@ -178,12 +178,14 @@ def _fetch_latest_encoder(
             "and later do)"
         )
 
-    def named(path: bytes) -> tuple[bytes, bytes | None]:
+    def schema_framing(path: bytes) -> tuple[bytes, bytes | None]:
         if in_headers and latest.guid is not None:
             return b"", guid_header(latest.guid, path)
         return bytes([MAGIC]) + latest.number.to_bytes(4, "big") + path, None
 
-    return _create_part_encoder(replace(schema, message=message), f"the latest schema of {subject}", named)
+    return _create_part_encoder(
+        replace(schema, message=message), f"the latest schema of {subject}", schema_framing
+    )
 
 
 def _create_part_encoder(
@@ -199,7 +201,7 @@ def _create_part_encoder(
     records cannot indicate which Protobuf message they contain.
     """
 
-    def made(schema: Schema, by_type: Callable[[str], PartEncoder] | None = None) -> PartEncoder:
+    def build_encoder(schema: Schema, by_type: Callable[[str], PartEncoder] | None = None) -> PartEncoder:
         encoder = encoder_of(schema, what)
         return PartEncoder(encoder.encode, *framing(encoder.path), encoder, by_type)
 
@@ -209,9 +211,9 @@ def _create_part_encoder(
             return default_encoder
         if name not in types:
             raise ValueError(f"has type {name}, but {what} encodes {' or '.join(types)}")
-        return made(replace(schema, message=name))
+        return build_encoder(replace(schema, message=name))
 
-    default_encoder = made(schema, by_type)
+    default_encoder = build_encoder(schema, by_type)
     assert default_encoder.encoder is not None
     types = default_encoder.encoder.types[: 1 if has_one_type and schema.kind == PROTOBUF else None]
     return default_encoder

@@ -1,24 +1,28 @@
-r"""Filters as people write them.
+r"""The parser for the filter language.
 
-all     := either*                     a blank joins last: `a b or c` is a, and b or c
-either  := both (("or" | "||") both)*
-both    := one (("and" | "&&") one)*
-one     := ("!" | "not") one | "(" all ")" | term
+Grammar:
 
-c42                   key, value or a header contains it            "a = b" for what holds blanks or signs
-key=c42  key^=c4  key*=4  key~^c\d+$     exactly, begins with, contains, regular expression
-key:int64=5  key:hex=00ff  key:int32=5  key:uuid=…                  a key in another form
-key=null  value=null  tombstone                                     no key, no value
-value=…  value*=…  value~…
-header.trace  header.trace=…  header.trace*=…  header.trace~…
-trace:id=4bf92f35…                                                  a trace or correlation id, in the usual headers
-partition=0,4-6
-time>=2026-11-23 13:00  time<-5m                                    moments as in --from
-.customer == "c42"  amount > 100  .items[].sku = B2                 fields of JSON values, see `expression_text`
-"status": "failed"                                                  the same, as it stands in a record
+    all   := or*                     a space binds loosest: `a b or c` means a and (b or c)
+    or    := and (("or" | "||") and)*
+    and   := unary (("and" | "&&") unary)*
+    unary := ("!" | "not") unary | "(" all ")" | term
 
-Blanks may stand around signs. `==` is `=`, and `!=` and `!~` are opposites. What is not understood is refused: a
-sign, a bracket or a quote never becomes a text to look for.
+Terms:
+
+    c42  "a = b"                             text in the key, value or a header; quote spaces and operators
+    key=c42  key^=c4  key*=4  key~^c\d+$     equals, starts with, contains, regular expression
+    key:int64=5  key:hex=00ff  key:int32=5  key:uuid=…      a key in another format
+    key=null  value=null  tombstone                         a null key or value
+    value=…  value*=…  value~…
+    header.trace  header.trace=…  header.trace*=…  header.trace~…
+    trace:id=4bf92f35…                                      a trace or correlation ID in the common headers
+    partition=0,4-6
+    time>=2026-11-23 13:00  time<-5m                        times, as in --from
+    .customer == "c42"  amount > 100  .items[].sku = B2     fields of JSON values, see `expression_text`
+    "status": "failed"                                      a JSON field, as pasted from a record
+
+Spaces are allowed around operators. `==` is the same as `=`, and `!=` and `!~` negate. Invalid syntax is an error:
+an operator, bracket or quote is never treated as search text.
 """
 
 from __future__ import annotations
@@ -50,7 +54,7 @@ def parse_filter(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Filter:
 
     Relative times such as `-5m` count from `now_ms`, and times without a zone are in `zone`.
     """
-    result = _FilterParser(text, Now(now_ms, zone)).all()
+    result = _FilterParser(text, Now(now_ms, zone)).parse_all()
     if result.contradiction is not None:
         raise ValueError(result.contradiction)
     return Filter(result.conditions, result.partitions, text.strip())
@@ -67,7 +71,7 @@ class _FilterParser:
         """The operator before the next term (and, or, not, !), or an empty string for a space."""
         self._previous_end = TermEnd.OTHER
 
-    def all(self) -> Filter:
+    def parse_all(self) -> Filter:
         """Parse space-separated expressions up to the end of the text or group, and require all of them."""
         result = EVERYTHING
         while not self._scanner.is_over():
@@ -116,7 +120,7 @@ class _FilterParser:
         scanner = self._scanner
         scanner.depth += 1
         self._connective, self._previous_end = "", TermEnd.OTHER
-        result = self.all()
+        result = self.parse_all()
         if not scanner.take(_CLOSE):
             scanner.fail("missing closing parenthesis")
         scanner.depth -= 1

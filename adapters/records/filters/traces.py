@@ -54,7 +54,7 @@ def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
 
 
 def typed_id(text: str) -> str:
-    """Return the ID in user input, which may be a whole pasted header. Raises ValueError if it is empty or all zeros."""
+    """Return the ID in user input, which may be a whole header. Raises ValueError if it is empty or all zeros."""
     if not _unquote(text.strip()).strip().strip("0"):
         raise ValueError(f"{text!r} is not a valid trace ID")
     return _extract_id(text)

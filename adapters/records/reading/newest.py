@@ -62,13 +62,15 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
         return before
     starts = _drop_errors(await reader.list_offsets(selected, OffsetSpec.EARLIEST))
 
-    async def last_of(index: int) -> Sequence[Record] | AdapterError:
+    async def read_last_or_error(index: int) -> Sequence[Record] | AdapterError:
         try:
             return await _read_last_records(reader, index, starts[index], ends[index])
         except AdapterError as error:
             return error
 
-    read = _drop_errors(dict(zip(starts, await asyncio.gather(*map(last_of, starts)), strict=True)))
+    read = _drop_errors(
+        dict(zip(starts, await asyncio.gather(*map(read_last_or_error, starts)), strict=True))
+    )
     found = (record for records in read.values() for record in records)
     newest = nlargest(RECORDS, found, key=attrgetter("timestamp", "offset"))
     return Newest(tuple(newest), unknown - len(read), {index: ends[index] for index in read})

@@ -15,14 +15,17 @@ SILENT_S: Final = 2.0
 
 @dataclass(slots=True, eq=False)
 class PartitionCursor:
-    """Offsets are None until a broker has said them. It is in one of five states:
+    """The read position, leader and error state of one partition in a tail.
 
-    - not placed: `position` is None, until the start is looked up.
-    - free: `holder` is None; a reader of `node()` may take it.
-    - in hand: `holder` is set. `asked` starts the clock of `silent_since`, `answered` and `works` stop it. Only now can
-      `pending_from` be set; `give_back` frees it, and sets `position` back to there.
-    - troubled, in any of these: `failed` has set `trouble` and `not_before`, and `works` clears them.
-    - done: `position` has reached `stop`. A tail that follows has none.
+    Offsets are None until a broker has reported them. A cursor is in one of five states:
+
+    - unpositioned: `position` is None until the start offset is looked up.
+    - free: `holder` is None, and the reader for `node()` may claim the partition.
+    - claimed: `holder` is set. `mark_waiting` starts the silence timer, and `mark_responded` and `mark_healthy`
+      stop it. `pending_from` can be set only in this state. `release` frees the partition and rewinds to that offset.
+    - failing, in addition to any of the above: `mark_failed` sets `trouble` and `not_before`, and `mark_healthy`
+      clears them.
+    - done: `position` has reached `stop`. A tail that follows has no `stop`.
     """
 
     partition: int

@@ -36,7 +36,7 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
         return
     reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
 
-    async def first(cursor: PartitionCursor, count: int, farthest: int) -> int | None:
+    async def offset_from_end(cursor: PartitionCursor, count: int, farthest: int) -> int | None:
         """Return the offset of the record that is `count` records before the end, or None if it is unknown."""
         try:
             records = await NearbyRecords(reader, cursor.partition).last(
@@ -47,11 +47,13 @@ async def count_back(run: TailContext, pool: BrokerPool) -> None:
         return records[0].offset if records else None
 
     probed = [cursor for cursor in cursors if cursor.end][:_PROBED_PARTITIONS]
-    newest = await asyncio.gather(*(first(cursor, 1, (cursor.end or 0) - 1) for cursor in probed))
+    newest = await asyncio.gather(*(offset_from_end(cursor, 1, (cursor.end or 0) - 1) for cursor in probed))
     if None not in newest:
         return
     for group in _split_into_groups(cursors):
-        found = await asyncio.gather(*(first(cursor, start.count, cursor.log_start or 0) for cursor in group))
+        found = await asyncio.gather(
+            *(offset_from_end(cursor, start.count, cursor.log_start or 0) for cursor in group)
+        )
         if run.generation != generation:
             return
         for cursor, offset in zip(group, found, strict=True):

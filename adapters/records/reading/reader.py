@@ -53,7 +53,7 @@ _INITIAL_FETCH_BYTES: Final = 1 << 18
 _MAX_GROWTH_FACTOR: Final = 32
 """The maximum ratio of the next fetch size to the size of the last response."""
 _QUICK_S, _SLOW_S = 0.25, 0.8
-"""A fetch that took less or more asks for more or less the next time: who waits for an answer hears of it soon."""
+"""The fetch durations below which the fetch size grows and above which it shrinks, to keep responses prompt."""
 
 
 class BrokerReader:

@@ -143,7 +143,7 @@ class TailContext:
         self.judge()
 
     def restart_counts(self, looked_through: int) -> None:
-        """Reset the counters after a change of filter or start. `looked_through` is the number of records refiltered."""
+        """Reset the counters after a change of filter or start. `looked_through` counts the refiltered records."""
         self.seen, self.matched = looked_through, self.receiver.shown
         self.filter_revision += 1
         self.is_dirty = True

@@ -255,7 +255,7 @@ def look_around(
     `at` is the partition and offset, and `span` is the number of records before and after.
     """
 
-    async def look() -> tuple[Record, ...]:
+    async def fetch_records() -> tuple[Record, ...]:
         client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
         topic = await client.describe_topic(run.spec.topic)
         if topic is None or (run.topic_id and topic.id not in (None, run.topic_id)):
@@ -267,7 +267,7 @@ def look_around(
         failed: Future[tuple[Record, ...]] = Future()
         failed.set_exception(NoResponseError("the console is closing"))
         return failed
-    return asyncio.run_coroutine_threadsafe(look(), loop)
+    return asyncio.run_coroutine_threadsafe(fetch_records(), loop)
 
 
 def with_rack(spec: TailSpec, target: ConnectionConfig) -> TailSpec:
@@ -294,20 +294,22 @@ def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filt
     """
     topic = run.spec.topic
 
-    def told(message: str) -> None:
+    def report_undecoded(message: str) -> None:
         """Add a note, and mark the search as inconclusive unless the value was simply not JSON."""
         run.has_undecoded |= message != NO_JSON
         run.note_once(message)
 
     if registry is None or not registry.may_know(topic):
-        return lambda wanted: wanted.reading_by(Fields(None, told), Texts(keys_as_bytes(told)))
+        return lambda wanted: wanted.reading_by(
+            Fields(None, report_undecoded), Texts(keys_as_bytes(report_undecoded))
+        )
     from ktui.adapters.records.decoding.json_values import JsonValues, KeyTexts, ValueTexts
 
     has_keys, has_values = (registry.file_of(topic, part) is not None for part in RecordPart)
-    fields = Fields(JsonValues(registry, told, topic), told)
+    fields = Fields(JsonValues(registry, report_undecoded, topic), report_undecoded)
     texts = Texts(
-        Keys(KeyTexts(registry, told, topic), reads_all=has_keys),
-        Values(ValueTexts(registry, told, topic), reads_all=has_values),
+        Keys(KeyTexts(registry, report_undecoded, topic), reads_all=has_keys),
+        Values(ValueTexts(registry, report_undecoded, topic), reads_all=has_values),
         has_keys,
         has_values,
     )
