@@ -54,9 +54,7 @@ class PartEncoder:
         try:
             return self.by_type(str(name))
         except ValueError as error:
-            advice = (
-                f"to encode it that way anyway, pipe the input through `jq -c 'del(.decoded.{part}_type)'`"
-            )
+            advice = f"to use this schema anyway, pipe the input through `jq -c 'del(.decoded.{part}_type)'`"
             raise ValueError(f"the {part} {error}; {advice}") from None
 
     def _for_message_path(self, data: bytes | None, part: RecordPart, headers: Headers) -> PartEncoder | None:
@@ -89,7 +87,8 @@ class PartEncoder:
         if name in decoded and data is None:
             changed = "null" if raw is None else "no longer the original bytes"
             raise ValueError(
-                f'"{part}" is {changed}, but "decoded" also has a {part}; remove the one you do not want to send'
+                f'"{part}" is {changed}, but "decoded" also has a {part}; remove the {part} that you do not '
+                "want to send"
             )
         if raw is None:
             return None
@@ -97,7 +96,8 @@ class PartEncoder:
             if data is None or name not in decoded:
                 if data is not None and written_by(data, part, headers) is not None:
                     raise ValueError(
-                        "it uses a schema but was not decoded; export it again with --schema-registry"
+                        "the data uses a schema but was not decoded; export the record again with "
+                        "--schema-registry"
                     )
                 return self._encode_json_or_text(raw)
             return self._reencode(data, decoded[name], decoded.get(f"{part}_fingerprint"), part, headers)

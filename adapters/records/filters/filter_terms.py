@@ -224,7 +224,7 @@ def _parse_unquoted_time(scanner: Words, operator: str, now: Now) -> int:
         else:
             scanner.position = ends[count - 1]
             return at_ms
-    raise AssertionError("the first word alone is a moment, or refused")
+    raise AssertionError("the first word is either a valid time or an error")
 
 
 def _key_condition(operator: str, operand: Operand, form: str | None) -> c.Condition:

@@ -161,7 +161,7 @@ class _FilterParser:
             raise ValueError(f"expected an operator such as = between the field and {word}; {in_quotes}")
         if last is TermEnd.TEXT or (last is TermEnd.NUMBER and word[0].isdigit()):
             raise ValueError(
-                f'unexpected {word} after a value; quote them together, or join the conditions with "and"'
+                f'unexpected {word} after a value; quote the whole value, or join the conditions with "and"'
             )
 
     def _accept_connective(self, pattern: re.Pattern[str], connective: str) -> bool:

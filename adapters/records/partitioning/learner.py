@@ -216,7 +216,7 @@ def _explain_mismatch(pairs: list[tuple[int, bytes]], count: int) -> str:
     share = f"{best} matches {matching} of {len(pairs)} keys"
     earlier_count = growth.candidate
     if earlier_count is not None and misplaced > 1:
-        return f"{share}, and the rest match an earlier count of {earlier_count} partitions, so partitions were added"
+        return f"{share}; the rest match an earlier count of {earlier_count} partitions, so partitions were added"
     return f"{share}, so either several partitioners are in use or partitions were added"
 
 

@@ -87,7 +87,7 @@ class Engine:
         except AdapterError as error:
             self.state.fail(error)
         except Exception as error:
-            log.exception("the tail of %s failed", self.state.spec.topic)
+            log.exception("Tail of topic %s failed", self.state.spec.topic)
             self.state.fail(
                 AdapterError(f"unexpected {type(error).__name__}: {error}; see the log for details")
             )

@@ -217,7 +217,7 @@ async def test_a_record_stays_what_it_was(stub: StubRegistry) -> None:
 
 
 async def test_a_record_of_another_type_is_refused(stub: StubRegistry) -> None:
-    told = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to encode"
+    told = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to use"
     with pytest.raises(ConfigError, match=told):
         await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e")
     with pytest.raises(ConfigError, match=told):
@@ -272,7 +272,8 @@ async def test_lines_that_do_not_say_what_they_were(stub: StubRegistry) -> None:
         line["value"] = None
 
     with pytest.raises(
-        ConfigError, match="line 2: invalid value: it uses a schema but was not decoded; export it"
+        ConfigError,
+        match="line 2: invalid value: the data uses a schema but was not decoded; export the record",
     ):
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", by_no_registry)
 
