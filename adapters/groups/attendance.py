@@ -1,4 +1,4 @@
-"""Since when a group has had the same members, as far as it was seen: one that is being deployed is not stuck."""
+"""Tracks how long a group's membership has been stable, so that a deployment is not mistaken for a stuck group."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ from ktui.adapters.groups.reading import GroupTold
 
 
 class Attendance(NamedTuple):
-    """The fields of `GroupDetail`, in seconds since the epoch."""
+    """The times since which a group has been stable and at which it last had members.
+
+    Both are fields of `GroupDetail`, in seconds since the epoch.
+    """
 
     steady_since: float | None
     manned_at: float | None
@@ -18,7 +21,10 @@ class Attendance(NamedTuple):
 def attendance(
     told: GroupTold, listed: GroupListed | None, before: GroupDetail | None, now: float
 ) -> Attendance:
-    """`before`: what was known at the last look."""
+    """Return since when the group's membership has been stable, and when it last had members.
+
+    `told` is the coordinator's latest report, and `before` is the result of the previous poll.
+    """
     seen = told.seen
     is_live = seen.is_live if seen is not None else listed is not None and listed.state not in EMPTY_STATES
     if not is_live:
@@ -42,13 +48,16 @@ def assigned_topics(told: GroupTold, before: GroupDetail | None) -> tuple[str, .
 
 
 def _was_assumed(before: GroupDetail, listed: GroupListed | None) -> bool:
-    """Brokers before 2.6 list no states, so a group that was not described is assumed to have members."""
+    """Return whether the previous poll only assumed that the group had members.
+
+    Brokers before 2.6 list no states, so a group that was not described is assumed to have members.
+    """
     has_no_state = listed is not None and listed.state is None
     return has_no_state and before.seen is None and before.manned_at == before.read_at
 
 
 def _others_came(told: GroupTold, before: GroupDetail) -> bool:
-    """Or some left. Where members were not asked for, nobody knows."""
+    """Return whether members joined or left since the previous poll, or False if either poll did not read them."""
     if told.seen is None or before.seen is None:
         return False
     return {member.id for member in told.seen.members} != {member.id for member in before.seen.members}

@@ -1,6 +1,6 @@
-"""Which groups have no coordinator because their partition of `__consumer_offsets` is offline. Pure.
+"""Finds the groups that have no coordinator because their partition of `__consumer_offsets` is offline.
 
-No broker lists such a group, so it looks exactly like a deleted one.
+No broker lists such a group, so it looks exactly like a deleted one. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from ktui.adapters.groups.model import GroupListed
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 
 FAULT: Final = ("some groups", OFFSETS)
-"""`what` and `where` of the fault that reports offline partitions."""
+"""The `what` and `where` of the read failure that reports offline partitions."""
 
 
 class Availability:
@@ -34,7 +34,10 @@ class Availability:
         return bool(self.offline) and partition_of(group, self._count) in self.offline
 
     def may_be_offline(self, group: GroupListed) -> bool:
-        """Like `is_offline`, but assume the worst of a missing coordinator if the topic cannot be described."""
+        """Return whether the group's partition of `__consumer_offsets` may have no leader.
+
+        If that topic cannot be described, a group whose coordinator is missing counts as offline.
+        """
         return self.is_offline(group.name) if self._count else group.coordinator in self._missing
 
     def fault(self, now: float) -> Fault | None:

@@ -1,4 +1,7 @@
-"""What has been heard of groups, and the picture made of it. No I/O; used from one thread."""
+"""Accumulates responses about consumer groups and builds the `GroupsSnapshot` from them.
+
+This module does no I/O and is used from one thread.
+"""
 
 from __future__ import annotations
 
@@ -40,40 +43,47 @@ from ktui.adapters.groups.view import GroupsView
 T = TypeVar("T")
 
 MOST_PARTS: Final = 100_000
-"""Of all groups together that nobody looks at; those that were looked at longest ago are forgotten."""
+"""The maximum total number of partitions cached for groups that are not visible.
+
+The least recently updated groups are evicted first.
+"""
 _KEPT: Final = 50_000
-"""Objects that are made of one answer: a collection that looked through all of a very large group took 0.4 s."""
+"""The number of new objects from one response above which they are exempt from garbage collection.
+
+A collection that scanned all of a very large group took 0.4 s.
+"""
 _SPARE: Final = 1_000
-"""This many partitions of no group may be kept until they are looked for."""
+"""The number of partitions that belong to no group and may stay cached before they are pruned."""
 _MOST_PUT_OFF: Final = 5
-"""After this many answers all is shown, also where more are waiting."""
+"""The number of writes after which the snapshot is published even if more writes are waiting."""
 _SLEPT_S: Final = 5.0
-"""Clocks are set right by less."""
+"""The clock jump that indicates a system suspend. Clock corrections are smaller than this."""
 
 
 class _Heard(NamedTuple):
-    """What a coordinator told of a group, and when: seconds since the epoch."""
+    """A coordinator's report on a group, with the time it was read in seconds since the epoch."""
 
     told: GroupTold
     read_at: float
 
 
 class GroupStore:
-    """`view` is replaced when something is new.
+    """A store that merges responses about consumer groups into an immutable snapshot.
 
-    What is heard of groups may be long, and is taken in steps: `write` has one answer wait for the other.
+    `view` is replaced whenever something changes. Responses can be large, so they are applied incrementally,
+    and `write` serializes them.
     """
 
     def __init__(self) -> None:
         self.view = GroupsView()
         self.in_sight: Collection[str] = frozenset()
-        """Groups that are looked at: they are never forgotten."""
+        """The visible groups, which are never evicted."""
         self.last_active: dict[str, LastActive] = {}
         """Groups that an earlier run saw with members; each entry is used once."""
         self._turn = asyncio.Lock()
         self._writers = self._put_off = 0
         self._due: dict[str, bool] = {}
-        """Groups to be shown anew, and whether their lag is a new one."""
+        """The groups to republish, and whether each has a new lag sample."""
         self._heard: dict[str, _Heard] = {}
         self._ranges = Ranges()
         self._series: dict[str, dict[TopicPartition, Series]] = {}
@@ -85,7 +95,10 @@ class GroupStore:
         self._clocks_apart_s = _clocks_apart_s()
 
     async def write(self, steps: Steps[T]) -> T:
-        """Run one of the methods that give steps, when nobody else does; the last one who waits has all shown."""
+        """Run one of the store's incremental methods under the write lock, and return its result.
+
+        The last waiting writer publishes all pending changes.
+        """
         self._writers += 1
         try:
             async with self._turn:
@@ -99,10 +112,11 @@ class GroupStore:
             self._writers -= 1
 
     def _write_at_once(self, steps: Steps[None]) -> None:
+        """Run an incremental update and publish its changes without yielding to the event loop."""
         at_once(steps)
         at_once(self._show_due())
 
-    # The list
+    # Group lists
 
     def take_list(
         self,
@@ -111,9 +125,10 @@ class GroupStore:
         expected: Collection[int],
         asked_at: float | None = None,
     ) -> None:
-        """`expected`: the brokers that are up; what others coordinated is coordinated by one of these now.
+        """Store the groups that one broker listed.
 
-        `asked_at`: by `time.monotonic()`; None: just now.
+        `expected` holds the brokers that are up, which have taken over the groups of all others. `asked_at` is
+        the `time.monotonic()` of the request and defaults to now.
         """
         self._write_at_once(self.list_in_steps(broker, groups, expected, asked_at))
 
@@ -124,18 +139,18 @@ class GroupStore:
         expected: Collection[int],
         asked_at: float | None = None,
     ) -> Steps[None]:
-        """The same."""
+        """Store the groups that one broker listed, incrementally. See `take_list`."""
         asked_at = time.monotonic() if asked_at is None else asked_at
         is_new = yield from self._lists.take(broker, groups, expected, asked_at)
         self._show_lists(expected, is_new=is_new)
 
     def fail_list(self, broker: int, fault: Fault, expected: Collection[int]) -> None:
-        """Its groups stay as they were last seen."""
+        """Record that a broker failed to list its groups, and keep those groups as they were last seen."""
         self.put_fault(fault)
         self._show_lists(expected, is_new=self._lists.fail(broker, expected))
 
     def take_availability(self, availability: Availability) -> None:
-        """Record which groups cannot be listed now; call it before taking a list."""
+        """Record which groups cannot be listed now. Call this before storing a list."""
         self._lists.is_offline = availability.may_be_offline
         if (fault := availability.fault(time.time())) is None:
             self.clear_fault(*FAULT)
@@ -143,17 +158,19 @@ class GroupStore:
             self.put_fault(fault)
 
     def has_list(self, broker: int) -> bool:
-        """Whether it ever told its groups."""
+        """Return whether the broker has listed its groups and responded to the latest request."""
         return self._lists.has(broker)
 
     def awaits_list(self, broker: int) -> bool:
-        """Whether a group is missed that it may coordinate by now."""
+        """Return whether the broker should be listed again because it may now coordinate a missing group."""
         return self._lists.awaits(broker)
 
     def coordinated_by(self, broker: int) -> tuple[GroupListed, ...]:
+        """Return the groups that the broker last listed."""
         return self._lists.of(broker)
 
     def _show_lists(self, expected: Collection[int], *, is_new: bool) -> None:
+        """Publish the merged group list if it changed, and drop deleted groups and the failures of departed brokers."""
         self._forget_faults_of_others(expected)
         if not is_new:
             return
@@ -169,22 +186,32 @@ class GroupStore:
         )
 
     def _forget_faults_of_others(self, expected: Collection[int]) -> None:
-        """Nobody asks a broker that is gone again, so nothing else would end them."""
+        """Clear the failures of brokers that are no longer up.
+
+        Those brokers are not queried again, so nothing else would clear them.
+        """
         up = {f"broker {broker}" for broker in expected}
         for what, where in list(self._faults):
             if where not in up and (what, where) != FAULT:
                 self.clear_fault(what, where)
 
-    # Details
+    # Group details
 
     def take_groups(self, told: Mapping[str, GroupTold], read_at: float, *, shows: bool = True) -> None:
-        """What their coordinator says; the ends follow, and with them what was not shown."""
+        """Store the members and committed offsets that a coordinator reported.
+
+        If `shows` is false, they are published later, together with the end offsets.
+        """
         self._write_at_once(self.groups_in_steps(told, read_at, shows=shows, has_members=shows))
 
     def groups_in_steps(
         self, told: Mapping[str, GroupTold], read_at: float, *, shows: bool = True, has_members: bool = True
     ) -> Steps[None]:
-        """The same. `has_members`: whether they were asked for; of a group in sight they are known."""
+        """Store a coordinator's group reports incrementally. See `take_groups`.
+
+        `has_members` says whether members were requested. A report without them does not replace that of a
+        visible group.
+        """
         for name, one in told.items():
             is_gone = self.view.is_listed and name not in self.view.by_name
             if not is_gone and (has_members or name not in self.in_sight or name not in self._heard):
@@ -194,15 +221,19 @@ class GroupStore:
         yield
 
     def offsets_of(self, name: str) -> CommittedOffsets:
+        """Return the group's last known committed offsets, which are empty if none were read."""
         heard = self._heard.get(name)
         return {} if heard is None else heard.told.offsets or {}
 
     def committed(self, names: Iterable[str]) -> Mapping[str, CommittedOffsets]:
-        """What is known now, for `take_ends`."""
+        """Return the last known committed offsets by group, to pass to `take_ends` later."""
         return {name: self.offsets_of(name) for name in names if name in self._heard}
 
     def standing_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
-        """Offsets that are as they were: only they can be overtaken by retention."""
+        """Return each group's committed offsets that have not moved since the last sample.
+
+        Only these offsets can be overtaken by retention.
+        """
         found: dict[str, CommittedOffsets] = {}
         pace = StepPace()
         for name in names:
@@ -223,9 +254,11 @@ class GroupStore:
         ends: Mapping[TopicPartition, tuple[int, float]],
         starts: Mapping[TopicPartition, int],
     ) -> None:
-        """End offsets with `time.monotonic()` of each, and first ones; what was asked for and is absent is unknown now.
+        """Store start and end offsets, and add a lag sample for each committed partition.
 
-        `committed`: what was known when the ends were asked for. Newer offsets would seem to be beyond older ends.
+        Each end offset comes with its `time.monotonic()`. A partition that is in `asked` but not in `ends`
+        becomes unknown. `committed` must hold the offsets known when the ends were requested, because newer
+        ones would appear to be beyond the end.
         """
         self._write_at_once(self.ends_in_steps(committed, asked, ends, starts))
 
@@ -236,7 +269,7 @@ class GroupStore:
         ends: Mapping[TopicPartition, tuple[int, float]],
         starts: Mapping[TopicPartition, int],
     ) -> Steps[None]:
-        """The same."""
+        """Store start and end offsets and add lag samples incrementally. See `take_ends`."""
         self._begin_anew_after_sleep()
         yield from self._ranges.take(ends, starts, asked)
         pace = StepPace()
@@ -256,11 +289,11 @@ class GroupStore:
         yield from self._forget_ranges()
 
     def ask_records(self, names: Iterable[str]) -> set[PartitionOffset]:
-        """The places of first unread records that have to be read to know since when they wait."""
+        """Return the offsets of the first unread records that must be fetched to compute the groups' time lag."""
         return at_once(self.places_in_steps(names))
 
     def places_in_steps(self, names: Iterable[str]) -> Steps[set[PartitionOffset]]:
-        """The same."""
+        """Return the offsets of the first unread records that must be fetched, incrementally."""
         places: set[PartitionOffset] = set()
         pace = StepPace()
         for name in names:
@@ -274,11 +307,11 @@ class GroupStore:
         return places
 
     def take_records(self, names: Iterable[str], found: Found) -> None:
-        """The records at places that were asked for."""
+        """Store the first unread records that were fetched for these groups."""
         self._write_at_once(self.records_in_steps(names, found))
 
     def records_in_steps(self, names: Iterable[str], found: Found) -> Steps[None]:
-        """The same."""
+        """Store the first unread records that were fetched for these groups, incrementally."""
         pace = StepPace()
         for name in names:
             for key, series in self._series.get(name, {}).items():
@@ -291,7 +324,7 @@ class GroupStore:
                     pace.restart()
 
     def habits_in_steps(self, name: str, habits: Habits) -> Steps[None]:
-        """How the group committed before it was watched."""
+        """Store how the group committed before monitoring began, as read from `__consumer_offsets`."""
         series, apart_s = self._series.get(name, {}), _clocks_apart_s()
         for key in habits.of.keys() & series.keys():
             offset, moved_at, paused_s = habits.of[key]
@@ -305,11 +338,11 @@ class GroupStore:
         yield
 
     def keys_of(self, name: str) -> set[TopicPartition]:
-        """Every partition that it committed or holds."""
+        """Return every partition that the group has committed or is assigned."""
         return at_once(self.keys_in_steps((name,)))
 
     def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
-        """The same of several."""
+        """Return every partition that these groups have committed or are assigned, incrementally."""
         keys: set[TopicPartition] = set()
         for told in [self._heard[name].told for name in names if name in self._heard]:
             held = () if told.seen is None else (key for key, _ in told.seen.assignments())
@@ -319,10 +352,14 @@ class GroupStore:
         return keys
 
     def _show_soon(self, names: Iterable[str], *, has_lag: bool = False) -> None:
+        """Queue the groups for republishing. `has_lag` says that they have a new lag sample."""
         for name in names:
             self._due[name] = has_lag or self._due.get(name, False)
 
     def _show_due(self) -> Steps[None]:
+        """Rebuild and publish the details of the queued groups, then evict the oldest groups if the cache is
+        too large.
+        """
         due, self._due = self._due, {}
         if not due:
             return
@@ -358,6 +395,7 @@ class GroupStore:
     def _detail(
         self, name: str, heard: _Heard, parts: tuple[GroupPart, ...] | None, new_lag: int | None
     ) -> GroupDetail:
+        """Build a group's `GroupDetail` from its latest report and its previous detail."""
         (told, read_at), before = heard, self.view.details.get(name)
         past = () if before is None else before.past
         if new_lag is not None:
@@ -373,6 +411,7 @@ class GroupStore:
         )  # fmt: skip
 
     def _forget_groups(self, names: Collection[str]) -> None:
+        """Remove all cached data about these groups."""
         details = dict(self.view.details)
         for name in names:
             detail = details.pop(name, None)
@@ -385,25 +424,30 @@ class GroupStore:
             self._show(details=details)
 
     def _begin_anew_after_sleep(self) -> None:
-        """The steady clock stands still while a machine sleeps: what was watched before would be too young."""
+        """Discard timed samples if the machine was suspended.
+
+        The monotonic clock stops during a suspend, so earlier samples would appear too recent.
+        """
         before, self._clocks_apart_s = self._clocks_apart_s, _clocks_apart_s()
         if abs(self._clocks_apart_s - before) > _SLEPT_S:
             self._series.clear()
             self._ranges.forget_times()
 
     def _forget_ranges(self) -> Steps[None]:
-        """Of partitions that no group has any more: topics come and go."""
+        """Drop the offset ranges of partitions that no group uses any more, once many have accumulated."""
         if self._ranges.count <= 2 * self._parts_kept + _SPARE:
             return
         kept = yield from self.keys_in_steps(list(self._heard))
         yield from self._ranges.keep(kept)
 
-    # The rest
+    # Topic consumers and failures
 
     def take_readers(self, readers: TopicReaders | None) -> None:
+        """Publish the groups that consume the selected topic, or None to clear them."""
         self._show(readers=readers)
 
     def put_fault(self, fault: Fault) -> None:
+        """Publish a read failure, unless the same failure is already recorded."""
         known = self._faults.get((fault.what, fault.where))
         if known is not None and known.reason == fault.reason:
             return
@@ -411,14 +455,17 @@ class GroupStore:
         self._show(faults=tuple(self._faults.values()))
 
     def clear_fault(self, what: str, where: str) -> None:
+        """Remove the read failure with this `what` and `where`, if there is one."""
         if self._faults.pop((what, where), None) is not None:
             self._show(faults=tuple(self._faults.values()))
 
     def _show(self, **changed: object) -> None:
+        """Replace the snapshot with a new revision that has these fields changed."""
         self.view = replace(self.view, revision=self.view.revision + 1, **changed)  # type: ignore[arg-type]
 
 
 def _clocks_apart_s() -> float:
+    """Return the difference between the wall clock and the monotonic clock, in seconds."""
     return time.time() - time.monotonic()
 
 

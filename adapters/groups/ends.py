@@ -1,4 +1,4 @@
-"""Where the partitions that groups read begin and end, asked of their leaders."""
+"""Queries partition leaders for the start and end offsets of the partitions that groups consume."""
 
 from __future__ import annotations
 
@@ -29,12 +29,12 @@ Parts = dict[str, list[int]]
 
 
 def by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
-    """The partitions by the broker that leads them; those without a leader, or of no topic, are left out."""
+    """Group the partitions by leader, omitting those that have no leader or whose topic is unknown."""
     return at_once(_by_leader(topics, keys))
 
 
 async def by_leaders(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
-    """The same, however many they are; nobody may add to the keys meanwhile."""
+    """Group the partitions by leader, yielding to the event loop. `keys` must not change meanwhile."""
     return await in_steps(_by_leader(topics, keys))
 
 
@@ -61,18 +61,19 @@ def _by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> Steps[dict[i
 
 
 def keys_in(*several: Parts) -> Iterator[TopicPartition]:
-    """The same, one by one."""
+    """Iterate over the (topic, index) pairs in these mappings of partition indexes by topic."""
     return ((name, index) for parts in several for name, indexes in parts.items() for index in indexes)
 
 
 async def places_in(parts: Parts, places: Iterable[PartitionOffset]) -> set[PartitionOffset]:
-    """Those in these partitions."""
+    """Return the offsets in `places` that belong to the given partitions."""
     return await in_steps(_places_in({name: frozenset(indexes) for name, indexes in parts.items()}, places))
 
 
 def _places_in(
     parts: Mapping[str, frozenset[int]], places: Iterable[PartitionOffset]
 ) -> Steps[set[PartitionOffset]]:
+    """Return the offsets that belong to the given partitions, incrementally."""
     found: set[PartitionOffset] = set()
     for some in portions(places):
         found.update(place for place in some if place.partition in parts.get(place.topic, ()))
@@ -81,16 +82,16 @@ def _places_in(
 
 
 class LeaderRanges(NamedTuple):
-    """Of partitions of one leader, or of several; those with an error are absent."""
+    """The start and end offsets reported by one or more leaders. Partitions with an error are absent."""
 
     ends: Mapping[TopicPartition, tuple[int, float]]
-    """The next record's offset, and `time.monotonic()` of the answer."""
+    """The end offset of each partition, with the `time.monotonic()` of the response."""
     starts: Mapping[TopicPartition, int]
-    """The first offset that is kept."""
+    """The log start offset of each partition."""
 
 
 def joined(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
-    """Those of several leaders; None: one that did not answer."""
+    """Merge the offset ranges of several leaders. None stands for a leader that did not respond."""
     ends: dict[TopicPartition, tuple[int, float]] = {}
     starts: dict[TopicPartition, int] = {}
     for answer in answers:
@@ -101,7 +102,7 @@ def joined(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
 
 
 async def ranges_of_all(pool: OffsetsLinks, leader: int, parts: Parts) -> LeaderRanges:
-    """AdapterError."""
+    """Fetch the start and end offsets of the partitions from their leader. Raises AdapterError."""
     ends = await end_offsets(pool, leader, parts)
     return LeaderRanges(ends, await start_offsets(pool, leader, parts))
 
@@ -124,14 +125,17 @@ async def ranges_at_new_leaders(
 async def ranges_of_late(
     pool: OffsetsLinks, leader: int, parts: Parts, committed: Iterable[CommittedOffsets]
 ) -> LeaderRanges:
-    """Where they end, and where those begin that are not read up to their end, by these offsets."""
+    """Fetch the end offsets of all the partitions, and the start offsets of those where `committed` has lag."""
     ends = await end_offsets(pool, leader, parts)
     late = await in_steps(_unread(committed, ends))
     return LeaderRanges(ends, await start_offsets(pool, leader, late) if late else {})
 
 
 def in_both(one: Collection[TopicPartition], other: Collection[TopicPartition]) -> Iterator[TopicPartition]:
-    """One by one: a set of them would be made in one piece."""
+    """Iterate over the partitions that are in both collections.
+
+    This is lazy, because building a set would block the event loop.
+    """
     fewer, more = sorted((one, other), key=len)
     return filter(more.__contains__, fewer)
 
@@ -139,6 +143,7 @@ def in_both(one: Collection[TopicPartition], other: Collection[TopicPartition]) 
 def _unread(
     committed: Iterable[CommittedOffsets], ends: Mapping[TopicPartition, tuple[int, float]]
 ) -> Steps[Parts]:
+    """Return the partitions in which any committed offset is before the end."""
     late: defaultdict[str, set[int]] = defaultdict(set)
     pace = StepPace()
     for offsets in committed:
@@ -154,18 +159,19 @@ def _unread(
 async def end_offsets(
     pool: OffsetsLinks, leader: int, parts: Parts
 ) -> dict[TopicPartition, tuple[int, float]]:
-    """The next record's offset, and `time.monotonic()` of the answer; partitions with an error are absent."""
+    """Fetch each partition's end offset with the `time.monotonic()` of the response, omitting those with an error."""
     return await _offsets(pool, leader, parts, LATEST, lambda offset, at: (offset, at))
 
 
 async def start_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[TopicPartition, int]:
-    """The first offset that is kept; partitions with an error are absent."""
+    """Fetch each partition's log start offset, omitting those with an error."""
     return await _offsets(pool, leader, parts, EARLIEST, lambda offset, _: offset)
 
 
 async def _offsets(
     pool: OffsetsLinks, leader: int, parts: Parts, at: int, value: Callable[[int, float], T]
 ) -> dict[TopicPartition, T]:
+    """Send ListOffsets to the leader in chunks, and map each offset and its response time through `value`."""
     line = OffsetsLine(pool, leader, timeout_s=ANSWER_S)
     found: dict[TopicPartition, T] = {}
     for piece in in_pieces(parts, MOST_PARTITIONS):

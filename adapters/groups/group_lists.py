@@ -1,8 +1,9 @@
-"""Which groups there are, from the lists of all brokers. No I/O.
+"""Merges the group lists of all brokers. Does no I/O.
 
-Each broker lists those that it coordinates. While a coordinator changes, a group is in no list for some seconds: the
-old one is gone, and the new one still loads what it has to know. So a group is forgotten only when everybody was asked
-again since it was missed, and answered, and never while its partition of `__consumer_offsets` is offline.
+Each broker lists the groups that it coordinates. During a coordinator change, a group is in no list for a few
+seconds: the old coordinator is gone and the new one is still loading. A missing group is therefore dropped only
+after every broker has responded to a newer request, and never while its partition of `__consumer_offsets` is
+offline.
 """
 
 from __future__ import annotations
@@ -17,67 +18,69 @@ from ktui.adapters.common.steps import StepPace, Steps, at_once, equal_in_steps,
 from ktui.adapters.groups.model import GroupListed
 
 SETTLES_S: Final = 1.0
-"""How long a broker may take to learn which groups it coordinates now."""
+"""The time that a broker may need to learn which groups it now coordinates."""
 MISSED_S: Final = 150.0
-"""For longer nobody waits for a broker that does not answer."""
+"""The longest time that a missing group is retained while a broker does not respond."""
 _NEVER: Final = float("-inf")
 _NAME: Final = attrgetter("name")
 
 
 class GroupLists:
-    """`by_name` has all groups, in the order of their names."""
+    """The merged group lists of all brokers. `by_name` holds every group, sorted by name."""
 
     def __init__(self) -> None:
         self.is_offline: Callable[[GroupListed], bool] = lambda group: False
-        """Whether no broker can coordinate a group now."""
+        """A predicate that says whether no broker can coordinate a group now."""
         self.offline: frozenset[str] = frozenset()
-        """Groups that are in no list for that reason."""
+        """The groups that are in no list because no broker can coordinate them."""
         self.by_name: Mapping[str, GroupListed] = {}
         self.is_complete = False
-        """Whether every broker was asked, or has failed to answer."""
+        """Whether every broker has responded or failed."""
         self.stale: frozenset[int] = frozenset()
-        """Coordinators whose groups are as they were last seen."""
+        """The coordinators that cannot be queried. Their groups are as they were last seen."""
         self._lists: dict[int, tuple[GroupListed, ...]] = {}
         self._asked_at: dict[int, float] = {}
-        """When each broker was asked that answered, by `time.monotonic()`."""
+        """The `time.monotonic()` of the last successful request to each broker."""
         self._silent: set[int] = set()
         self._missed: dict[str, float] = {}
-        """Groups that are in no list, and since when."""
+        """The groups that are in no list, and when each went missing."""
 
     def take(
         self, broker: int, groups: Collection[GroupListed], expected: Collection[int], asked_at: float
     ) -> Steps[bool]:
-        """What a broker lists; whether anything is new. `expected`: the brokers that are up."""
+        """Store one broker's list and return whether anything changed. `expected` holds the brokers that are up."""
         ordered = tuple((yield from sorted_in_steps(tuple(groups), _NAME)))
         held = self._lists.get(broker, ())
         if (yield from equal_in_steps(ordered, held)):
-            ordered = held  # The same object is quickly seen to be the same.
+            ordered = held  # Reusing the object makes later comparisons fast.
         self._silent.discard(broker)
         self._asked_at[broker] = asked_at
         return (yield from self._show({**self._lists, broker: ordered}, expected, asked_at))
 
     def fail(self, broker: int, expected: Collection[int]) -> bool:
-        """It does not answer: its groups stay. Whether anything is new."""
+        """Mark a broker as unresponsive, keep its groups, and return whether anything changed."""
         self._silent.add(broker)
         return at_once(self._show({broker: (), **self._lists}, expected, time.monotonic()))
 
     def has(self, broker: int) -> bool:
-        """Whether it ever told its groups, and did so when it was asked last."""
+        """Return whether the broker has listed its groups and responded to the latest request."""
         return broker in self._lists and broker not in self._silent
 
     def of(self, broker: int) -> tuple[GroupListed, ...]:
+        """Return the groups that the broker last listed."""
         return self._lists.get(broker, ())
 
     def awaits(self, broker: int) -> bool:
-        """Whether it may have a group by now that is missed."""
+        """Return whether the broker should be listed again because it may now coordinate a missing group."""
         missed_at = max(self._missed.values(), default=_NEVER)
         return self._asked_at.get(broker, _NEVER) < missed_at + SETTLES_S
 
     def _show(
         self, lists: Mapping[int, tuple[GroupListed, ...]], expected: Collection[int], missed_at: float
     ) -> Steps[bool]:
+        """Rebuild `by_name` from the lists of the brokers that are up, and return whether anything changed."""
         if not expected:
-            return False  # Nobody is there: nothing is known that is newer.
+            return False  # No broker is up, so there is no newer information.
         kept = {broker: groups for broker, groups in lists.items() if broker in expected}
         self._silent &= set(expected)
         self._asked_at = {one: at for one, at in self._asked_at.items() if one in expected}
@@ -88,7 +91,7 @@ class GroupLists:
         self._lists = kept
         found = yield from self._found(kept)
         if self._lists is not kept:
-            return True  # Another broker failed meanwhile, and all was shown.
+            return True  # Another broker failed meanwhile, which already rebuilt everything.
         missed = self._still_missed(found, expected, missed_at)
         self.by_name = found
         if missed:
@@ -99,12 +102,12 @@ class GroupLists:
         return True
 
     def _found(self, lists: Mapping[int, tuple[GroupListed, ...]]) -> Steps[dict[str, GroupListed]]:
-        """In the order of their names."""
+        """Merge the brokers' lists into one dict, sorted by group name."""
         found: dict[str, GroupListed] = {}
         pace = StepPace()
         for group in (yield from sorted_in_steps(tuple(chain.from_iterable(lists.values())), _NAME)):
             known = found.get(group.name)
-            # Where two brokers list it, it has moved: the one that still answers is right.
+            # A group that two brokers list has moved. Trust the broker that still responds.
             if known is None or known.coordinator in self._silent:
                 found[group.name] = group
             if pace.is_over():
@@ -115,6 +118,7 @@ class GroupLists:
     def _still_missed(
         self, found: Mapping[str, GroupListed], expected: Collection[int], missed_at: float
     ) -> dict[str, GroupListed]:
+        """Update the record of groups that are in no list, and return those that may still exist."""
         now = time.monotonic()
         absent = self.by_name.keys() - found.keys()
         # The wait for a new coordinator starts only when the partition has a leader again.
@@ -128,7 +132,7 @@ class GroupLists:
         return {name: self.by_name[name] for name in (*self._missed, *self.offline)}
 
     def _is_gone(self, coordinator: int, missed_at: float, expected: Collection[int]) -> bool:
-        """Whether all have answered since, also the one that had it."""
+        """Return whether every broker, including the old coordinator, has responded since a group went missing."""
         return all(
             self._asked_at.get(broker, _NEVER) >= missed_at + (0 if broker == coordinator else SETTLES_S)
             for broker in expected

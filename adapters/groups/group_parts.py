@@ -1,4 +1,7 @@
-"""The partitions of a group as they are shown, made of all that was heard of them. In steps: there may be thousands."""
+"""Builds the per-partition state of a group from its offsets, assignments and lag samples.
+
+The work is incremental, because a group may have thousands of partitions.
+"""
 
 from __future__ import annotations
 
@@ -28,12 +31,15 @@ _KEY: Final = itemgetter(0, 1)
 def parts_of(
     told: GroupTold, listed: GroupListed | None, series: Mapping[TopicPartition, Series], ranges: Ranges
 ) -> Steps[SummedParts | None]:
-    """By topic and index; None: not read."""
+    """Build the group's partitions with their lag and status, sorted by topic and index.
+
+    Returns None if they have not been read. `told` is the coordinator's report.
+    """
     seen, offsets = told.seen, told.offsets or {}
     has_members = seen.is_live if seen is not None else listed is None or listed.state not in EMPTY_STATES
     if seen is None and (told.offsets is None or (has_members and not offsets)):
-        return None  # What members hold is told with them alone.
-    # Without an assignment nobody knows who holds what.
+        return None  # Assignments are only known once the members have been described.
+    # Without assignments, the owner of each partition is unknown.
     is_told = seen is not None and all(member.assigned is not None for member in seen.members)
     keys, owners = list(offsets), dict[TopicPartition, Member]()
     for some in portions(() if seen is None else seen.assignments()):
@@ -47,7 +53,7 @@ def parts_of(
     for key in keys:
         owner, known = owners.get(key), series.get(key)
         if key in offsets and known is not None and key in ranges.ends:
-            # What was committed since would show no lag against an older end offset.
+            # Use the sampled offset: a newer commit would show no lag against an older end offset.
             is_held = owner is not None or (has_members and not is_told)
             parts.append(known.part(key, owner, ranges, is_held=is_held, reaches_end=reaches_end))
         else:
@@ -63,5 +69,6 @@ def parts_of(
 def _unjudged(
     key: TopicPartition, committed: int | None, owner: Member | None, ranges: Ranges, hidden: Collection[str]
 ) -> GroupPart:
+    """Build a `GroupPart` that has offsets and an owner, but no lag or status."""
     end, start = ranges.ends.get(key), ranges.starts.get(key)
     return GroupPart(*key, committed, end, owner, start=start, is_hidden=key[0] in hidden)

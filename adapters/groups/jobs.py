@@ -1,4 +1,7 @@
-"""Questions under way: of each kind one to each broker at a time, so that one that hangs delays only its own."""
+"""Tracks background requests to brokers.
+
+Each broker has at most one job of each kind in flight, so a hung broker delays only its own jobs.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ NEVER: Final = float("inf")
 
 
 class JobKind(StrEnum):
-    """What is asked; the words stand in faults."""
+    """The kind of data that a job requests. The values appear in failure messages."""
 
     LIST = "list of groups"
     GROUPS = "groups"
@@ -29,14 +32,14 @@ class JobKind(StrEnum):
 
 
 class CoordinatorJob(NamedTuple):
-    """One kind of question to one broker."""
+    """The key of a job: one kind of request to one broker."""
 
     kind: JobKind
     broker: int
 
 
 class Jobs:
-    """`failed` and `done` are called when one ends."""
+    """A set of running background jobs. The `failed` or `done` callback is called when a job ends."""
 
     def __init__(
         self, failed: Callable[[CoordinatorJob, str], None], done: Callable[[CoordinatorJob], None]
@@ -54,29 +57,31 @@ class Jobs:
         return job in self._tasks
 
     def age_s(self, job: CoordinatorJob) -> float:
-        """Seconds since it was started last."""
+        """Return the seconds since the job was last started, or infinity if it never was."""
         started_at = self._started_at.get(job)
         return NEVER if started_at is None else time.monotonic() - started_at
 
     def forget(self, *kinds: JobKind) -> None:
-        """As if none of these kinds had been started yet."""
+        """Clear the start times of jobs of these kinds, so that they are due immediately."""
         self._started_at = {job: at for job, at in self._started_at.items() if job.kind not in kinds}
 
     def forget_broker(self, broker: int) -> None:
-        """It is gone; a question to it that is under way ends by itself."""
+        """Clear the start times of a departed broker's jobs. Running jobs are left to finish."""
         self._started_at = {job: at for job, at in self._started_at.items() if job.broker != broker}
 
     def start(self, job: CoordinatorJob, asking: Coroutine[Any, Any, None]) -> None:
-        """It must not be running."""
+        """Run the coroutine `asking` as a task for this job, which must not be running already."""
         self._started_at[job] = time.monotonic()
         task = self._tasks[job] = asyncio.create_task(asking, name=f"{job.kind}, {job.broker}")
         task.add_done_callback(lambda task: self._ended(job, task))
 
     def stop(self) -> None:
+        """Cancel all running jobs."""
         for task in self._tasks.values():
             task.cancel()
 
     def _ended(self, job: CoordinatorJob, task: asyncio.Task[None]) -> None:
+        """Remove a finished task and call the `done` or `failed` callback, unless it was cancelled."""
         del self._tasks[job]
         if task.cancelled():
             return

@@ -1,5 +1,7 @@
-"""Whether a group stands still for too long, or catches up: what the list of groups, the list of what is wrong and
-`ktui status` say comes from here. Pure."""
+"""Decides whether a group has been stalled for too long or is catching up.
+
+The group list, the problem list and `ktui status` all use these pure functions.
+"""
 
 from __future__ import annotations
 
@@ -9,41 +11,57 @@ from typing import Final
 from ktui.adapters.groups.model import GroupDetail, GroupPart, LagStatus, Standing
 
 LATE_S: Final = 300.0
+"""The time lag at which a group counts as far behind."""
 PATIENCE_S: Final = 60.0
-"""A member that died is known to be dead after 45 s, and some more pass until another one commits."""
+"""The shortest stall that counts as stuck.
+
+A dead member is detected after 45 s, and its replacement needs a little longer to commit.
+"""
 UNKNOWN_PATIENCE_S: Final = 300.0
-"""For a group of which nobody knows how often it commits: what it has not read is as old by then."""
+"""The stall timeout for a group with an unknown commit interval. Its unread records must be this old."""
 _WATCHED_S: Final = 75.0
-"""Such a group must also be seen to stand still for this long: it may be far behind, and commit every minute."""
+"""The time for which a group with an unknown commit interval must also be observed to stall.
+
+It may be far behind and commit only once a minute.
+"""
 RETURNS_S: Final = 600.0
-"""Members that fail are started again within this time."""
+"""The time within which failed members are expected to be restarted."""
 LEFT_S: Final = 3600.0
-"""After this time we assume that nobody comes back to read."""
+"""The time after which consumers are assumed not to return."""
 ABANDONED_S: Final = 7 * 86_400.0
-"""A group without members for this long is no outage any more. Kafka's default for `offsets.retention.minutes`."""
+"""The time without members after which a group no longer counts as an outage.
+
+This is Kafka's default for `offsets.retention.minutes`.
+"""
 RESTLESS_S: Final = 300.0
-"""While members come and go, as in a deployment."""
+"""The stall timeout while members join and leave, as during a deployment."""
 _PAUSES: Final = 2.0
-"""A group may stand still this many times as long as it usually pauses."""
+"""The multiple of its usual commit interval for which a group may stall."""
 _FADES: Final = 0.8
-"""The share of a long pause that is left after each shorter one."""
+"""The factor by which a long commit interval decays after each shorter one."""
 _LONGER_S: Final = 15.0
-"""A group that pauses this much longer than usual is no longer called slow; it may be stuck."""
+"""The extra pause beyond the usual one after which a group may be stuck rather than slow."""
 _SEEN_SHARE: Final = 0.8
-"""Of a short time in which a group is watched."""
+"""The fraction of a short observation period for which a group must be stalled."""
 _STANDS: Final = frozenset({None, LagStatus.STALLED})
 _TELLS_WHY: Final = frozenset({LagStatus.OPEN_TRANSACTION, LagStatus.BEYOND_END})
-"""However seldom it commits: this holds it up."""
+"""The statuses that block a group however rarely it commits."""
 _STEPS: Final = 12
-"""Some four minutes, whose halves are compared: between two commits the lag goes up and down."""
+"""The number of lag samples, about four minutes, whose two halves are compared.
+
+Single samples are unreliable, because lag rises and falls between commits.
+"""
 _LEAST_STEPS: Final = 4
 _GAINS: Final = 0.98
-"""A group that keeps more than this share of its lag after `_GAINS_S` needs hours to catch up."""
+"""A group that retains more than this fraction of its lag after `_CATCH_UP_WINDOW_S` needs hours to catch up."""
 _GAINS_S: Final = 120.0
 
 
 def settled(status: LagStatus | None, standing: Standing | None, behind_s: float | None) -> LagStatus | None:
-    """What the last minute says of a partition, held against how often it is committed; None: not known yet."""
+    """Adjust a partition's WARNING or STALLED status for its usual commit interval.
+
+    Returns None if it is too early to decide.
+    """
     if standing is None or status not in (LagStatus.WARNING, LagStatus.STALLED):
         return status
     if _has_paused_too_long(standing, status, behind_s):
@@ -53,14 +71,14 @@ def settled(status: LagStatus | None, standing: Standing | None, behind_s: float
 
 
 def is_quiet(detail: GroupDetail) -> bool:
-    """Whether it is well at first sight, or nothing is known of it."""
+    """Return whether the group shows no sign of trouble, which includes having no data yet."""
     if detail.status is None:
         return not any(part.standing is not None and part.lag for part in detail.parts or ())
     return detail.status is LagStatus.OK
 
 
 def may_be_stuck(detail: GroupDetail) -> bool:
-    """Whether it loses records or stands still while somebody reads, or may come back to it."""
+    """Return whether a group with current or recent members is losing records or has a stalled partition."""
     if not is_manned(detail) or is_quiet(detail):
         return is_manned(detail) and bool(detail.lost)
     return any(part.standing is not None and part.status is not LagStatus.OK for part in detail.parts or ())
@@ -72,14 +90,20 @@ def has_age(detail: GroupDetail) -> bool:
 
 
 def is_late_since_ever(detail: GroupDetail) -> bool:
-    """Whether it may wait for records from before we watched: only these records can tell how old they are."""
+    """Return whether the group's first unread records should be fetched.
+
+    They may predate monitoring, in which case only their timestamps show their age.
+    """
     if has_age(detail):
         return is_far_behind(detail)
     return not is_quiet(detail) or (is_manned(detail) and detail.status is LagStatus.OK)
 
 
 def lacks_habit(detail: GroupDetail) -> bool:
-    """Whether the log of its commits would tell how often it commits: that is not known yet."""
+    """Return whether an active group has a stalled partition whose commit interval is not known yet.
+
+    Reading `__consumer_offsets` would reveal the interval.
+    """
     standing = (part.standing for part in detail.parts or () if part.status in _STANDS)
     return is_manned(detail) and any(
         one is not None and one.paused_s is None and one.for_s >= _LONGER_S for one in standing
@@ -87,12 +111,12 @@ def lacks_habit(detail: GroupDetail) -> bool:
 
 
 def is_far_behind(detail: GroupDetail) -> bool:
-    """Whether it is late enough to be wrong, where somebody reads."""
+    """Return whether a group with current or recent members has enough time lag to be a problem."""
     return is_manned(detail) and (detail.behind_s or 0.0) >= LATE_S
 
 
 def is_manned(detail: GroupDetail) -> bool:
-    """Whether it has members, or had some of late."""
+    """Return whether the group has members, or had some recently."""
     return detail.manned_at is not None and (detail.read_at or 0.0) - detail.manned_at < RETURNS_S
 
 
@@ -104,7 +128,7 @@ def has_members(detail: GroupDetail) -> bool:
 
 
 def has_stopped_unseen(detail: GroupDetail) -> bool:
-    """Return whether the group stopped before it was watched, so that only its log can show when."""
+    """Return whether the group stopped before monitoring began, so that only its commit log can show when."""
     if detail.manned_at is not None or has_members(detail):
         return False
     return bool(detail.lost) or (detail.status is LagStatus.STOPPED and (detail.behind_s or 0.0) >= LEFT_S)
@@ -119,7 +143,10 @@ def is_still_committed(part: GroupPart) -> bool:
 
 
 def held(detail: GroupDetail) -> Sequence[GroupPart]:
-    """The partitions that its members read; of some protocols, and before they were asked, that may be any."""
+    """Return the partitions that the group's members consume.
+
+    If the assignments are unknown, return all partitions of a group that has members.
+    """
     parts, seen = detail.parts or (), detail.seen
     if seen is None or any(member.assigned is None for member in seen.members):
         return parts if detail.manned_at == detail.read_at else ()
@@ -127,12 +154,15 @@ def held(detail: GroupDetail) -> Sequence[GroupPart]:
 
 
 def moving(detail: GroupDetail) -> Sequence[GroupPart]:
-    """The partitions that it surely reads, whoever its members are."""
+    """Return the group's partitions that are not stalled, regardless of who its members are."""
     return [part for part in detail.parts or () if part.standing is None]
 
 
 def stands_too_long(part: GroupPart, detail: GroupDetail, watched_s: float | None = None) -> bool:
-    """`watched_s`: how long it was watched, which is enough where the earlier commits are known."""
+    """Return whether the partition has been stalled long enough to be reported.
+
+    `watched_s` is the length of a one-off observation, which is sufficient if the earlier commits are known.
+    """
     standing, now = part.standing, detail.read_at
     if standing is None or now is None or not _has_paused_too_long(standing, part.status, part.behind_s):
         return False
@@ -145,26 +175,34 @@ def stands_too_long(part: GroupPart, detail: GroupDetail, watched_s: float | Non
 
 
 def _has_paused_too_long(standing: Standing, status: LagStatus | None, behind_s: float | None) -> bool:
-    """Where nobody knows how often it commits, it does so at least as often as the oldest unread record is old."""
+    """Return whether a stall has lasted longer than its timeout.
+
+    If the commit interval is unknown, the age of the oldest unread record also counts as stall time.
+    """
     is_known = standing.paused_s is not None or status in _TELLS_WHY
     left_s = standing.for_s if is_known else max(standing.for_s, behind_s or 0.0)
     return left_s >= _patience_s(standing, status)
 
 
 def _patience_s(standing: Standing, status: LagStatus | None) -> float:
+    """Return how long a partition may stall, given its usual commit interval and its status."""
     if standing.paused_s is None:
         return _WATCHED_S if status in _TELLS_WHY else UNKNOWN_PATIENCE_S
     return max(PATIENCE_S, _PAUSES * standing.paused_s)
 
 
 def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
-    """What counts as usual after one more pause. A group that was stuck once must not get that much time again."""
+    """Return the usual commit interval, updated with one more observed pause.
+
+    Growth is capped, so that a group that was stuck once is not given that much time again.
+    """
     if usual_s is None:
         return min(paused_s, UNKNOWN_PATIENCE_S)
     return max(min(paused_s, max(PATIENCE_S, _PAUSES * usual_s)), _FADES * usual_s)
 
 
 def catches_up(detail: GroupDetail) -> bool:
+    """Return whether the group's lag has been shrinking noticeably over the last few minutes."""
     steps = [lag for _, lag in detail.past[-_STEPS:]]
     if len(steps) < _LEAST_STEPS:
         return (detail.trend or 0.0) * _GAINS_S < (_GAINS - 1) * (detail.lag or 0)
@@ -173,5 +211,5 @@ def catches_up(detail: GroupDetail) -> bool:
 
 
 def unread_s(part: GroupPart) -> float:
-    """How long, at least, records have waited there."""
+    """Return a lower bound on how long records have been waiting in the partition, in seconds."""
     return max(part.behind_s or 0.0, 0.0 if part.standing is None else part.standing.for_s)

@@ -1,9 +1,10 @@
-"""How the lag of a partition went of late: its trend, and its status after Burrow's rules.
+"""Computes the recent lag trend of a partition and its status, following Burrow's rules.
 
-Burrow (`core/internal/evaluator/caching.go`) judges by commits and their times. OffsetFetch tells no times, so that
-a consumer which commits the same offset again looks like one that commits nothing: who of the two it is, is told by
-whether a member holds the partition. A commit is seen where the offset has changed. What is only some seconds behind
-is well whatever its lag does: that is the time between two commits.
+Burrow (`core/internal/evaluator/caching.go`) evaluates commits and their timestamps. OffsetFetch returns no
+timestamps, so a commit is only visible as a changed offset, and a consumer that repeats the same offset looks
+like one that commits nothing. The two are distinguished by whether the partition is assigned to a member. A
+partition that is only a few seconds behind is healthy whatever its lag does, because that is the time between
+two commits.
 """
 
 from __future__ import annotations
@@ -34,67 +35,80 @@ from ktui.adapters.groups.ranges import Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
 
 WINDOW_S: Final = 60.0
-"""What is judged by."""
+"""The length of the evaluation window."""
 LEAST_S: Final = 20.0
-"""A shorter time says nothing."""
+"""The shortest observation that allows a status to be evaluated."""
 LEAST_TREND_S: Final = 0.5
 READ_AGAIN_S: Final = 30.0
-"""While a group moves on. Each time costs a batch, which may lie in tiered storage."""
+"""The interval between fetches of the first unread record while a group makes progress.
+
+Each fetch costs a batch, which may be in tiered storage.
+"""
 DENIED_AGAIN_S: Final = 600.0
-"""Where this principal may not read: brokers write down each refusal."""
+"""The interval between fetches after an authorization failure. Brokers log each denial."""
 PRECISE_S: Final = 10.0
+"""The uncertainty up to which an estimated write time is always precise enough."""
 PRECISE_SHARE: Final = 0.1
-"""Of the age."""
+"""The acceptable uncertainty of an estimated write time, as a fraction of the record's age."""
 _FOLLOWS_S: Final = 30.0
-"""An off-by-one consumer commits a new record within this time; a stuck one that is skipped takes longer."""
+"""An off-by-one consumer commits a new record within this time. A stuck one that is skipped takes longer."""
 _NOT_KNOWN: Final = -1
 _BEGINS: Final = -2
-"""In place of a pause: the next one will be seen from its beginning."""
+"""A placeholder for the commit interval: the next pause will be observed from its start."""
 
 
 class Sample(NamedTuple):
-    """`at`: `time.monotonic()`."""
+    """One measurement of a partition's offsets and lag. `at` is a `time.monotonic()` value."""
 
     at: float
     committed: int
     end: int
     lag: int
     start: int | None = None
-    """The first offset that is kept; None: not known."""
+    """The log start offset, or None if unknown."""
 
 
 class Samples(NamedTuple):
-    """Of one partition, column after column, oldest first: of thousands of partitions each is looked at often."""
+    """The lag samples of one partition, oldest first.
+
+    They are stored by column, because thousands of partitions are evaluated frequently.
+    """
 
     ats: Sequence[int]
-    """Milliseconds."""
+    """The sample times in milliseconds."""
     committed: Sequence[int]
     ends: Sequence[int]
     lags: Sequence[int]
     starts: Sequence[int]
-    """`_NOT_KNOWN` where it is not known."""
+    """The log start offsets, with `_UNKNOWN` for unknown ones."""
 
     @classmethod
     def of(cls, samples: Iterable[Sample]) -> Samples:
+        """Convert individual samples to columns."""
         return cls(*zip(*map(_row, samples), strict=True))
 
     @property
     def is_beyond_end(self) -> bool:
-        """Whether the newest offset is committed where nothing is yet."""
+        """Return whether the latest committed offset is beyond the end of the partition."""
         return self.committed[-1] > self.ends[-1]
 
     @property
     def passed_s(self) -> float:
+        """Return the seconds between the first and the last sample."""
         return (self.ats[-1] - self.ats[0]) / 1000
 
     def without_lag(self) -> Samples:
-        """Only ends of transactions are left; nor was there anything to read before."""
+        """Return a copy with zero lag in the samples that have the latest offsets.
+
+        This is for partitions in which only transaction markers remain.
+        """
         newest = self.committed[-1], self.ends[-1]
         told = zip(self.committed, self.ends, self.lags, strict=True)
         return self._replace(lags=[0 if (committed, end) == newest else lag for committed, end, lag in told])
 
 
 def _row(sample: Sample) -> tuple[int, int, int, int, int]:
+    """Convert a sample to a row of integers, with its time in milliseconds."""
     at, committed, end, lag, start = sample
     return round(at * 1000), committed, end, lag, _NOT_KNOWN if start is None else start
 
@@ -106,19 +120,20 @@ _MOVING: Final = frozenset({LagStatus.OK, LagStatus.WARNING})
 
 
 class _Read(NamedTuple):
-    """A record that was read, by `time.monotonic()`."""
+    """A fetched first unread record, with its write and fetch times as `time.monotonic()` values."""
 
     asked: int
-    """The offset from which on it is the first."""
+    """The earliest offset for which this is the next record."""
     record: FirstRecord
     written_at: float | None
     read_at: float
 
 
 class Series:
-    """The samples of the window and the one before it, as plain numbers.
+    """The lag samples and commit timing of one partition of one group.
 
-    There may be a hundred thousand partitions, most of which say the same for hours.
+    It stores the samples in the window, and the one before, as plain numbers, because there may be a hundred
+    thousand partitions and most do not change for hours.
     """
 
     __slots__ = (
@@ -133,25 +148,27 @@ class Series:
         self._seen_end = self._seen_ms = 0
         """An end offset beyond the first unread record, and when it was first seen."""
         self._still_ms = 0
-        """The first look at which it had something to read and its newest offset."""
+        """The time of the first sample with the current committed offset and records to read."""
         self._moved_ms = _NOT_KNOWN
-        """When its newest offset was committed; only the log tells it."""
+        """The time of the latest commit, which only `__consumer_offsets` can provide."""
         self._paused_s: float = _NOT_KNOWN
         self._was_at_end = False
         self._rested_ms: int | None = None
-        """When it was last seen resting on the last record."""
+        """The time when the offset was last seen resting on the last record."""
         self.is_off_by_one = False
         """Whether the record at the committed offset is already processed."""
         self._watched_at: float | None = None
-        """When the record that was asked for was seen to come: a producer may give it any time."""
+        """The observed arrival time of the requested record. Its timestamp is less reliable, as the producer sets it.
+        """
         self.first_unread = _NOT_KNOWN
-        """Its offset; that of the end where only ends of transactions follow."""
+        """The offset of the first unread record, or the end offset if only transaction markers remain."""
 
     def add(self, sample: Sample) -> None:
+        """Append a sample, update the commit timing, and drop samples that have left the window."""
         numbers = self._numbers
         row = array("q", _row(sample))
         if numbers and sample.end < numbers[_END - _WIDTH]:
-            # Another topic of that name.
+            # The topic was recreated.
             del numbers[:]
             self._read, self._was_at_end, self._seen_end = None, False, 0
         self._note_commit(sample, row[0])
@@ -169,7 +186,7 @@ class Series:
         self._place()
 
     def _note_commit(self, sample: Sample, now_ms: int) -> None:
-        """Learn whether commits reach the end. Call it before the sample is added."""
+        """Update the evidence on whether commits reach the end offset. Call this before adding the sample."""
         if sample.committed == sample.end > 0:
             self._was_at_end, self.is_off_by_one, self._rested_ms = True, False, None
         elif self._numbers and self._rests_on_last_record:
@@ -181,7 +198,7 @@ class Series:
 
     @property
     def _rests_on_last_record(self) -> bool:
-        """Whether one offset is left, holds a readable record, and has waited longer than between two commits."""
+        """Return whether exactly one readable record remains and has waited longer than a commit interval."""
         numbers, read = self._numbers, self._read
         if read is None or not self.committed == read.record.offset == numbers[_END - _WIDTH] - 1:
             return False
@@ -190,7 +207,7 @@ class Series:
         return is_old and self.has_unread and not (self.waits or read.record.is_denied)
 
     def reaches_end(self) -> bool | None:
-        """Return whether a commit has reached the end. False: one stopped short of it; None: there is no evidence."""
+        """Return True if a commit has reached the end offset, False if one stopped short, or None without evidence."""
         if self._was_at_end:
             return True
         if self._read is None or not self._rests_on_last_record:
@@ -202,7 +219,7 @@ class Series:
         return was_at_end(self._moved_ms / 1000, written_at) if written_at is not None and is_dated else None
 
     def _time_pause(self, sample: Sample, now_ms: int) -> None:
-        """Before the sample is added."""
+        """Update the stall start time and the usual commit interval. Call this before adding the sample."""
         numbers, committed, end = self._numbers, sample.committed, sample.end
         if not numbers:
             self._still_ms, self._moved_ms, self._paused_s = now_ms, _NOT_KNOWN, _NOT_KNOWN
@@ -210,7 +227,7 @@ class Series:
             paused_s, usual_s = max(0.0, (numbers[-_WIDTH] - self._still_ms) / 1000), self._paused_s
             self._still_ms, self._moved_ms = now_ms, _NOT_KNOWN
             if usual_s == _NOT_KNOWN:
-                self._paused_s = _BEGINS  # This pause began before anybody watched.
+                self._paused_s = _BEGINS  # This pause started before monitoring began.
             else:
                 self._paused_s = usual_pause_s(None if usual_s == _BEGINS else usual_s, paused_s)
         elif committed == end or (committed < end and not self.has_unread):
@@ -219,14 +236,20 @@ class Series:
                 self._paused_s = _BEGINS
 
     def learn(self, offset: int, moved_at: float, paused_s: float | None) -> None:
-        """What was committed last before it was watched, and how often. `moved_at`: by `time.monotonic()`."""
+        """Adopt the last commit time and the commit interval from the commit log, if `offset` is still current.
+
+        `moved_at` is a `time.monotonic()` value.
+        """
         if self._numbers and self.committed == offset:
             self._moved_ms = round(moved_at * 1000)
             if self._paused_s < 0 and paused_s is not None:
                 self._paused_s = paused_s
 
     def _standing(self, behind_s: float | None) -> Standing | None:
-        """It stands still since it was committed, or since there is something to read."""
+        """Return the current stall, or None if there is none.
+
+        A stall starts at the last commit or when records became available, whichever is later.
+        """
         now_ms = self._numbers[-_WIDTH]
         for_s, is_logged = (now_ms - self._still_ms) / 1000, self._moved_ms != _NOT_KNOWN
         if is_logged and behind_s is not None:
@@ -245,11 +268,15 @@ class Series:
         is_held: bool,
         reaches_end: bool = True,
     ) -> GroupPart:
-        """As it is shown; `is_held`: whether a member has it. `reaches_end`: whether commits of its group do."""
+        """Build the `GroupPart` for this partition, with its lag, trend and status.
+
+        `is_held` says whether it is assigned to a member, and `reaches_end` whether the group's commits reach
+        the end offset.
+        """
         at, committed, end, lag, start = self._numbers[-_WIDTH:]
         known = None if start == _NOT_KNOWN else start
         if committed == end:
-            # Most are read up.
+            # Fast path: most partitions are fully consumed.
             passed = (at - self._numbers[0]) / 1000
             grows = -self._numbers[_LAG] / passed if passed >= LEAST_TREND_S else None
             return GroupPart(*key, end, end, owner, grows, LagStatus.OK, 0, known, 0, 0.0, self._pace())
@@ -281,7 +308,10 @@ class Series:
         return deleted - self.is_off_by_one
 
     def _pace(self) -> Pace | None:
-        """Commits come every few seconds: a shorter time may see none."""
+        """Return the consume and produce rates, or None if the offset was rewound or the window is too short.
+
+        Commits arrive every few seconds, so a shorter window may contain none.
+        """
         numbers = self._numbers
         passed = (numbers[-_WIDTH] - numbers[0]) / 1000
         read = numbers[_COMMITTED - _WIDTH] - numbers[_COMMITTED]
@@ -292,20 +322,22 @@ class Series:
 
     @property
     def committed(self) -> int:
-        """The newest offset."""
+        """Return the latest committed offset."""
         return self._numbers[_COMMITTED - _WIDTH]
 
-    # The first record that is not read
+    # The first unread record
 
     @property
     def has_unread(self) -> bool:
+        """Return whether the partition has lag that is not known to be only transaction markers."""
         return self._numbers[_LAG - _WIDTH] > 0 and self.first_unread < self._numbers[_END - _WIDTH]
 
     @property
     def _may_be_marker(self) -> bool:
-        """Whether the one offset that is left may be the end of a transaction, which many clients never commit.
+        """Return whether the one remaining offset may be a transaction marker, which many clients never commit.
 
-        Without Read we cannot look. A group that once reached the very end either passes markers or meets none.
+        This cannot be checked without the Read permission. A group that once reached the end offset either
+        skips markers or meets none.
         """
         is_denied = self._read is not None and self._read.record.is_denied
         return is_denied and self._numbers[_LAG - _WIDTH] == 1 and not self._was_at_end
@@ -316,6 +348,7 @@ class Series:
         self._place()
 
     def _place(self) -> None:
+        """Recompute the offset of the first unread record, and note when it was first seen to exist."""
         offset, read = max(self.committed + self.is_off_by_one, self._numbers[-1]), self._read
         is_known = read is not None and read.asked <= offset <= read.record.offset
         self.first_unread = read.record.offset if read is not None and is_known else offset
@@ -323,7 +356,11 @@ class Series:
             self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
 
     def ask(self, written: Written | None) -> int | None:
-        """The offset from which on a record is to be read, to know how old it is; `written`: what is known of it."""
+        """Choose and remember the offset to fetch for the age of the first unread record, or return None if
+        none is needed.
+
+        `written` is the write time estimated from the end offsets.
+        """
         now, offset, read = time.monotonic(), self.first_unread, self._read
         if not self.has_unread:
             return None
@@ -335,7 +372,7 @@ class Series:
         is_precise = written is not None and written.doubt_s <= max(
             PRECISE_S, PRECISE_SHARE * (now - written.at)
         )
-        # Where it stands still, the age is not enough: there may be no record at all, or an open transaction.
+        # For a stalled partition the age is not enough: there may be no record at all, or an open transaction.
         moves = self._numbers[-_WIDTH] - self._still_ms < 1000 * LATE_S
         if (is_known or (is_precise and moves)) and not self.waits:
             return None
@@ -345,16 +382,16 @@ class Series:
 
     @property
     def asked(self) -> int:
-        """What `ask` said last."""
+        """Return the offset that `next_fetch_offset` last chose."""
         return self._asked
 
     def take(self, record: FirstRecord) -> None:
-        """The answer to what was asked."""
+        """Store the record that was fetched at the requested offset."""
         now, before = time.monotonic(), self._read
         age_s = None if record.written_ms is None else time.time() - record.written_ms / 1000
         if self._watched_at is not None and age_s is not None and record.offset == self._asked:
             age_s = now - self._watched_at
-        # Asked for from where the last answer ended, it is the first one from there on, too.
+        # A fetch that continues the previous one also finds the first record from the earlier offset.
         goes_on = before is not None and before.record.offset == self._asked
         asked = before.asked if before is not None and goes_on else self._asked
         self._read = _Read(asked, record, None if age_s is None else now - age_s, now)
@@ -362,7 +399,7 @@ class Series:
 
     @property
     def waits(self) -> bool:
-        """Whether who reads committed records waits there for the end of a transaction."""
+        """Return whether an open transaction blocks `read_committed` consumers at the first unread record."""
         read = self._read
         if read is None or read.record.stable is None or read.record.offset != self.first_unread:
             return False
@@ -387,16 +424,17 @@ class Series:
 
 
 def trend(samples: Samples) -> float | None:
-    """Records a second by which the lag grew; None: not watched long enough."""
+    """Return the lag growth in records per second, or None if the samples cover too little time."""
     passed = samples.passed_s
     return (samples.lags[-1] - samples.lags[0]) / passed if passed >= LEAST_TREND_S else None
 
 
 def lost(samples: Samples) -> int | None:
-    """Records deleted before they were read; None: not known.
+    """Return the number of records deleted before they were consumed, or None if unknown.
 
-    Who deletes what it has just read (Kafka Streams does) commits first: an offset that was asked for before the
-    first one may be too old by now. So it counts when it is told a second time.
+    A client that deletes what it has just read, as Kafka Streams does, commits first, so a committed offset
+    fetched before the start offset may be outdated. A loss therefore counts only when two consecutive samples
+    show it.
     """
     committed, start = samples.committed[-1], samples.starts[-1]
     if samples.is_beyond_end:
@@ -412,15 +450,16 @@ def lost(samples: Samples) -> int | None:
 def judge(
     samples: Iterable[Sample], *, is_held: bool, behind_s: float | None = None, waits: bool = False
 ) -> LagStatus | None:
-    """Samples of the window, oldest first; None: not watched long enough."""
+    """Return the lag status for a window of samples, oldest first, or None if they cover too little time."""
     samples = list(samples)
     return judged(Samples.of(samples), is_held=is_held, behind_s=behind_s, waits=waits) if samples else None
 
 
 def judged(samples: Samples, *, is_held: bool, behind_s: float | None, waits: bool) -> LagStatus | None:
-    """`is_held`: whether a member has the partition. `behind_s`: the age of the first unread record.
+    """Return a partition's lag status, or None if the samples cover too little time.
 
-    `waits`: whether an open transaction begins there.
+    `is_held` says whether it is assigned to a member, `behind_s` is the age of the first unread record, and
+    `waits` says whether an open transaction starts there.
     """
     if samples.is_beyond_end:
         return LagStatus.BEYOND_END
@@ -435,7 +474,10 @@ def judged(samples: Samples, *, is_held: bool, behind_s: float | None, waits: bo
 
 
 def with_busy_members(parts: Sequence[GroupPart]) -> Steps[tuple[GroupPart, ...]]:
-    """Where a member is late and moves on in one partition, its others wait for it: it is too slow, and not stuck."""
+    """Downgrade STALLED to WARNING for partitions whose member is working through lag in another partition.
+
+    Such a member is too slow rather than stuck.
+    """
     busy: set[object] = set()
     for some in portions(parts):
         late = (part for part in some if part.status in _MOVING and (part.behind_s or 0.0) >= LATE_S)
@@ -454,6 +496,7 @@ def with_busy_members(parts: Sequence[GroupPart]) -> Steps[tuple[GroupPart, ...]
 
 
 def _moving(samples: Samples) -> LagStatus:
+    """Return OK, REWIND, STALLED or WARNING, depending on how the offset and lag changed in the window."""
     committed, lags = samples.committed, samples.lags
     if 0 in lags:
         return LagStatus.OK
@@ -465,7 +508,10 @@ def _moving(samples: Samples) -> LagStatus:
 
 
 def _has_stopped(samples: Samples) -> bool:
-    """Nothing was committed for longer than commits were seen before, and not because all had been read of late."""
+    """Return whether commits have stopped although there were records to read throughout the window.
+
+    The time since the last commit must exceed the time for which commits were observed.
+    """
     ats, committed = samples.ats, samples.committed
     if min(samples.ends) <= committed[-1]:
         return False
