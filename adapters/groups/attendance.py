@@ -25,29 +25,33 @@ def attendance(
 
     `told` is the coordinator's latest report, and `before` is the result of the previous poll.
     """
-    seen = told.seen
-    is_live = seen.is_live if seen is not None else listed is not None and listed.state not in EMPTY_STATES
+    description = told.seen
+    is_live = (
+        description.is_live
+        if description is not None
+        else listed is not None and listed.state not in EMPTY_STATES
+    )
     if not is_live:
-        is_confirmed = before is not None and not _was_assumed(before, listed)
+        is_confirmed = before is not None and not _was_membership_assumed(before, listed)
         return Attendance(None, before.manned_at if before is not None and is_confirmed else None)
-    state = seen.state if seen is not None else listed and listed.state
+    state = description.state if description is not None else listed and listed.state
     if state in MOVING_STATES:
         return Attendance(None, now)
-    since = None if before is None or _others_came(told, before) else before.steady_since
+    since = None if before is None or _has_membership_changed(told, before) else before.steady_since
     return Attendance(now if since is None else since, now)
 
 
 def assigned_topics(told: GroupTold, before: GroupDetail | None) -> tuple[str, ...] | None:
     """Return the topics of the newest complete assignment, or None if none was seen."""
-    seen = told.seen
-    members = () if seen is None or seen.state in MOVING_STATES else seen.members
+    description = told.seen
+    members = () if description is None or description.state in MOVING_STATES else description.members
     if any(member.assigned is None for member in members):
         return None
     topics = tuple(sorted({topic for member in members for topic in member.assigned or ()}))
     return topics or (None if before is None else before.assigned_topics)
 
 
-def _was_assumed(before: GroupDetail, listed: GroupListed | None) -> bool:
+def _was_membership_assumed(before: GroupDetail, listed: GroupListed | None) -> bool:
     """Return whether the previous poll only assumed that the group had members.
 
     Brokers before 2.6 list no states, so a group that was not described is assumed to have members.
@@ -56,8 +60,8 @@ def _was_assumed(before: GroupDetail, listed: GroupListed | None) -> bool:
     return has_no_state and before.seen is None and before.manned_at == before.read_at
 
 
-def _others_came(told: GroupTold, before: GroupDetail) -> bool:
+def _has_membership_changed(report: GroupTold, before: GroupDetail) -> bool:
     """Return whether members joined or left since the previous poll, or False if either poll did not read them."""
-    if told.seen is None or before.seen is None:
+    if report.seen is None or before.seen is None:
         return False
-    return {member.id for member in told.seen.members} != {member.id for member in before.seen.members}
+    return {member.id for member in report.seen.members} != {member.id for member in before.seen.members}

@@ -47,20 +47,20 @@ MOST_PARTS: Final = 100_000
 
 The least recently updated groups are evicted first.
 """
-_KEPT: Final = 50_000
+_GC_FREEZE_THRESHOLD: Final = 50_000
 """The number of new objects from one response above which they are exempt from garbage collection.
 
 A collection that scanned all of a very large group took 0.4 s.
 """
-_SPARE: Final = 1_000
+_MAX_ORPHAN_RANGES: Final = 1_000
 """The number of partitions that belong to no group and may stay cached before they are pruned."""
-_MOST_PUT_OFF: Final = 5
+_MAX_DEFERRED_WRITES: Final = 5
 """The number of writes after which the snapshot is published even if more writes are waiting."""
-_SLEPT_S: Final = 5.0
+_SUSPEND_THRESHOLD_S: Final = 5.0
 """The clock jump that indicates a system suspend. Clock corrections are smaller than this."""
 
 
-class _Heard(NamedTuple):
+class _TimedReport(NamedTuple):
     """A coordinator's report on a group, with the time it was read in seconds since the epoch."""
 
     told: GroupTold
@@ -80,19 +80,19 @@ class GroupStore:
         """The visible groups, which are never evicted."""
         self.last_active: dict[str, LastActive] = {}
         """Groups that an earlier run saw with members; each entry is used once."""
-        self._turn = asyncio.Lock()
-        self._writers = self._put_off = 0
-        self._due: dict[str, bool] = {}
+        self._lock = asyncio.Lock()
+        self._writers = self._deferred_writes = 0
+        self._dirty: dict[str, bool] = {}
         """The groups to republish, and whether each has a new lag sample."""
-        self._heard: dict[str, _Heard] = {}
+        self._reports: dict[str, _TimedReport] = {}
         self._ranges = Ranges()
         self._series: dict[str, dict[TopicPartition, Series]] = {}
         self._behind_since: dict[str, float] = {}
         self._stopped: dict[str, LastActive] = {}
-        self._parts_kept = 0
+        self._cached_partitions = 0
         self._lists = GroupLists()
-        self._faults: dict[tuple[str, str], Fault] = {}
-        self._clocks_apart_s = _clocks_apart_s()
+        self._failures: dict[tuple[str, str], Fault] = {}
+        self._clock_offset_s = _clock_offset_s()
 
     async def write(self, steps: Steps[T]) -> T:
         """Run one of the store's incremental methods under the write lock, and return its result.
@@ -101,20 +101,20 @@ class GroupStore:
         """
         self._writers += 1
         try:
-            async with self._turn:
-                with kept(least=_KEPT):
-                    told = await in_steps(in_full_steps(steps))
-                    self._put_off = self._put_off + 1 if self._writers > 1 else 0
-                    if self._put_off % _MOST_PUT_OFF == 0:
-                        await in_steps(in_full_steps(self._show_due()))
-                return told
+            async with self._lock:
+                with kept(least=_GC_FREEZE_THRESHOLD):
+                    result = await in_steps(in_full_steps(steps))
+                    self._deferred_writes = self._deferred_writes + 1 if self._writers > 1 else 0
+                    if self._deferred_writes % _MAX_DEFERRED_WRITES == 0:
+                        await in_steps(in_full_steps(self._publish_dirty()))
+                return result
         finally:
             self._writers -= 1
 
-    def _write_at_once(self, steps: Steps[None]) -> None:
+    def _write_blocking(self, steps: Steps[None]) -> None:
         """Run an incremental update and publish its changes without yielding to the event loop."""
         at_once(steps)
-        at_once(self._show_due())
+        at_once(self._publish_dirty())
 
     # Group lists
 
@@ -130,7 +130,7 @@ class GroupStore:
         `expected` holds the brokers that are up, which have taken over the groups of all others. `asked_at` is
         the `time.monotonic()` of the request and defaults to now.
         """
-        self._write_at_once(self.list_in_steps(broker, groups, expected, asked_at))
+        self._write_blocking(self.list_in_steps(broker, groups, expected, asked_at))
 
     def list_in_steps(
         self,
@@ -141,13 +141,13 @@ class GroupStore:
     ) -> Steps[None]:
         """Store the groups that one broker listed, incrementally. See `take_list`."""
         asked_at = time.monotonic() if asked_at is None else asked_at
-        is_new = yield from self._lists.take(broker, groups, expected, asked_at)
-        self._show_lists(expected, is_new=is_new)
+        has_changed = yield from self._lists.take(broker, groups, expected, asked_at)
+        self._publish_lists(expected, is_new=has_changed)
 
     def fail_list(self, broker: int, fault: Fault, expected: Collection[int]) -> None:
         """Record that a broker failed to list its groups, and keep those groups as they were last seen."""
         self.put_fault(fault)
-        self._show_lists(expected, is_new=self._lists.fail(broker, expected))
+        self._publish_lists(expected, is_new=self._lists.fail(broker, expected))
 
     def take_availability(self, availability: Availability) -> None:
         """Record which groups cannot be listed now. Call this before storing a list."""
@@ -169,15 +169,15 @@ class GroupStore:
         """Return the groups that the broker last listed."""
         return self._lists.of(broker)
 
-    def _show_lists(self, expected: Collection[int], *, is_new: bool) -> None:
+    def _publish_lists(self, expected: Collection[int], *, is_new: bool) -> None:
         """Publish the merged group list if it changed, and drop deleted groups and the failures of departed brokers."""
-        self._forget_faults_of_others(expected)
+        self._clear_departed_broker_failures(expected)
         if not is_new:
             return
         lists = self._lists
         if lists.is_complete:
-            self._forget_groups([name for name in self._heard if name not in lists.by_name])
-        self._show(
+            self._evict_groups([name for name in self._reports if name not in lists.by_name])
+        self._publish(
             listed=tuple(lists.by_name.values()),
             by_name=lists.by_name,
             is_listed=lists.is_complete,
@@ -185,13 +185,13 @@ class GroupStore:
             offline=lists.offline,
         )
 
-    def _forget_faults_of_others(self, expected: Collection[int]) -> None:
+    def _clear_departed_broker_failures(self, expected: Collection[int]) -> None:
         """Clear the failures of brokers that are no longer up.
 
         Those brokers are not queried again, so nothing else would clear them.
         """
         up = {f"broker {broker}" for broker in expected}
-        for what, where in list(self._faults):
+        for what, where in list(self._failures):
             if where not in up and (what, where) != FAULT:
                 self.clear_fault(what, where)
 
@@ -202,7 +202,7 @@ class GroupStore:
 
         If `shows` is false, they are published later, together with the end offsets.
         """
-        self._write_at_once(self.groups_in_steps(told, read_at, shows=shows, has_members=shows))
+        self._write_blocking(self.groups_in_steps(told, read_at, shows=shows, has_members=shows))
 
     def groups_in_steps(
         self, told: Mapping[str, GroupTold], read_at: float, *, shows: bool = True, has_members: bool = True
@@ -212,22 +212,22 @@ class GroupStore:
         `has_members` says whether members were requested. A report without them does not replace that of a
         visible group.
         """
-        for name, one in told.items():
+        for name, report in told.items():
             is_gone = self.view.is_listed and name not in self.view.by_name
-            if not is_gone and (has_members or name not in self.in_sight or name not in self._heard):
-                self._heard[name] = _Heard(one, read_at)
+            if not is_gone and (has_members or name not in self.in_sight or name not in self._reports):
+                self._reports[name] = _TimedReport(report, read_at)
         if shows:
-            self._show_soon(told)
+            self._mark_dirty(told)
         yield
 
     def offsets_of(self, name: str) -> CommittedOffsets:
         """Return the group's last known committed offsets, which are empty if none were read."""
-        heard = self._heard.get(name)
-        return {} if heard is None else heard.told.offsets or {}
+        entry = self._reports.get(name)
+        return {} if entry is None else entry.told.offsets or {}
 
     def committed(self, names: Iterable[str]) -> Mapping[str, CommittedOffsets]:
         """Return the last known committed offsets by group, to pass to `take_ends` later."""
-        return {name: self.offsets_of(name) for name in names if name in self._heard}
+        return {name: self.offsets_of(name) for name in names if name in self._reports}
 
     def standing_in_steps(self, names: Iterable[str]) -> Steps[Mapping[str, CommittedOffsets]]:
         """Return each group's committed offsets that have not moved since the last sample.
@@ -237,14 +237,14 @@ class GroupStore:
         found: dict[str, CommittedOffsets] = {}
         pace = StepPace()
         for name in names:
-            series, stand = self._series.get(name, {}), dict(self.offsets_of(name))
+            series, unchanged = self._series.get(name, {}), dict(self.offsets_of(name))
             for key, committed in self.offsets_of(name).items():
                 if key in series and series[key].committed != committed.offset:
-                    del stand[key]
+                    del unchanged[key]
                 if pace.is_over():
                     yield
                     pace.restart()
-            found[name] = stand
+            found[name] = unchanged
         return found
 
     def take_ends(
@@ -260,7 +260,7 @@ class GroupStore:
         becomes unknown. `committed` must hold the offsets known when the ends were requested, because newer
         ones would appear to be beyond the end.
         """
-        self._write_at_once(self.ends_in_steps(committed, asked, ends, starts))
+        self._write_blocking(self.ends_in_steps(committed, asked, ends, starts))
 
     def ends_in_steps(
         self,
@@ -270,11 +270,11 @@ class GroupStore:
         starts: Mapping[TopicPartition, int],
     ) -> Steps[None]:
         """Store start and end offsets and add lag samples incrementally. See `take_ends`."""
-        self._begin_anew_after_sleep()
+        self._reset_after_suspend()
         yield from self._ranges.take(ends, starts, asked)
         pace = StepPace()
         for name, offsets in committed.items():
-            if name not in self._heard:
+            if name not in self._reports:
                 continue  # It was deleted meanwhile.
             series = self._series.setdefault(name, {})
             yield from keep_only(series, offsets)
@@ -285,8 +285,8 @@ class GroupStore:
                 if pace.is_over():
                     yield
                     pace.restart()
-        self._show_soon(committed, has_lag=True)
-        yield from self._forget_ranges()
+        self._mark_dirty(committed, has_lag=True)
+        yield from self._prune_ranges()
 
     def ask_records(self, names: Iterable[str]) -> set[PartitionOffset]:
         """Return the offsets of the first unread records that must be fetched to compute the groups' time lag."""
@@ -294,21 +294,21 @@ class GroupStore:
 
     def places_in_steps(self, names: Iterable[str]) -> Steps[set[PartitionOffset]]:
         """Return the offsets of the first unread records that must be fetched, incrementally."""
-        places: set[PartitionOffset] = set()
+        positions: set[PartitionOffset] = set()
         pace = StepPace()
         for name in names:
             for key, series in self._series.get(name, {}).items():
                 offset = series.ask(self._ranges.written(key, series.first_unread))
                 if offset is not None:
-                    places.add(PartitionOffset(*key, offset))
+                    positions.add(PartitionOffset(*key, offset))
                 if pace.is_over():
                     yield
                     pace.restart()
-        return places
+        return positions
 
     def take_records(self, names: Iterable[str], found: Found) -> None:
         """Store the first unread records that were fetched for these groups."""
-        self._write_at_once(self.records_in_steps(names, found))
+        self._write_blocking(self.records_in_steps(names, found))
 
     def records_in_steps(self, names: Iterable[str], found: Found) -> Steps[None]:
         """Store the first unread records that were fetched for these groups, incrementally."""
@@ -318,23 +318,23 @@ class GroupStore:
                 record = found.get(PartitionOffset(*key, series.asked))
                 if record is not None:
                     series.take(record)
-                    self._show_soon((name,))
+                    self._mark_dirty((name,))
                 if pace.is_over():
                     yield
                     pace.restart()
 
     def habits_in_steps(self, name: str, habits: Habits) -> Steps[None]:
         """Store how the group committed before monitoring began, as read from `__consumer_offsets`."""
-        series, apart_s = self._series.get(name, {}), _clocks_apart_s()
+        series, clock_offset_s = self._series.get(name, {}), _clock_offset_s()
         for key in habits.of.keys() & series.keys():
             offset, moved_at, paused_s = habits.of[key]
-            series[key].learn(offset, moved_at - apart_s, paused_s)
-        if name in self._heard and habits.behind_since is not None:
+            series[key].learn(offset, moved_at - clock_offset_s, paused_s)
+        if name in self._reports and habits.behind_since is not None:
             self._behind_since[name] = habits.behind_since
         detail = self.view.details.get(name)
         if detail is not None and has_stopped_unseen(detail) and habits.last_active is not None:
             self._stopped[name] = habits.last_active
-        self._show_soon((name,))
+        self._mark_dirty((name,))
         yield
 
     def keys_of(self, name: str) -> set[TopicPartition]:
@@ -344,59 +344,59 @@ class GroupStore:
     def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
         """Return every partition that these groups have committed or are assigned, incrementally."""
         keys: set[TopicPartition] = set()
-        for told in [self._heard[name].told for name in names if name in self._heard]:
-            held = () if told.seen is None else (key for key, _ in told.seen.assignments())
-            for some in portions(chain(told.offsets or (), held)):
-                keys.update(some)
+        for report in [self._reports[name].told for name in names if name in self._reports]:
+            assigned = () if report.seen is None else (key for key, _ in report.seen.assignments())
+            for chunk in portions(chain(report.offsets or (), assigned)):
+                keys.update(chunk)
                 yield
         return keys
 
-    def _show_soon(self, names: Iterable[str], *, has_lag: bool = False) -> None:
+    def _mark_dirty(self, names: Iterable[str], *, has_lag: bool = False) -> None:
         """Queue the groups for republishing. `has_lag` says that they have a new lag sample."""
         for name in names:
-            self._due[name] = has_lag or self._due.get(name, False)
+            self._dirty[name] = has_lag or self._dirty.get(name, False)
 
-    def _show_due(self) -> Steps[None]:
+    def _publish_dirty(self) -> Steps[None]:
         """Rebuild and publish the details of the queued groups, then evict the oldest groups if the cache is
         too large.
         """
-        due, self._due = self._due, {}
-        if not due:
+        dirty, self._dirty = self._dirty, {}
+        if not dirty:
             return
-        made: dict[str, GroupDetail] = {}
-        for name, has_lag in due.items():
-            heard = self._heard.get(name)
-            if heard is None:
+        rebuilt: dict[str, GroupDetail] = {}
+        for name, has_lag in dirty.items():
+            entry = self._reports.get(name)
+            if entry is None:
                 continue  # It was deleted meanwhile.
-            told = heard.told
+            report = entry.told
             listed, series = self.view.by_name.get(name), self._series.get(name, {})
-            parts = yield from parts_of(told, listed, series, self._ranges)
-            lag = parts.totals.lag if has_lag and parts is not None and not told.is_partial else None
-            made[name] = self._detail(name, heard, parts, lag)
+            parts = yield from parts_of(report, listed, series, self._ranges)
+            lag = parts.totals.lag if has_lag and parts is not None and not report.is_partial else None
+            rebuilt[name] = self._build_detail(name, entry, parts, lag)
             yield
-            if is_quiet(made[name]) and not is_far_behind(made[name]):
+            if is_quiet(rebuilt[name]) and not is_far_behind(rebuilt[name]):
                 self._behind_since.pop(name, None)
-            if not has_stopped_unseen(made[name]):
+            if not has_stopped_unseen(rebuilt[name]):
                 self._stopped.pop(name, None)
             yield
         details = dict(self.view.details)
-        for name, detail in made.items():
-            if name in self._heard:
+        for name, detail in rebuilt.items():
+            if name in self._reports:
                 before = details.pop(name, None)
                 details[name] = detail
-                self._parts_kept += len(detail.parts or ()) - len((before and before.parts) or ())
-        self._show(details=details)
-        too_many = self._parts_kept - MOST_PARTS
-        if too_many > 0:
-            spared = {*made, *self.in_sight}
-            oldest = (name for name, detail in details.items() if detail.parts and name not in spared)
-            self._forget_groups(list(islice(oldest, 1 + len(details) * too_many // self._parts_kept)))
+                self._cached_partitions += len(detail.parts or ()) - len((before and before.parts) or ())
+        self._publish(details=details)
+        excess = self._cached_partitions - MOST_PARTS
+        if excess > 0:
+            protected = {*rebuilt, *self.in_sight}
+            oldest = (name for name, detail in details.items() if detail.parts and name not in protected)
+            self._evict_groups(list(islice(oldest, 1 + len(details) * excess // self._cached_partitions)))
 
-    def _detail(
-        self, name: str, heard: _Heard, parts: tuple[GroupPart, ...] | None, new_lag: int | None
+    def _build_detail(
+        self, name: str, entry: _TimedReport, parts: tuple[GroupPart, ...] | None, new_lag: int | None
     ) -> GroupDetail:
         """Build a group's `GroupDetail` from its latest report and its previous detail."""
-        (told, read_at), before = heard, self.view.details.get(name)
+        (report, read_at), before = entry, self.view.details.get(name)
         past = () if before is None else before.past
         if new_lag is not None:
             past = continued(past, time.time(), new_lag)
@@ -405,66 +405,66 @@ class GroupStore:
             before = GroupDetail(name, manned_at=active.at, assigned_topics=active.topics)
         stopped_at, topics = self._stopped.get(name, (None, None))
         return GroupDetail(
-            name, told.seen, parts, told.reason, read_at, past, told.is_partial,
-            *attendance(told, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
-            assigned_topics(told, before) or topics, stopped_at,
+            name, report.seen, parts, report.reason, read_at, past, report.is_partial,
+            *attendance(report, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
+            assigned_topics(report, before) or topics, stopped_at,
         )  # fmt: skip
 
-    def _forget_groups(self, names: Collection[str]) -> None:
+    def _evict_groups(self, names: Collection[str]) -> None:
         """Remove all cached data about these groups."""
         details = dict(self.view.details)
         for name in names:
             detail = details.pop(name, None)
-            self._parts_kept -= len((detail and detail.parts) or ())
-            self._heard.pop(name, None)
+            self._cached_partitions -= len((detail and detail.parts) or ())
+            self._reports.pop(name, None)
             self._series.pop(name, None)
             self._behind_since.pop(name, None)
             self._stopped.pop(name, None)
         if len(details) < len(self.view.details):
-            self._show(details=details)
+            self._publish(details=details)
 
-    def _begin_anew_after_sleep(self) -> None:
+    def _reset_after_suspend(self) -> None:
         """Discard timed samples if the machine was suspended.
 
         The monotonic clock stops during a suspend, so earlier samples would appear too recent.
         """
-        before, self._clocks_apart_s = self._clocks_apart_s, _clocks_apart_s()
-        if abs(self._clocks_apart_s - before) > _SLEPT_S:
+        before, self._clock_offset_s = self._clock_offset_s, _clock_offset_s()
+        if abs(self._clock_offset_s - before) > _SUSPEND_THRESHOLD_S:
             self._series.clear()
             self._ranges.forget_times()
 
-    def _forget_ranges(self) -> Steps[None]:
+    def _prune_ranges(self) -> Steps[None]:
         """Drop the offset ranges of partitions that no group uses any more, once many have accumulated."""
-        if self._ranges.count <= 2 * self._parts_kept + _SPARE:
+        if self._ranges.count <= 2 * self._cached_partitions + _MAX_ORPHAN_RANGES:
             return
-        kept = yield from self.keys_in_steps(list(self._heard))
-        yield from self._ranges.keep(kept)
+        in_use = yield from self.keys_in_steps(list(self._reports))
+        yield from self._ranges.keep(in_use)
 
     # Topic consumers and failures
 
     def take_readers(self, readers: TopicReaders | None) -> None:
         """Publish the groups that consume the selected topic, or None to clear them."""
-        self._show(readers=readers)
+        self._publish(readers=readers)
 
     def put_fault(self, fault: Fault) -> None:
         """Publish a read failure, unless the same failure is already recorded."""
-        known = self._faults.get((fault.what, fault.where))
+        known = self._failures.get((fault.what, fault.where))
         if known is not None and known.reason == fault.reason:
             return
-        self._faults[fault.what, fault.where] = fault
-        self._show(faults=tuple(self._faults.values()))
+        self._failures[fault.what, fault.where] = fault
+        self._publish(faults=tuple(self._failures.values()))
 
     def clear_fault(self, what: str, where: str) -> None:
         """Remove the read failure with this `what` and `where`, if there is one."""
-        if self._faults.pop((what, where), None) is not None:
-            self._show(faults=tuple(self._faults.values()))
+        if self._failures.pop((what, where), None) is not None:
+            self._publish(faults=tuple(self._failures.values()))
 
-    def _show(self, **changed: object) -> None:
+    def _publish(self, **changed: object) -> None:
         """Replace the snapshot with a new revision that has these fields changed."""
         self.view = replace(self.view, revision=self.view.revision + 1, **changed)  # type: ignore[arg-type]
 
 
-def _clocks_apart_s() -> float:
+def _clock_offset_s() -> float:
     """Return the difference between the wall clock and the monotonic clock, in seconds."""
     return time.time() - time.monotonic()
 

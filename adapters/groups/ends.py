@@ -30,19 +30,19 @@ Parts = dict[str, list[int]]
 
 def by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
     """Group the partitions by leader, omitting those that have no leader or whose topic is unknown."""
-    return at_once(_by_leader(topics, keys))
+    return at_once(_group_by_leader_in_steps(topics, keys))
 
 
 async def by_leaders(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
     """Group the partitions by leader, yielding to the event loop. `keys` must not change meanwhile."""
-    return await in_steps(_by_leader(topics, keys))
+    return await in_steps(_group_by_leader_in_steps(topics, keys))
 
 
-def _by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> Steps[dict[int, Parts]]:
+def _group_by_leader_in_steps(topics: TopicMap, keys: Iterable[TopicPartition]) -> Steps[dict[int, Parts]]:
     found: defaultdict[int, Parts] = defaultdict(dict)
     wanted: defaultdict[str, set[int]] = defaultdict(set)
-    for some in portions(keys):
-        for name, index in some:
+    for chunk in portions(keys):
+        for name, index in chunk:
             wanted[name].add(index)
         yield
     pace = StepPace()
@@ -67,16 +67,18 @@ def keys_in(*several: Parts) -> Iterator[TopicPartition]:
 
 async def places_in(parts: Parts, places: Iterable[PartitionOffset]) -> set[PartitionOffset]:
     """Return the offsets in `places` that belong to the given partitions."""
-    return await in_steps(_places_in({name: frozenset(indexes) for name, indexes in parts.items()}, places))
+    return await in_steps(
+        _filter_offsets_in_steps({name: frozenset(indexes) for name, indexes in parts.items()}, places)
+    )
 
 
-def _places_in(
-    parts: Mapping[str, frozenset[int]], places: Iterable[PartitionOffset]
+def _filter_offsets_in_steps(
+    parts: Mapping[str, frozenset[int]], offsets: Iterable[PartitionOffset]
 ) -> Steps[set[PartitionOffset]]:
     """Return the offsets that belong to the given partitions, incrementally."""
     found: set[PartitionOffset] = set()
-    for some in portions(places):
-        found.update(place for place in some if place.partition in parts.get(place.topic, ()))
+    for chunk in portions(offsets):
+        found.update(offset for offset in chunk if offset.partition in parts.get(offset.topic, ()))
         yield
     return found
 
@@ -94,10 +96,10 @@ def joined(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
     """Merge the offset ranges of several leaders. None stands for a leader that did not respond."""
     ends: dict[TopicPartition, tuple[int, float]] = {}
     starts: dict[TopicPartition, int] = {}
-    for answer in answers:
-        if answer is not None:
-            ends |= answer.ends
-            starts |= answer.starts
+    for ranges in answers:
+        if ranges is not None:
+            ends |= ranges.ends
+            starts |= ranges.starts
     return LeaderRanges(ends, starts)
 
 
@@ -127,8 +129,8 @@ async def ranges_of_late(
 ) -> LeaderRanges:
     """Fetch the end offsets of all the partitions, and the start offsets of those where `committed` has lag."""
     ends = await end_offsets(pool, leader, parts)
-    late = await in_steps(_unread(committed, ends))
-    return LeaderRanges(ends, await start_offsets(pool, leader, late) if late else {})
+    lagging = await in_steps(_lagging_partitions(committed, ends))
+    return LeaderRanges(ends, await start_offsets(pool, leader, lagging) if lagging else {})
 
 
 def in_both(one: Collection[TopicPartition], other: Collection[TopicPartition]) -> Iterator[TopicPartition]:
@@ -140,46 +142,46 @@ def in_both(one: Collection[TopicPartition], other: Collection[TopicPartition]) 
     return filter(more.__contains__, fewer)
 
 
-def _unread(
+def _lagging_partitions(
     committed: Iterable[CommittedOffsets], ends: Mapping[TopicPartition, tuple[int, float]]
 ) -> Steps[Parts]:
     """Return the partitions in which any committed offset is before the end."""
-    late: defaultdict[str, set[int]] = defaultdict(set)
+    lagging: defaultdict[str, set[int]] = defaultdict(set)
     pace = StepPace()
     for offsets in committed:
         for key in in_both(offsets, ends):
             if offsets[key].offset < ends[key][0]:
-                late[key[0]].add(key[1])
+                lagging[key[0]].add(key[1])
             if pace.is_over():
                 yield
                 pace.restart()
-    return {topic: sorted(late[topic]) for topic in sorted(late)}
+    return {topic: sorted(lagging[topic]) for topic in sorted(lagging)}
 
 
 async def end_offsets(
     pool: OffsetsLinks, leader: int, parts: Parts
 ) -> dict[TopicPartition, tuple[int, float]]:
     """Fetch each partition's end offset with the `time.monotonic()` of the response, omitting those with an error."""
-    return await _offsets(pool, leader, parts, LATEST, lambda offset, at: (offset, at))
+    return await _list_offsets(pool, leader, parts, LATEST, lambda offset, at: (offset, at))
 
 
 async def start_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[TopicPartition, int]:
     """Fetch each partition's log start offset, omitting those with an error."""
-    return await _offsets(pool, leader, parts, EARLIEST, lambda offset, _: offset)
+    return await _list_offsets(pool, leader, parts, EARLIEST, lambda offset, _: offset)
 
 
-async def _offsets(
+async def _list_offsets(
     pool: OffsetsLinks, leader: int, parts: Parts, at: int, value: Callable[[int, float], T]
 ) -> dict[TopicPartition, T]:
     """Send ListOffsets to the leader in chunks, and map each offset and its response time through `value`."""
     line = OffsetsLine(pool, leader, timeout_s=ANSWER_S)
     found: dict[TopicPartition, T] = {}
-    for piece in in_pieces(parts, MOST_PARTITIONS):
-        told = await line.ask(Request(tuple(piece), at))
-        answer = (await in_steps(decode(told.version, told.data))).answer
-        rows = answer.rows
+    for chunk in in_pieces(parts, MOST_PARTITIONS):
+        response = await line.ask(Request(tuple(chunk), at))
+        decoded = (await in_steps(decode(response.version, response.data))).answer
+        rows = decoded.rows
         for name, first, end in rows.topics:
             for row in range(first, end):
                 if not rows.errors[row]:
-                    found[name, rows.indexes[row]] = value(answer.offsets[row], told.at)
+                    found[name, rows.indexes[row]] = value(decoded.offsets[row], response.at)
     return found

@@ -39,10 +39,10 @@ class GroupLists:
         self.stale: frozenset[int] = frozenset()
         """The coordinators that cannot be queried. Their groups are as they were last seen."""
         self._lists: dict[int, tuple[GroupListed, ...]] = {}
-        self._asked_at: dict[int, float] = {}
+        self._requested_at: dict[int, float] = {}
         """The `time.monotonic()` of the last successful request to each broker."""
-        self._silent: set[int] = set()
-        self._missed: dict[str, float] = {}
+        self._unresponsive: set[int] = set()
+        self._missing_since: dict[str, float] = {}
         """The groups that are in no list, and when each went missing."""
 
     def take(
@@ -50,21 +50,21 @@ class GroupLists:
     ) -> Steps[bool]:
         """Store one broker's list and return whether anything changed. `expected` holds the brokers that are up."""
         ordered = tuple((yield from sorted_in_steps(tuple(groups), _NAME)))
-        held = self._lists.get(broker, ())
-        if (yield from equal_in_steps(ordered, held)):
-            ordered = held  # Reusing the object makes later comparisons fast.
-        self._silent.discard(broker)
-        self._asked_at[broker] = asked_at
-        return (yield from self._show({**self._lists, broker: ordered}, expected, asked_at))
+        previous = self._lists.get(broker, ())
+        if (yield from equal_in_steps(ordered, previous)):
+            ordered = previous  # Reusing the object makes later comparisons fast.
+        self._unresponsive.discard(broker)
+        self._requested_at[broker] = asked_at
+        return (yield from self._rebuild({**self._lists, broker: ordered}, expected, asked_at))
 
     def fail(self, broker: int, expected: Collection[int]) -> bool:
         """Mark a broker as unresponsive, keep its groups, and return whether anything changed."""
-        self._silent.add(broker)
-        return at_once(self._show({broker: (), **self._lists}, expected, time.monotonic()))
+        self._unresponsive.add(broker)
+        return at_once(self._rebuild({broker: (), **self._lists}, expected, time.monotonic()))
 
     def has(self, broker: int) -> bool:
         """Return whether the broker has listed its groups and responded to the latest request."""
-        return broker in self._lists and broker not in self._silent
+        return broker in self._lists and broker not in self._unresponsive
 
     def of(self, broker: int) -> tuple[GroupListed, ...]:
         """Return the groups that the broker last listed."""
@@ -72,50 +72,50 @@ class GroupLists:
 
     def awaits(self, broker: int) -> bool:
         """Return whether the broker should be listed again because it may now coordinate a missing group."""
-        missed_at = max(self._missed.values(), default=_NEVER)
-        return self._asked_at.get(broker, _NEVER) < missed_at + SETTLES_S
+        missed_at = max(self._missing_since.values(), default=_NEVER)
+        return self._requested_at.get(broker, _NEVER) < missed_at + SETTLES_S
 
-    def _show(
+    def _rebuild(
         self, lists: Mapping[int, tuple[GroupListed, ...]], expected: Collection[int], missed_at: float
     ) -> Steps[bool]:
         """Rebuild `by_name` from the lists of the brokers that are up, and return whether anything changed."""
         if not expected:
             return False  # No broker is up, so there is no newer information.
-        kept = {broker: groups for broker, groups in lists.items() if broker in expected}
-        self._silent &= set(expected)
-        self._asked_at = {one: at for one, at in self._asked_at.items() if one in expected}
-        is_complete = set(expected) <= kept.keys()
-        is_same = kept == self._lists and is_complete == self.is_complete
-        if is_same and self._silent == self.stale and not (self._missed or self.offline):
+        current = {broker: groups for broker, groups in lists.items() if broker in expected}
+        self._unresponsive &= set(expected)
+        self._requested_at = {broker: at for broker, at in self._requested_at.items() if broker in expected}
+        is_complete = set(expected) <= current.keys()
+        is_same = current == self._lists and is_complete == self.is_complete
+        if is_same and self._unresponsive == self.stale and not (self._missing_since or self.offline):
             return False
-        self._lists = kept
-        found = yield from self._found(kept)
-        if self._lists is not kept:
+        self._lists = current
+        found = yield from self._merge_lists(current)
+        if self._lists is not current:
             return True  # Another broker failed meanwhile, which already rebuilt everything.
-        missed = self._still_missed(found, expected, missed_at)
+        missing = self._retain_missing_groups(found, expected, missed_at)
         self.by_name = found
-        if missed:
-            self.by_name = {name: found.get(name) or missed[name] for name in sorted([*found, *missed])}
+        if missing:
+            self.by_name = {name: found.get(name) or missing[name] for name in sorted([*found, *missing])}
         self.is_complete = is_complete
-        gone = {group.coordinator for group in missed.values()} - set(expected)
-        self.stale = frozenset(self._silent | gone)
+        gone = {group.coordinator for group in missing.values()} - set(expected)
+        self.stale = frozenset(self._unresponsive | gone)
         return True
 
-    def _found(self, lists: Mapping[int, tuple[GroupListed, ...]]) -> Steps[dict[str, GroupListed]]:
+    def _merge_lists(self, lists: Mapping[int, tuple[GroupListed, ...]]) -> Steps[dict[str, GroupListed]]:
         """Merge the brokers' lists into one dict, sorted by group name."""
         found: dict[str, GroupListed] = {}
         pace = StepPace()
         for group in (yield from sorted_in_steps(tuple(chain.from_iterable(lists.values())), _NAME)):
             known = found.get(group.name)
             # A group that two brokers list has moved. Trust the broker that still responds.
-            if known is None or known.coordinator in self._silent:
+            if known is None or known.coordinator in self._unresponsive:
                 found[group.name] = group
             if pace.is_over():
                 yield
                 pace.restart()
         return found
 
-    def _still_missed(
+    def _retain_missing_groups(
         self, found: Mapping[str, GroupListed], expected: Collection[int], missed_at: float
     ) -> dict[str, GroupListed]:
         """Update the record of groups that are in no list, and return those that may still exist."""
@@ -123,17 +123,18 @@ class GroupLists:
         absent = self.by_name.keys() - found.keys()
         # The wait for a new coordinator starts only when the partition has a leader again.
         self.offline = frozenset(name for name in absent if self.is_offline(self.by_name[name]))
-        since = {name: self._missed.get(name, missed_at) for name in absent - self.offline}
-        self._missed = {
+        since = {name: self._missing_since.get(name, missed_at) for name in absent - self.offline}
+        self._missing_since = {
             name: at
             for name, at in since.items()
-            if now - at < MISSED_S and not self._is_gone(self.by_name[name].coordinator, at, expected)
+            if now - at < MISSED_S
+            and not self._is_deletion_confirmed(self.by_name[name].coordinator, at, expected)
         }
-        return {name: self.by_name[name] for name in (*self._missed, *self.offline)}
+        return {name: self.by_name[name] for name in (*self._missing_since, *self.offline)}
 
-    def _is_gone(self, coordinator: int, missed_at: float, expected: Collection[int]) -> bool:
+    def _is_deletion_confirmed(self, coordinator: int, missed_at: float, expected: Collection[int]) -> bool:
         """Return whether every broker, including the old coordinator, has responded since a group went missing."""
         return all(
-            self._asked_at.get(broker, _NEVER) >= missed_at + (0 if broker == coordinator else SETTLES_S)
+            self._requested_at.get(broker, _NEVER) >= missed_at + (0 if broker == coordinator else SETTLES_S)
             for broker in expected
         )

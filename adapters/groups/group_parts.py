@@ -35,16 +35,20 @@ def parts_of(
 
     Returns None if they have not been read. `told` is the coordinator's report.
     """
-    seen, offsets = told.seen, told.offsets or {}
-    has_members = seen.is_live if seen is not None else listed is None or listed.state not in EMPTY_STATES
-    if seen is None and (told.offsets is None or (has_members and not offsets)):
+    description, offsets = told.seen, told.offsets or {}
+    has_members = (
+        description.is_live if description is not None else listed is None or listed.state not in EMPTY_STATES
+    )
+    if description is None and (told.offsets is None or (has_members and not offsets)):
         return None  # Assignments are only known once the members have been described.
     # Without assignments, the owner of each partition is unknown.
-    is_told = seen is not None and all(member.assigned is not None for member in seen.members)
+    has_assignments = description is not None and all(
+        member.assigned is not None for member in description.members
+    )
     keys, owners = list(offsets), dict[TopicPartition, Member]()
-    for some in portions(() if seen is None else seen.assignments()):
-        keys += {key for key, _ in some if key not in offsets and key not in owners}
-        owners.update(some)
+    for chunk in portions(() if description is None else description.assignments()):
+        keys += {key for key, _ in chunk if key not in offsets and key not in owners}
+        owners.update(chunk)
         yield
     keys = yield from sorted_in_steps(keys, _KEY)
     is_shared = listed is not None and listed.type is GroupType.SHARE
@@ -54,19 +58,19 @@ def parts_of(
         owner, known = owners.get(key), series.get(key)
         if key in offsets and known is not None and key in ranges.ends:
             # Use the sampled offset: a newer commit would show no lag against an older end offset.
-            is_held = owner is not None or (has_members and not is_told)
-            parts.append(known.part(key, owner, ranges, is_held=is_held, reaches_end=reaches_end))
+            is_assigned = owner is not None or (has_members and not has_assignments)
+            parts.append(known.part(key, owner, ranges, is_held=is_assigned, reaches_end=reaches_end))
         else:
             committed = offsets[key].offset if key in offsets else None
-            parts.append(_unjudged(key, committed, owner, ranges, told.hidden))
+            parts.append(_partition_without_lag(key, committed, owner, ranges, told.hidden))
         if pace.is_over():
             yield
             pace.restart()
-    judged = yield from with_busy_members(parts)
-    return (yield from summed(judged))
+    adjusted = yield from with_busy_members(parts)
+    return (yield from summed(adjusted))
 
 
-def _unjudged(
+def _partition_without_lag(
     key: TopicPartition, committed: int | None, owner: Member | None, ranges: Ranges, hidden: Collection[str]
 ) -> GroupPart:
     """Build a `GroupPart` that has offsets and an owner, but no lag or status."""

@@ -73,14 +73,14 @@ class Jobs:
         """Run the coroutine `asking` as a task for this job, which must not be running already."""
         self._started_at[job] = time.monotonic()
         task = self._tasks[job] = asyncio.create_task(asking, name=f"{job.kind}, {job.broker}")
-        task.add_done_callback(lambda task: self._ended(job, task))
+        task.add_done_callback(lambda task: self._handle_task_done(job, task))
 
     def stop(self) -> None:
         """Cancel all running jobs."""
         for task in self._tasks.values():
             task.cancel()
 
-    def _ended(self, job: CoordinatorJob, task: asyncio.Task[None]) -> None:
+    def _handle_task_done(self, job: CoordinatorJob, task: asyncio.Task[None]) -> None:
         """Remove a finished task and call the `done` or `failed` callback, unless it was cancelled."""
         del self._tasks[job]
         if task.cancelled():

@@ -19,7 +19,7 @@ A dead member is detected after 45 s, and its replacement needs a little longer 
 """
 UNKNOWN_PATIENCE_S: Final = 300.0
 """The stall timeout for a group with an unknown commit interval. Its unread records must be this old."""
-_WATCHED_S: Final = 75.0
+_MIN_OBSERVED_STALL_S: Final = 75.0
 """The time for which a group with an unknown commit interval must also be observed to stall.
 
 It may be far behind and commit only once a minute.
@@ -35,26 +35,26 @@ This is Kafka's default for `offsets.retention.minutes`.
 """
 RESTLESS_S: Final = 300.0
 """The stall timeout while members join and leave, as during a deployment."""
-_PAUSES: Final = 2.0
+_PAUSE_FACTOR: Final = 2.0
 """The multiple of its usual commit interval for which a group may stall."""
-_FADES: Final = 0.8
+_PAUSE_DECAY: Final = 0.8
 """The factor by which a long commit interval decays after each shorter one."""
-_LONGER_S: Final = 15.0
+_SLOW_MARGIN_S: Final = 15.0
 """The extra pause beyond the usual one after which a group may be stuck rather than slow."""
-_SEEN_SHARE: Final = 0.8
+_OBSERVED_FRACTION: Final = 0.8
 """The fraction of a short observation period for which a group must be stalled."""
-_STANDS: Final = frozenset({None, LagStatus.STALLED})
-_TELLS_WHY: Final = frozenset({LagStatus.OPEN_TRANSACTION, LagStatus.BEYOND_END})
+_POSSIBLY_STALLED: Final = frozenset({None, LagStatus.STALLED})
+_BLOCKED_STATUSES: Final = frozenset({LagStatus.OPEN_TRANSACTION, LagStatus.BEYOND_END})
 """The statuses that block a group however rarely it commits."""
-_STEPS: Final = 12
+_TREND_SAMPLES: Final = 12
 """The number of lag samples, about four minutes, whose two halves are compared.
 
 Single samples are unreliable, because lag rises and falls between commits.
 """
-_LEAST_STEPS: Final = 4
-_GAINS: Final = 0.98
+_MIN_TREND_SAMPLES: Final = 4
+_CATCH_UP_RATIO: Final = 0.98
 """A group that retains more than this fraction of its lag after `_CATCH_UP_WINDOW_S` needs hours to catch up."""
-_GAINS_S: Final = 120.0
+_CATCH_UP_WINDOW_S: Final = 120.0
 
 
 def settled(status: LagStatus | None, standing: Standing | None, behind_s: float | None) -> LagStatus | None:
@@ -64,9 +64,9 @@ def settled(status: LagStatus | None, standing: Standing | None, behind_s: float
     """
     if standing is None or status not in (LagStatus.WARNING, LagStatus.STALLED):
         return status
-    if _has_paused_too_long(standing, status, behind_s):
+    if _exceeds_stall_timeout(standing, status, behind_s):
         return LagStatus.STALLED
-    is_slow = status is LagStatus.WARNING and standing.for_s < (standing.paused_s or 0.0) + _LONGER_S
+    is_slow = status is LagStatus.WARNING and standing.for_s < (standing.paused_s or 0.0) + _SLOW_MARGIN_S
     return status if is_slow else None
 
 
@@ -104,9 +104,9 @@ def lacks_habit(detail: GroupDetail) -> bool:
 
     Reading `__consumer_offsets` would reveal the interval.
     """
-    standing = (part.standing for part in detail.parts or () if part.status in _STANDS)
+    stalls = (part.standing for part in detail.parts or () if part.status in _POSSIBLY_STALLED)
     return is_manned(detail) and any(
-        one is not None and one.paused_s is None and one.for_s >= _LONGER_S for one in standing
+        stall is not None and stall.paused_s is None and stall.for_s >= _SLOW_MARGIN_S for stall in stalls
     )
 
 
@@ -139,7 +139,7 @@ def is_still_committed(part: GroupPart) -> bool:
     standing = part.standing
     if standing is None:
         return True
-    return standing.is_whole and standing.for_s < max(LATE_S, _PAUSES * (standing.paused_s or 0.0))
+    return standing.is_whole and standing.for_s < max(LATE_S, _PAUSE_FACTOR * (standing.paused_s or 0.0))
 
 
 def held(detail: GroupDetail) -> Sequence[GroupPart]:
@@ -147,8 +147,8 @@ def held(detail: GroupDetail) -> Sequence[GroupPart]:
 
     If the assignments are unknown, return all partitions of a group that has members.
     """
-    parts, seen = detail.parts or (), detail.seen
-    if seen is None or any(member.assigned is None for member in seen.members):
+    parts, description = detail.parts or (), detail.seen
+    if description is None or any(member.assigned is None for member in description.members):
         return parts if detail.manned_at == detail.read_at else ()
     return [part for part in parts if part.member is not None]
 
@@ -164,31 +164,31 @@ def stands_too_long(part: GroupPart, detail: GroupDetail, watched_s: float | Non
     `watched_s` is the length of a one-off observation, which is sufficient if the earlier commits are known.
     """
     standing, now = part.standing, detail.read_at
-    if standing is None or now is None or not _has_paused_too_long(standing, part.status, part.behind_s):
+    if standing is None or now is None or not _exceeds_stall_timeout(standing, part.status, part.behind_s):
         return False
     steady_s = 0.0 if detail.steady_since is None else now - detail.steady_since
-    patience_s = _patience_s(standing, part.status)
-    enough_s = min(patience_s, _WATCHED_S) if standing.paused_s is None else patience_s
+    timeout_s = _stall_timeout_s(standing, part.status)
+    required_s = min(timeout_s, _MIN_OBSERVED_STALL_S) if standing.paused_s is None else timeout_s
     if watched_s is not None:
-        enough_s = min(enough_s, _SEEN_SHARE * watched_s)
-    return min(standing.for_s, steady_s) >= enough_s or standing.for_s >= max(RESTLESS_S, patience_s)
+        required_s = min(required_s, _OBSERVED_FRACTION * watched_s)
+    return min(standing.for_s, steady_s) >= required_s or standing.for_s >= max(RESTLESS_S, timeout_s)
 
 
-def _has_paused_too_long(standing: Standing, status: LagStatus | None, behind_s: float | None) -> bool:
+def _exceeds_stall_timeout(standing: Standing, status: LagStatus | None, behind_s: float | None) -> bool:
     """Return whether a stall has lasted longer than its timeout.
 
     If the commit interval is unknown, the age of the oldest unread record also counts as stall time.
     """
-    is_known = standing.paused_s is not None or status in _TELLS_WHY
-    left_s = standing.for_s if is_known else max(standing.for_s, behind_s or 0.0)
-    return left_s >= _patience_s(standing, status)
+    is_known = standing.paused_s is not None or status in _BLOCKED_STATUSES
+    stalled_s = standing.for_s if is_known else max(standing.for_s, behind_s or 0.0)
+    return stalled_s >= _stall_timeout_s(standing, status)
 
 
-def _patience_s(standing: Standing, status: LagStatus | None) -> float:
+def _stall_timeout_s(standing: Standing, status: LagStatus | None) -> float:
     """Return how long a partition may stall, given its usual commit interval and its status."""
     if standing.paused_s is None:
-        return _WATCHED_S if status in _TELLS_WHY else UNKNOWN_PATIENCE_S
-    return max(PATIENCE_S, _PAUSES * standing.paused_s)
+        return _MIN_OBSERVED_STALL_S if status in _BLOCKED_STATUSES else UNKNOWN_PATIENCE_S
+    return max(PATIENCE_S, _PAUSE_FACTOR * standing.paused_s)
 
 
 def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
@@ -198,16 +198,16 @@ def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
     """
     if usual_s is None:
         return min(paused_s, UNKNOWN_PATIENCE_S)
-    return max(min(paused_s, max(PATIENCE_S, _PAUSES * usual_s)), _FADES * usual_s)
+    return max(min(paused_s, max(PATIENCE_S, _PAUSE_FACTOR * usual_s)), _PAUSE_DECAY * usual_s)
 
 
 def catches_up(detail: GroupDetail) -> bool:
     """Return whether the group's lag has been shrinking noticeably over the last few minutes."""
-    steps = [lag for _, lag in detail.past[-_STEPS:]]
-    if len(steps) < _LEAST_STEPS:
-        return (detail.trend or 0.0) * _GAINS_S < (_GAINS - 1) * (detail.lag or 0)
-    half = len(steps) // 2
-    return min(steps[half:]) < _GAINS * min(steps[:half])
+    lags = [lag for _, lag in detail.past[-_TREND_SAMPLES:]]
+    if len(lags) < _MIN_TREND_SAMPLES:
+        return (detail.trend or 0.0) * _CATCH_UP_WINDOW_S < (_CATCH_UP_RATIO - 1) * (detail.lag or 0)
+    half = len(lags) // 2
+    return min(lags[half:]) < _CATCH_UP_RATIO * min(lags[:half])
 
 
 def unread_s(part: GroupPart) -> float:

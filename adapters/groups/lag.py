@@ -50,10 +50,10 @@ PRECISE_S: Final = 10.0
 """The uncertainty up to which an estimated write time is always precise enough."""
 PRECISE_SHARE: Final = 0.1
 """The acceptable uncertainty of an estimated write time, as a fraction of the record's age."""
-_FOLLOWS_S: Final = 30.0
+_OFF_BY_ONE_FOLLOW_S: Final = 30.0
 """An off-by-one consumer commits a new record within this time. A stuck one that is skipped takes longer."""
-_NOT_KNOWN: Final = -1
-_BEGINS: Final = -2
+_UNKNOWN: Final = -1
+_AWAITING_FULL_PAUSE: Final = -2
 """A placeholder for the commit interval: the next pause will be observed from its start."""
 
 
@@ -85,7 +85,7 @@ class Samples(NamedTuple):
     @classmethod
     def of(cls, samples: Iterable[Sample]) -> Samples:
         """Convert individual samples to columns."""
-        return cls(*zip(*map(_row, samples), strict=True))
+        return cls(*zip(*map(_encode_sample, samples), strict=True))
 
     @property
     def is_beyond_end(self) -> bool:
@@ -103,23 +103,23 @@ class Samples(NamedTuple):
         This is for partitions in which only transaction markers remain.
         """
         newest = self.committed[-1], self.ends[-1]
-        told = zip(self.committed, self.ends, self.lags, strict=True)
-        return self._replace(lags=[0 if (committed, end) == newest else lag for committed, end, lag in told])
+        rows = zip(self.committed, self.ends, self.lags, strict=True)
+        return self._replace(lags=[0 if (committed, end) == newest else lag for committed, end, lag in rows])
 
 
-def _row(sample: Sample) -> tuple[int, int, int, int, int]:
+def _encode_sample(sample: Sample) -> tuple[int, int, int, int, int]:
     """Convert a sample to a row of integers, with its time in milliseconds."""
     at, committed, end, lag, start = sample
-    return round(at * 1000), committed, end, lag, _NOT_KNOWN if start is None else start
+    return round(at * 1000), committed, end, lag, _UNKNOWN if start is None else start
 
 
 _WIDTH: Final = len(Sample._fields)
 _COMMITTED, _END, _LAG = range(1, _WIDTH - 1)
 """Places in a sample; the newest one has them at these less the width."""
-_MOVING: Final = frozenset({LagStatus.OK, LagStatus.WARNING})
+_PROGRESSING: Final = frozenset({LagStatus.OK, LagStatus.WARNING})
 
 
-class _Read(NamedTuple):
+class _FetchedRecord(NamedTuple):
     """A fetched first unread record, with its write and fetch times as `time.monotonic()` values."""
 
     asked: int
@@ -143,15 +143,15 @@ class Series:
 
     def __init__(self) -> None:
         self._numbers = array("q")
-        self._asked = _NOT_KNOWN
-        self._read: _Read | None = None
+        self._asked = _UNKNOWN
+        self._read: _FetchedRecord | None = None
         self._seen_end = self._seen_ms = 0
         """An end offset beyond the first unread record, and when it was first seen."""
         self._still_ms = 0
         """The time of the first sample with the current committed offset and records to read."""
-        self._moved_ms = _NOT_KNOWN
+        self._moved_ms = _UNKNOWN
         """The time of the latest commit, which only `__consumer_offsets` can provide."""
-        self._paused_s: float = _NOT_KNOWN
+        self._paused_s: float = _UNKNOWN
         self._was_at_end = False
         self._rested_ms: int | None = None
         """The time when the offset was last seen resting on the last record."""
@@ -160,19 +160,19 @@ class Series:
         self._watched_at: float | None = None
         """The observed arrival time of the requested record. Its timestamp is less reliable, as the producer sets it.
         """
-        self.first_unread = _NOT_KNOWN
+        self.first_unread = _UNKNOWN
         """The offset of the first unread record, or the end offset if only transaction markers remain."""
 
     def add(self, sample: Sample) -> None:
         """Append a sample, update the commit timing, and drop samples that have left the window."""
         numbers = self._numbers
-        row = array("q", _row(sample))
+        row = array("q", _encode_sample(sample))
         if numbers and sample.end < numbers[_END - _WIDTH]:
             # The topic was recreated.
             del numbers[:]
             self._read, self._was_at_end, self._seen_end = None, False, 0
-        self._note_commit(sample, row[0])
-        self._time_pause(sample, row[0])
+        self._track_off_by_one(sample, row[0])
+        self._track_commit_interval(sample, row[0])
         last, last_but_one = numbers[-_WIDTH:], numbers[-2 * _WIDTH : -_WIDTH]
         if row[1:] == last[1:] == last_but_one[1:]:
             numbers[-_WIDTH] = row[0]
@@ -183,21 +183,21 @@ class Series:
             del numbers[:_WIDTH]
         if numbers[1:_WIDTH] == numbers[_WIDTH + 1 : 2 * _WIDTH]:
             numbers[0] = max(numbers[0], window_from)
-        self._place()
+        self._update_first_unread()
 
-    def _note_commit(self, sample: Sample, now_ms: int) -> None:
+    def _track_off_by_one(self, sample: Sample, now_ms: int) -> None:
         """Update the evidence on whether commits reach the end offset. Call this before adding the sample."""
         if sample.committed == sample.end > 0:
             self._was_at_end, self.is_off_by_one, self._rested_ms = True, False, None
-        elif self._numbers and self._rests_on_last_record:
+        elif self._numbers and self._is_resting_on_last_record:
             self._rested_ms = self._numbers[-_WIDTH]
-        has_rested = self._rested_ms is not None and now_ms - self._rested_ms <= 1000 * _FOLLOWS_S
+        has_rested = self._rested_ms is not None and now_ms - self._rested_ms <= 1000 * _OFF_BY_ONE_FOLLOW_S
         if has_rested and self._numbers and self.committed < sample.committed == sample.end - 1:
             # It followed a new record at once, and stopped on the last one again.
             self._was_at_end, self.is_off_by_one = False, True
 
     @property
-    def _rests_on_last_record(self) -> bool:
+    def _is_resting_on_last_record(self) -> bool:
         """Return whether exactly one readable record remains and has waited longer than a commit interval."""
         numbers, read = self._numbers, self._read
         if read is None or not self.committed == read.record.offset == numbers[_END - _WIDTH] - 1:
@@ -210,30 +210,30 @@ class Series:
         """Return True if a commit has reached the end offset, False if one stopped short, or None without evidence."""
         if self._was_at_end:
             return True
-        if self._read is None or not self._rests_on_last_record:
+        if self._read is None or not self._is_resting_on_last_record:
             return None
-        if self._moved_ms == _NOT_KNOWN:
-            return None if self._paused_s == _NOT_KNOWN else False
+        if self._moved_ms == _UNKNOWN:
+            return None if self._paused_s == _UNKNOWN else False
         written_at = self._read.written_at
         is_dated = written_at is not None and written_at <= self._seen_ms / 1000 + CLOCK_SKEW_S
         return was_at_end(self._moved_ms / 1000, written_at) if written_at is not None and is_dated else None
 
-    def _time_pause(self, sample: Sample, now_ms: int) -> None:
+    def _track_commit_interval(self, sample: Sample, now_ms: int) -> None:
         """Update the stall start time and the usual commit interval. Call this before adding the sample."""
         numbers, committed, end = self._numbers, sample.committed, sample.end
         if not numbers:
-            self._still_ms, self._moved_ms, self._paused_s = now_ms, _NOT_KNOWN, _NOT_KNOWN
+            self._still_ms, self._moved_ms, self._paused_s = now_ms, _UNKNOWN, _UNKNOWN
         elif committed != numbers[_COMMITTED - _WIDTH]:
             paused_s, usual_s = max(0.0, (numbers[-_WIDTH] - self._still_ms) / 1000), self._paused_s
-            self._still_ms, self._moved_ms = now_ms, _NOT_KNOWN
-            if usual_s == _NOT_KNOWN:
-                self._paused_s = _BEGINS  # This pause started before monitoring began.
+            self._still_ms, self._moved_ms = now_ms, _UNKNOWN
+            if usual_s == _UNKNOWN:
+                self._paused_s = _AWAITING_FULL_PAUSE  # This pause started before monitoring began.
             else:
-                self._paused_s = usual_pause_s(None if usual_s == _BEGINS else usual_s, paused_s)
+                self._paused_s = usual_pause_s(None if usual_s == _AWAITING_FULL_PAUSE else usual_s, paused_s)
         elif committed == end or (committed < end and not self.has_unread):
             self._still_ms = now_ms
-            if self._paused_s == _NOT_KNOWN:
-                self._paused_s = _BEGINS
+            if self._paused_s == _UNKNOWN:
+                self._paused_s = _AWAITING_FULL_PAUSE
 
     def learn(self, offset: int, moved_at: float, paused_s: float | None) -> None:
         """Adopt the last commit time and the commit interval from the commit log, if `offset` is still current.
@@ -245,16 +245,16 @@ class Series:
             if self._paused_s < 0 and paused_s is not None:
                 self._paused_s = paused_s
 
-    def _standing(self, behind_s: float | None) -> Standing | None:
+    def _current_stall(self, behind_s: float | None) -> Standing | None:
         """Return the current stall, or None if there is none.
 
         A stall starts at the last commit or when records became available, whichever is later.
         """
         now_ms = self._numbers[-_WIDTH]
-        for_s, is_logged = (now_ms - self._still_ms) / 1000, self._moved_ms != _NOT_KNOWN
+        for_s, is_logged = (now_ms - self._still_ms) / 1000, self._moved_ms != _UNKNOWN
         if is_logged and behind_s is not None:
             for_s = max(for_s, min(behind_s, (now_ms - self._moved_ms) / 1000))
-        is_whole = is_logged or self._paused_s != _NOT_KNOWN
+        is_whole = is_logged or self._paused_s != _UNKNOWN
         return (
             Standing(for_s, None if self._paused_s < 0 else self._paused_s, is_whole) if for_s > 0 else None
         )
@@ -274,31 +274,33 @@ class Series:
         the end offset.
         """
         at, committed, end, lag, start = self._numbers[-_WIDTH:]
-        known = None if start == _NOT_KNOWN else start
+        known_start = None if start == _UNKNOWN else start
         if committed == end:
             # Fast path: most partitions are fully consumed.
-            passed = (at - self._numbers[0]) / 1000
-            grows = -self._numbers[_LAG] / passed if passed >= LEAST_TREND_S else None
-            return GroupPart(*key, end, end, owner, grows, LagStatus.OK, 0, known, 0, 0.0, self._pace())
+            elapsed_s = (at - self._numbers[0]) / 1000
+            growth = -self._numbers[_LAG] / elapsed_s if elapsed_s >= LEAST_TREND_S else None
+            return GroupPart(
+                *key, end, end, owner, growth, LagStatus.OK, 0, known_start, 0, 0.0, self._throughput()
+            )
         samples = Samples(*(self._numbers[column::_WIDTH] for column in range(_WIDTH)))
         if lag and not self.has_unread and not self.is_off_by_one:
             samples = samples.without_lag()
         has_unread = self.has_unread and not self._may_be_marker
-        behind_s, is_at_least = self._age(key, ranges) if has_unread else (0.0, False)
-        standing = self._standing(behind_s) if committed > end or has_unread else None
+        behind_s, is_at_least = self._time_lag(key, ranges) if has_unread else (0.0, False)
+        standing = self._current_stall(behind_s) if committed > end or has_unread else None
         status = judged(samples, is_held=is_held, behind_s=behind_s, waits=self.waits)
         status = settled(status, standing, behind_s)
         if committed > end:
-            return GroupPart(*key, committed, end, owner, status=status, start=known, standing=standing)
-        deleted = self._lost(samples)
+            return GroupPart(*key, committed, end, owner, status=status, start=known_start, standing=standing)
+        deleted = self._count_lost(samples)
         is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
         return GroupPart(
-            *key, committed, end, owner, trend(samples), status, samples.lags[-1], known, deleted,
-            behind_s, self._pace(), standing=standing, is_behind_at_least=is_at_least,
+            *key, committed, end, owner, trend(samples), status, samples.lags[-1], known_start, deleted,
+            behind_s, self._throughput(), standing=standing, is_behind_at_least=is_at_least,
             is_off_by_one=self.is_off_by_one or (None if is_doubtful else False),
         )  # fmt: skip
 
-    def _lost(self, samples: Samples) -> int | None:
+    def _count_lost(self, samples: Samples) -> int | None:
         """Count the lost records, except for offsets that are known to hold nothing unprocessed."""
         deleted, read = lost(samples), self._read
         if not deleted:
@@ -307,18 +309,18 @@ class Series:
             return 0  # Only transaction markers and aborted records were deleted.
         return deleted - self.is_off_by_one
 
-    def _pace(self) -> Pace | None:
+    def _throughput(self) -> Pace | None:
         """Return the consume and produce rates, or None if the offset was rewound or the window is too short.
 
         Commits arrive every few seconds, so a shorter window may contain none.
         """
         numbers = self._numbers
-        passed = (numbers[-_WIDTH] - numbers[0]) / 1000
+        elapsed_s = (numbers[-_WIDTH] - numbers[0]) / 1000
         read = numbers[_COMMITTED - _WIDTH] - numbers[_COMMITTED]
         written = numbers[_END - _WIDTH] - numbers[_END]
-        if passed < LEAST_S or read < 0:
+        if elapsed_s < LEAST_S or read < 0:
             return None
-        return Pace(read / passed, written / passed) if written or read else STILL
+        return Pace(read / elapsed_s, written / elapsed_s) if written or read else STILL
 
     @property
     def committed(self) -> int:
@@ -345,9 +347,9 @@ class Series:
     def mark_off_by_one(self) -> None:
         """Treat the record at the committed offset as processed, until a commit reaches the end."""
         self.is_off_by_one = True
-        self._place()
+        self._update_first_unread()
 
-    def _place(self) -> None:
+    def _update_first_unread(self) -> None:
         """Recompute the offset of the first unread record, and note when it was first seen to exist."""
         offset, read = max(self.committed + self.is_off_by_one, self._numbers[-1]), self._read
         is_known = read is not None and read.asked <= offset <= read.record.offset
@@ -365,16 +367,16 @@ class Series:
         if not self.has_unread:
             return None
         if read is not None and read.asked <= offset:
-            again_s = DENIED_AGAIN_S if read.record.is_denied else READ_AGAIN_S
-            if now - read.read_at < again_s:
+            interval_s = DENIED_AGAIN_S if read.record.is_denied else READ_AGAIN_S
+            if now - read.read_at < interval_s:
                 return None
         is_known = read is not None and read.record.offset == offset and read.written_at is not None
         is_precise = written is not None and written.doubt_s <= max(
             PRECISE_S, PRECISE_SHARE * (now - written.at)
         )
         # For a stalled partition the age is not enough: there may be no record at all, or an open transaction.
-        moves = self._numbers[-_WIDTH] - self._still_ms < 1000 * LATE_S
-        if (is_known or (is_precise and moves)) and not self.waits:
+        is_progressing = self._numbers[-_WIDTH] - self._still_ms < 1000 * LATE_S
+        if (is_known or (is_precise and is_progressing)) and not self.waits:
             return None
         self._asked = offset
         self._watched_at = written.at if written is not None and is_precise and not self.waits else None
@@ -392,10 +394,10 @@ class Series:
         if self._watched_at is not None and age_s is not None and record.offset == self._asked:
             age_s = now - self._watched_at
         # A fetch that continues the previous one also finds the first record from the earlier offset.
-        goes_on = before is not None and before.record.offset == self._asked
-        asked = before.asked if before is not None and goes_on else self._asked
-        self._read = _Read(asked, record, None if age_s is None else now - age_s, now)
-        self._place()
+        is_continuation = before is not None and before.record.offset == self._asked
+        from_offset = before.asked if before is not None and is_continuation else self._asked
+        self._read = _FetchedRecord(from_offset, record, None if age_s is None else now - age_s, now)
+        self._update_first_unread()
 
     @property
     def waits(self) -> bool:
@@ -405,7 +407,7 @@ class Series:
             return False
         return self.has_unread and read.record.stable <= read.record.offset
 
-    def _age(self, key: TopicPartition, ranges: Ranges) -> tuple[float | None, bool]:
+    def _time_lag(self, key: TopicPartition, ranges: Ranges) -> tuple[float | None, bool]:
         """Return the age of the first unread record, None if unknown, and whether it is only a lower bound."""
         now, offset = time.monotonic(), self.first_unread
         read = self._read if self._read is not None and self._read.asked <= offset else None
@@ -442,7 +444,7 @@ def lost(samples: Samples) -> int | None:
     if committed == samples.ends[-1]:
         return 0
     if start <= committed:
-        return None if start == _NOT_KNOWN else 0
+        return None if start == _UNKNOWN else 0
     is_sure = samples.committed[-2:-1] == samples.committed[-1:] and samples.starts[-2] > committed
     return start - committed if is_sure else None
 
@@ -470,7 +472,7 @@ def judged(samples: Samples, *, is_held: bool, behind_s: float | None, waits: bo
     has_time = samples.passed_s >= LEAST_S
     if not is_held and (has_time or behind_s is not None) and _has_stopped(samples):
         return LagStatus.STOPPED
-    return _moving(samples) if has_time else None
+    return _status_from_progress(samples) if has_time else None
 
 
 def with_busy_members(parts: Sequence[GroupPart]) -> Steps[tuple[GroupPart, ...]]:
@@ -479,23 +481,23 @@ def with_busy_members(parts: Sequence[GroupPart]) -> Steps[tuple[GroupPart, ...]
     Such a member is too slow rather than stuck.
     """
     busy: set[object] = set()
-    for some in portions(parts):
-        late = (part for part in some if part.status in _MOVING and (part.behind_s or 0.0) >= LATE_S)
-        busy.update(part.member and part.member.id for part in late)
+    for chunk in portions(parts):
+        lagging = (part for part in chunk if part.status in _PROGRESSING and (part.behind_s or 0.0) >= LATE_S)
+        busy.update(part.member and part.member.id for part in lagging)
         yield
     if not busy:
         return tuple(parts)
-    judged, pace = [], StepPace()
+    adjusted, pace = [], StepPace()
     for part in parts:
-        waits = part.status is LagStatus.STALLED and (part.member and part.member.id) in busy
-        judged.append(replace(part, status=LagStatus.WARNING) if waits else part)
+        is_waiting = part.status is LagStatus.STALLED and (part.member and part.member.id) in busy
+        adjusted.append(replace(part, status=LagStatus.WARNING) if is_waiting else part)
         if pace.is_over():
             yield
             pace.restart()
-    return tuple(judged)
+    return tuple(adjusted)
 
 
-def _moving(samples: Samples) -> LagStatus:
+def _status_from_progress(samples: Samples) -> LagStatus:
     """Return OK, REWIND, STALLED or WARNING, depending on how the offset and lag changed in the window."""
     committed, lags = samples.committed, samples.lags
     if 0 in lags:

@@ -252,7 +252,7 @@ def test_partitions_of_topics_that_come_and_go_are_forgotten() -> None:
         take_ends(book, "g", {key: (5, float(day))})
         kept.add(book._ranges.count)
     assert max(kept) <= 1_100
-    assert {len(table) for table in (book._heard, book._series, book._series["g"])} == {1}
+    assert {len(table) for table in (book._reports, book._series, book._series["g"])} == {1}
 
 
 def test_groups_and_coordinators_that_come_and_go_leave_nothing_behind() -> None:
@@ -262,7 +262,7 @@ def test_groups_and_coordinators_that_come_and_go_leave_nothing_behind() -> None
         book.take_list(broker, (listed(name, broker),), [broker], now + 10 * number)
         take(book, name, None, {("t", number): Committed(1)})
         take_ends(book, name, {("t", number): (5, float(number))})
-    tables = [book.view.by_name, book.view.details, book._heard, book._series, *vars(book._lists).values()]
+    tables = [book.view.by_name, book.view.details, book._reports, book._series, *vars(book._lists).values()]
     assert max(len(table) for table in tables if isinstance(table, Mapping)) <= 2
     assert book._ranges.count <= 1_100
 
