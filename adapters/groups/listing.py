@@ -21,7 +21,10 @@ T = TypeVar("T")
 
 
 class GroupLister:
-    """Queries all coordinators at once; one that does not respond costs only its own groups."""
+    """A reader that lists the groups of all coordinators concurrently.
+
+    A coordinator that does not respond affects only its own groups.
+    """
 
     def __init__(self, pool: LinkPool, snapshot: ClusterSnapshot, *, timeout_s: float) -> None:
         self._client = KafkaClient(pool, timeout_s=timeout_s, retry=RetryPolicy(timeout_s))
@@ -30,7 +33,7 @@ class GroupLister:
 
     @property
     def faults(self) -> tuple[Fault, ...]:
-        """The reads that have failed so far."""
+        """Return the reads that have failed so far."""
         return tuple(self._faults.values())
 
     async def list_all(self) -> dict[str, GroupListed]:
@@ -50,6 +53,7 @@ class GroupLister:
         )
 
     async def _asked(self, kind: JobKind, broker: int, ask: Awaitable[T]) -> T | None:
+        """Await a request and return its result, or record the broker's failure and return None."""
         try:
             answer = await ask
         except AdapterError as error:

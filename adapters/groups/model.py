@@ -1,4 +1,4 @@
-"""Groups and their members as coordinators tell of them. Frozen; unknown is None."""
+"""Immutable models of consumer groups, their members and their lag. Unknown values are None."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ktui.frozen import frozen
 
 
 class PartitionOffset(NamedTuple):
-    """An offset of a partition."""
+    """An offset within a topic partition."""
 
     topic: str
     partition: int
@@ -23,61 +23,66 @@ class PartitionOffset(NamedTuple):
 
 
 class Committed(NamedTuple):
-    """How far a group has read one partition."""
+    """A group's committed offset for one partition."""
 
     offset: int
-    """The next one to read; of a share group the first that is not done."""
+    """The next offset to read. For a share group, the first offset that is not yet acknowledged."""
     told_lag: int | None = None
-    """What the coordinator counts: records of a share group are done in any order, some behind the offset too."""
+    """The lag that the coordinator reports for a share group, whose records are acknowledged in any order."""
 
     def lag(self, end: int, first: int = 0) -> int:
-        """Records to read: none where it `is_beyond` the end. What was deleted before `first` is not counted."""
+        """Return the number of records left to read, which is 0 if the offset is beyond `end`.
+
+        Deleted records before the log start offset `first` are not counted.
+        """
         return max(0, end - max(self.offset, first)) if self.told_lag is None else self.told_lag
 
     def is_beyond(self, end: int) -> bool:
-        """Whether the partition does not reach so far: the topic was made anew, or records were lost.
+        """Return whether the offset is beyond `end`, as happens when a topic is recreated or loses records.
 
-        True only for an `end` that was asked for after the offset.
+        The result is only reliable if `end` was fetched after the offset.
         """
         return self.offset > end
 
 
 class GroupType(StrEnum):
-    """Which protocol the members of a group speak with its coordinator."""
+    """The protocol that a group's members use with its coordinator."""
 
     CLASSIC = "classic"
     CONSUMER = "consumer"
-    """KIP-848."""
+    """The consumer protocol of KIP-848."""
     SHARE = "share"
-    """KIP-932: several members read one partition, each record is acknowledged."""
+    """A share group (KIP-932): several members read one partition and acknowledge each record."""
     STREAMS = "streams"
-    """KIP-1071."""
+    """The Streams protocol of KIP-1071."""
 
 
 EMPTY_STATES: Final = frozenset({"Empty", "Dead"})
 """States in which a group has no member."""
 MOVING_STATES: Final = frozenset({"PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling"})
-"""States in which partitions change hands."""
+"""States in which a group is rebalancing."""
 
 
 @frozen
 class GroupListed:
-    """A group as its coordinator lists it."""
+    """A group's entry in its coordinator's ListGroups response."""
 
     name: str
     coordinator: int
-    """Broker id."""
+    """The coordinator's broker ID."""
     type: GroupType | None
-    """None: of a kind that we do not know."""
+    """The group type, or None if it is not recognized."""
     protocol: str
-    """What a classic group is for: "consumer", "connect", …; empty for offsets committed without members."""
+    """The protocol type of a classic group, such as "consumer" or "connect". Empty if offsets were committed
+    without members.
+    """
     state: str | None
-    """In Kafka's own words; None: the broker (before 2.6) lists no states."""
+    """Kafka's name for the state, or None if the broker (before 2.6) lists no states."""
 
 
 @frozen
 class Member:
-    """One client in a group."""
+    """A client that belongs to a group."""
 
     id: str
     instance_id: str | None
@@ -85,32 +90,32 @@ class Member:
     client_id: str
     host: str
     assigned: Mapping[str, tuple[int, ...]] | None
-    """Partition indexes by topic; None: the protocol does not tell, or the assignment cannot be read."""
+    """Partition indexes by topic, or None if the protocol has no assignment or it cannot be decoded."""
     session_s: float | None = None
-    """Silent for longer it is a member no more; None: only the log of its coordinator tells, of classic members."""
+    """The session timeout, or None if unknown. Only `__consumer_offsets` has it, and only for classic members."""
 
 
 @frozen
 class GroupDescription:
-    """A group as it was described."""
+    """A group's state and members, as described by its coordinator."""
 
     name: str
     state: str
     members: tuple[Member, ...]
     assignor: str
-    """The name of who divides the partitions among the members; empty: none or not told."""
+    """The name of the partition assignor, or empty if there is none or it was not reported."""
 
     @property
     def is_live(self) -> bool:
-        """Whether it has members now."""
+        """Return whether the group currently has members."""
         return bool(self.members) or self.state not in EMPTY_STATES
 
     def owners(self) -> dict[TopicPartition, Member]:
-        """Whom each partition is assigned to; the first of several in a share group."""
+        """Return the member assigned to each partition. In a share group, this is the first of several."""
         return dict(self.assignments())
 
     def assignments(self) -> Iterator[tuple[TopicPartition, Member]]:
-        """The same one by one, from the last member to the first."""
+        """Iterate over (partition, member) pairs, from the last member to the first."""
         return (
             ((topic, index), member)
             for member in reversed(self.members)
@@ -119,40 +124,40 @@ class GroupDescription:
         )
 
     def reads(self, topic: str) -> bool:
-        """Whether a member has partitions of this topic."""
+        """Return whether any member is assigned partitions of the topic."""
         return any(member.assigned and topic in member.assigned for member in self.members)
 
 
 class LagStatus(StrEnum):
-    """What the last minute says of a partition or a group, after Burrow's rules; the later the worse."""
+    """The status of a partition or group over the last minute, following Burrow's rules. Later values are worse."""
 
     OK = "OK"
     WARNING = "WARNING"
-    """It moves, and the lag never got less."""
+    """The committed offset advances, but the lag never decreased."""
     REWIND = "REWIND"
-    """The committed offset went back."""
+    """The committed offset moved backwards."""
     OPEN_TRANSACTION = "OPEN TRANSACTION"
-    """The next record is in a transaction that is not ended: who reads committed records waits for its end."""
+    """The next record is in an open transaction, which blocks `read_committed` consumers."""
     STALLED = "STALLED"
-    """Somebody reads it, and the committed offset stands still."""
+    """The partition has a consumer, but the committed offset does not advance."""
     STOPPED = "STOPPED"
-    """Nobody reads it, and the committed offset stands still."""
+    """The partition has no consumer, and the committed offset does not advance."""
     BEYOND_END = "BEYOND END"
-    """The partition ends before the committed offset: auto.offset.reset decides where reading goes on."""
+    """The committed offset is beyond the end, so `auto.offset.reset` decides where consumption resumes."""
 
 
 class LastActive(NamedTuple):
-    """When a group last had members or committed, in seconds since the epoch, and its topics then, if known."""
+    """The time when a group last had members or committed, in seconds since the epoch, and its topics then, if known."""
 
     at: float
     topics: tuple[str, ...] | None
 
 
 class Pace(NamedTuple):
-    """Records a second."""
+    """The rates at which records are consumed and produced, in records per second."""
 
     read: float
-    """Committed as read."""
+    """The consume rate, measured by committed offsets."""
     written: float
 
 
@@ -160,65 +165,68 @@ STILL: Final = Pace(0.0, 0.0)
 
 
 class Standing(NamedTuple):
-    """Of a partition that has something to read while its committed offset stands still."""
+    """A period in which a partition has unread records but its committed offset does not advance."""
 
     for_s: float
-    """As far as it was seen, or the log of its commits tells."""
+    """The duration so far, as observed or according to the commit log."""
     paused_s: float | None = None
-    """How long it recently stood still before it went on; None: it was never seen to go on."""
+    """The recent usual pause between commits, or None if the offset was never seen to advance."""
     is_whole: bool = False
-    """Whether its beginning was seen, or the log tells it."""
+    """Whether the start of the stall was observed or is known from the commit log."""
 
 
 LATE_S: Final = 30.0
-"""So far behind are consumers that commit every half a minute."""
+"""The time lag that is normal for consumers that commit every 30 seconds."""
 CLOCK_SKEW_S: Final = 5.0
-"""The clocks of producers, brokers and this machine may differ by this much without being wrong."""
+"""The tolerated difference between the clocks of producers, brokers and this machine."""
 NEAR_START: Final = 0.1
-"""Of what a partition keeps: retention takes the oldest first."""
+"""The oldest fraction of a partition's records, which retention deletes next."""
 NEAR_AGE: Final = 0.8
-"""Of the time for which records are kept."""
+"""The fraction of the retention time after which a record is about to be deleted."""
 
 
 @frozen
 class GroupPart:
-    """One partition of a group: committed or assigned."""
+    """The offsets, lag and status of one partition that a group has committed or is assigned."""
 
     topic: str
     index: int
     committed: int | None
-    """The next offset to read; None: nothing was committed, or it is not known."""
+    """The next offset to read, or None if nothing was committed or it is unknown."""
     end: int | None
     """The offset of the next record to be written."""
     member: Member | None
     trend: float | None = None
-    """Records a second by which the lag grows; below 0 it gets less."""
+    """The lag growth in records per second. It is negative if the lag is shrinking."""
     status: LagStatus | None = None
-    """None: not watched long enough."""
+    """The lag status, or None if the partition has not been observed for long enough."""
     lag: int | None = None
-    """Records to read; None: one of the two offsets is not known, or it was committed beyond the end."""
+    """The number of records to read, or None if an offset is unknown or the commit is beyond the end."""
     start: int | None = None
-    """The first offset that is kept."""
+    """The log start offset."""
     lost: int | None = None
-    """Records that were deleted before the group had read them; no lag. None: not known."""
+    """The number of records deleted before the group read them, or None if unknown. They do not count as lag."""
     behind_s: float | None = None
-    """The age of the first unread record, 0 where there is none; None: not known."""
+    """The age of the first unread record, 0 if there is none, or None if unknown."""
     pace: Pace | None = None
-    """None: not watched long enough, or the group went back."""
+    """The consume and produce rates, or None if not observed for long enough or the offset was rewound."""
     is_hidden: bool = False
-    """What was committed is not told, as this principal may not describe the topic."""
+    """Whether the committed offset is hidden because this principal may not describe the topic."""
     standing: Standing | None = None
-    """None: it moves, or there is nothing to read."""
+    """The current stall, or None if the offset advances or there is nothing to read."""
     is_behind_at_least: bool = False
     """Whether `behind_s` is only how long the record was seen waiting, because it has no usable timestamp."""
     is_off_by_one: bool | None = False
-    """Whether its consumer commits the offset of the last record that it processed, not the next one.
+    """Whether the consumer commits the offset of the last record that it processed, not the next one.
 
-    None: it is one offset before the end, and may as well be stuck on that record.
+    None if the offset is one before the end and the consumer may equally be stuck on that record.
     """
 
     def may_lose(self, kept_s: float | None) -> bool:
-        """Whether retention is about to delete records that are not read. `kept_s`: their age then, if it counts."""
+        """Return whether retention is about to delete unread records.
+
+        `kept_s` is the topic's retention time, or None if records are not deleted by age.
+        """
         if not self.lag or self.committed is None or self.start is None or self.end is None:
             return False
         if self.is_off_by_one and self.lag == 1:
@@ -229,7 +237,7 @@ class GroupPart:
 
 
 class Totals(NamedTuple):
-    """Of committed partitions together; the fields of `GroupDetail`."""
+    """The lag figures aggregated over committed partitions. They become fields of `GroupDetail`."""
 
     lag: int | None = None
     lost: int | None = 0
@@ -241,12 +249,13 @@ class Totals(NamedTuple):
 
 
 class SummedParts(tuple[GroupPart, ...]):
-    """Partitions that bring their totals along: adding up a hundred thousand takes too long for one step."""
+    """A tuple of partitions with precomputed totals, since summing a hundred thousand would block the event loop."""
 
     totals: Totals
 
 
 def summed(parts: Iterable[GroupPart]) -> Steps[SummedParts]:
+    """Return the partitions together with their lag totals, computed incrementally."""
     made, totals = SummedParts(parts), []
     for some in portions(made):
         if committed := [part for part in some if part.committed is not None]:
@@ -257,47 +266,47 @@ def summed(parts: Iterable[GroupPart]) -> Steps[SummedParts]:
 
 
 Past = tuple[tuple[int, int], ...]
-"""The lag, oldest first, with the running number of its step of `PAST_STEP_S` since the epoch."""
+"""Pairs of bucket number and lag, oldest first. Buckets last `PAST_STEP_S` and are numbered from the epoch."""
 PAST_STEP_S: Final = 20
 PAST_STEPS: Final = 30
 
 
 @frozen(eq=False)
 class GroupDetail:
-    """What is known of one group beyond the list. What is said of all partitions together is of the committed ones."""
+    """The members, partitions and lag of one group. The totals cover only committed partitions."""
 
     name: str
     seen: GroupDescription | None = None
-    """None: not described yet, or not permitted."""
+    """The group's description, or None if it has not been described yet or permission was denied."""
     parts: tuple[GroupPart, ...] | None = None
-    """By topic and index; None: not read."""
+    """The partitions, sorted by topic and index, or None if they were not read."""
     reason: str | None = None
-    """Why something of it could not be read, in one sentence."""
+    """One sentence that explains why some of the data could not be read."""
     read_at: float | None = None
-    """Seconds since the epoch of the newest answer."""
+    """The time of the latest response, in seconds since the epoch."""
     past: Past = ()
-    """Ten minutes, as far as it was watched."""
+    """The observed lag over the last ten minutes."""
     is_partial: bool = False
-    """Whether it has, or may have, offsets on topics that this principal may not describe."""
+    """Whether the group has, or may have, offsets on topics that this principal may not describe."""
     steady_since: float | None = None
-    """Since when it has been seen with the same members, and none came or went; None: it has none, or they do."""
+    """The time since which the membership has been unchanged, or None if the group is empty or rebalancing."""
     manned_at: float | None = None
-    """When it was seen to have members last."""
+    """The time when the group was last seen with members."""
     behind_since: float | None = None
-    """By the log of its commits; None: not known, or it keeps up."""
+    """The time when the group fell behind according to its commit log, or None if unknown or it keeps up."""
     assigned_topics: tuple[str, ...] | None = None
-    """The topics that its members were last seen to read, or else of its last commits; None: unknown."""
+    """The topics that its members were last seen to read, or else those of its last commits. None if unknown."""
     stopped_at: float | None = None
-    """For a group that was never seen with members: its last commit or member, according to its log."""
+    """The last activity in the commit log, for a group that was never seen with members."""
     lag: int | None = field(init=False)
-    """None while that of one is not known or beyond the end, or where nothing was committed."""
+    """The total lag, or None if nothing was committed or any partition's lag is unknown or beyond the end."""
     lost: int | None = field(init=False)
-    """None while that of one is not known."""
+    """The total number of lost records, or None if it is unknown for any partition."""
     behind_s: float | None = field(init=False)
-    """The age of the oldest first unread record; None while that of one is not known."""
+    """The age of the oldest unread record, or None if it is unknown for any partition."""
     trend: float | None = field(init=False)
     status: LagStatus | None = field(init=False)
-    """The worst; None while that is not known or there is nothing to judge."""
+    """The worst partition status, or None if that is unknown or there is nothing to evaluate."""
     is_behind_at_least: bool = field(init=False)
     is_off_by_one: bool = field(init=False)
 
@@ -311,7 +320,9 @@ class GroupDetail:
 
     @property
     def pace(self) -> Pace | None:
-        """Of the committed partitions together; None while that of one is not known, or there is none."""
+        """Return the total consume and produce rates of the committed partitions, or None if any is unknown or
+        none exist.
+        """
         paces = [part.pace for part in self.parts or () if part.committed is not None]
         known = [pace for pace in paces if pace is not None]
         if not known or len(known) < len(paces):
@@ -320,7 +331,9 @@ class GroupDetail:
 
     @property
     def catch_up_s(self) -> float | None:
-        """Seconds until nothing is left at this pace; None: not known, or it does not catch up."""
+        """Return the seconds until the lag reaches zero at the current trend, or None if unknown or it is not
+        shrinking.
+        """
         lag, trend = self.lag, self.trend
         if lag == 0:
             return 0.0
@@ -331,17 +344,22 @@ _BADNESS: Final = {status: number for number, status in enumerate(LagStatus)}
 
 
 def lag_of(parts: Iterable[GroupPart]) -> int | None:
-    """Of those that are committed together; None while that of one is not known or beyond the end, or none is."""
+    """Return the total lag of the committed partitions, or None if there are none or any is unknown or beyond
+    the end.
+    """
     return at_once(summed(parts)).totals.lag
 
 
 def continued(past: Past, now: float, lag: int) -> Past:
-    """With the lag of now; `now`: seconds since the epoch."""
+    """Return the lag timeline with the current lag added and expired entries dropped. `now` is in seconds since
+    the epoch.
+    """
     step = int(now // PAST_STEP_S)
     return (*(one for one in past if step - PAST_STEPS < one[0] < step), (step, lag))
 
 
 def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
+    """Combine partitions or subtotals into one set of lag totals."""
     columns = (list(map(attrgetter(name), some)) for name in Totals._fields)
     lags, lost, ages, trends, statuses, at_least, off_by_one = columns
     worst = max(set(statuses) - {None}, key=_BADNESS.__getitem__, default=None)
@@ -358,16 +376,17 @@ def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
 
 @frozen(eq=False)
 class TopicReaders:
-    """The groups that have committed offsets of a topic or members that read it, as far as they were asked."""
+    """The groups found so far that have committed offsets for a topic or members assigned to it."""
 
     topic: str
     names: frozenset[str] = frozenset()
     asked: int = 0
-    """How many groups have been looked at."""
+    """The number of groups checked so far."""
     of: int = 0
+    """The total number of groups to check."""
     is_complete: bool = False
     reasons: tuple[str, ...] = field(default=())
-    """Why some could not be asked."""
+    """The reasons why some groups could not be checked."""
 
 
 __getattr__ = old_names_of(__name__)

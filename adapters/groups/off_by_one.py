@@ -1,7 +1,7 @@
 """Recognises consumers that commit the offset of their last record instead of the next one.
 
-Such a group rests one offset before the end of an idle partition, exactly like one that is stuck on the last record.
-The difference is whether its commits ever reach the end. Pure.
+Such a group rests one offset before the end of an idle partition, exactly like one that is stuck on the last
+record. The difference is whether its commits ever reach the end. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -13,17 +13,22 @@ from ktui.adapters.common.steps import Steps, portions
 from ktui.adapters.groups.model import CLOCK_SKEW_S
 
 LEAST_PARTITIONS: Final = 2
-"""One partition proves nothing: its last record may really be the one that the consumer cannot process."""
+"""The number of partitions that must stop short of the end.
+
+One proves nothing: its last record may really be the one that the consumer cannot process.
+"""
 
 
 class Watched(Protocol):
-    """What was seen of one partition."""
+    """The interface of a partition whose commits are checked for off-by-one behaviour."""
 
     is_off_by_one: bool
 
-    def reaches_end(self) -> bool | None: ...
+    def reaches_end(self) -> bool | None:
+        """Return True if a commit has reached the end offset, False if one stopped short, or None without evidence."""
 
-    def mark_off_by_one(self) -> None: ...
+    def mark_off_by_one(self) -> None:
+        """Treat the record at the committed offset as already processed."""
 
 
 def was_at_end(committed_at: float, written_at: float) -> bool:
@@ -32,7 +37,7 @@ def was_at_end(committed_at: float, written_at: float) -> bool:
 
 
 def classify(partitions: Collection[Watched]) -> Steps[bool]:
-    """Mark all partitions of a group if it is off by one. Return whether its commits are known to reach the end."""
+    """Mark all partitions of a group if it is off by one, and return whether its commits are known to reach the end."""
     short, is_known = 0, False
     for some in portions(partitions):
         for one in some:

@@ -1,4 +1,4 @@
-"""Groups for commands: asked once, or for a while where a trend is wanted."""
+"""Reads groups for CLI commands, either once or repeatedly for a short time to measure a trend."""
 
 from __future__ import annotations
 
@@ -36,15 +36,15 @@ from ktui.adapters.groups.reading import AT_ONCE, batches, read_groups, readers_
 from ktui.adapters.groups.unread import read_first_records
 
 PERIOD_S: Final = 5.0
-"""Between two looks while a trend is measured, or less."""
+"""The maximum interval between polls while a trend is measured."""
 MOST_READ: Final = 1_000
-"""Records are read for this many groups, to say since when they wait."""
+"""The maximum number of groups whose first unread records are fetched to compute their time lag."""
 LOOKS: Final = 6
-"""At least this many looks make a trend."""
+"""The minimum number of polls for a trend."""
 
 
 class GroupReader(GroupLister):
-    """Also reads the members, offsets and lag of groups."""
+    """A one-off reader that lists groups and reads their members, offsets and lag."""
 
     def __init__(
         self,
@@ -58,11 +58,15 @@ class GroupReader(GroupLister):
         self._pool = pool
         self._timeout_s = timeout_s
         self._read_habits = read_habits
-        """Of groups that stand still while they are watched."""
+        """Reads the commit log of groups that stall while they are observed."""
         self._habit_turns = HabitTurns()
 
     async def find(self, name: str) -> GroupListed:
-        """Raises RequestError if there is no such group, or its coordinator does not answer."""
+        """Return the listing of the named group.
+
+        Raises RequestError if the group does not exist or its coordinator does not respond, and NoResponseError
+        if its partition of `__consumer_offsets` is offline.
+        """
         groups = await self.list_all()
         if name in groups:
             return groups[name]
@@ -73,7 +77,10 @@ class GroupReader(GroupLister):
     async def details(
         self, groups: Sequence[GroupListed], *, over_s: float | None = None
     ) -> Mapping[str, GroupDetail]:
-        """Members, offsets and lag by name; with their trend and status when watched for this many seconds."""
+        """Return the members, offsets and lag of the groups, by name.
+
+        With `over_s`, poll for that many seconds to measure their trend and status too.
+        """
         book = GroupStore()
         book.in_sight = frozenset(group.name for group in groups)
         await self._look(groups, book)
@@ -93,7 +100,7 @@ class GroupReader(GroupLister):
         return book.view.details
 
     async def _learn_habits(self, book: GroupStore, until: float) -> None:
-        """As many as there is time for before the next look."""
+        """Read the commit patterns of as many queued groups as possible before the deadline `until`."""
         self._habit_turns.offer(book.view.details.values())
         while self._read_habits is not None and time.monotonic() < until:
             name = self._habit_turns.next()
@@ -103,7 +110,7 @@ class GroupReader(GroupLister):
             await book.write(book.habits_in_steps(name, habits))
 
     def _tell_hidden(self, details: Iterable[GroupDetail]) -> None:
-        """One fault for all: there may be thousands."""
+        """Record a single failure for all groups with hidden offsets, since there may be thousands."""
         hidden = [detail for detail in details if detail.is_partial]
         if hidden:
             where = f"group {hidden[0].name}" if len(hidden) == 1 else f"{len(hidden)} groups"
@@ -111,7 +118,7 @@ class GroupReader(GroupLister):
             self._faults[fault.what, fault.where] = fault
 
     async def settings_of(self, details: Iterable[GroupDetail]) -> Mapping[str, TopicSettings]:
-        """Of the topics that these groups have not read up, as far as they may be read."""
+        """Return the settings of the topics on which these groups have lag, as far as they can be read."""
         names = {part.topic for detail in details for part in detail.parts or () if part.lag}
         up = next((b.id for b in self._snapshot.brokers if b.state is BrokerState.UP), None)
         if not names or up is None:
@@ -129,13 +136,14 @@ class GroupReader(GroupLister):
         return response.settings
 
     async def readers_of(self, topic: str) -> list[GroupListed]:
-        """The groups that committed offsets of the topic or have members which read it, by name."""
+        """Return the groups that have committed offsets for the topic or members assigned to it, sorted by name."""
         groups = await self.list_all()
         known = self._snapshot.topics.get(topic)
         indexes = range(0 if known is None else known.partition_count)
         found: set[str] = set()
 
         async def look(broker: int, some: Sequence[GroupListed]) -> None:
+            """Add one coordinator's groups that consume the topic to `found`."""
             link = self._client.link(ApiKey.OFFSET_FETCH, broker)
             for few in batches(some, AT_ONCE):
                 found.update((await readers_among(link, few, topic, indexes))[0])
@@ -149,6 +157,7 @@ class GroupReader(GroupLister):
         return [group for name, group in groups.items() if name in found]
 
     async def _look(self, groups: Sequence[GroupListed], book: GroupStore) -> None:
+        """Read the groups from their coordinators and the offset ranges from the leaders, and store both."""
         await asyncio.gather(
             *(
                 self._asked(JobKind.GROUPS, broker, self._read(broker, some, book))
@@ -162,7 +171,7 @@ class GroupReader(GroupLister):
         await book.write(book.ends_in_steps(book.committed(names), keys, *joined(answers)))
 
     async def _ranges(self, leader: int, parts: Parts) -> LeaderRanges:
-        """Query the leader that the snapshot names, then follow the partitions that it no longer leads."""
+        """Fetch start and end offsets from the snapshot's leader, then follow the partitions that it no longer leads."""
         found = await self._asked(JobKind.ENDS, leader, ranges_of_all(self._pool, leader, parts))
         found = found or LeaderRanges({}, {})
         if len(found.ends) == sum(map(len, parts.values())):
@@ -174,13 +183,14 @@ class GroupReader(GroupLister):
         return joined((found, moved))
 
     async def _read(self, broker: int, groups: Sequence[GroupListed], book: GroupStore) -> None:
+        """Read the members and offsets of one coordinator's groups into the store."""
         told = await self._client.on_broker(
             ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups, self._snapshot.topics)
         )
         await book.write(book.groups_in_steps(told, time.time()))
 
     async def _read_records(self, book: GroupStore) -> None:
-        """The first ones that the groups with the most lag have not read."""
+        """Fetch and store the first unread records of the groups with the most lag."""
         late = [detail for detail in book.view.details.values() if detail.lag != 0]
         late.sort(key=lambda detail: detail.lag or 0, reverse=True)
         names = [detail.name for detail in late[:MOST_READ]]
@@ -188,6 +198,7 @@ class GroupReader(GroupLister):
         leaders = await by_leaders(self._snapshot.topics, (place[:2] for place in places))
 
         async def ask(parts: Parts) -> None:
+            """Fetch and store the first unread records in one leader's partitions."""
             here = await places_in(parts, places)
             client = KafkaClient(self._pool, timeout_s=self._timeout_s)
             found = await read_first_records(client, self._snapshot.topics, here)
@@ -199,18 +210,21 @@ class GroupReader(GroupLister):
 
 
 def _is_unsure(detail: GroupDetail | None) -> bool:
-    """Whether a partition was overtaken by retention, or its group commits so fast that it only seems so."""
+    """Return whether a partition appears overtaken by retention, which needs a second poll to confirm.
+
+    The group may only be committing very quickly.
+    """
     parts = () if detail is None else detail.parts or ()
     return any(part.lag is not None and part.start is not None and part.lost is None for part in parts)
 
 
 def offline_group(name: str) -> str:
-    """Explain why a group that no broker lists may still exist."""
+    """Return the message that explains why a group that no broker lists may still exist."""
     return f"cannot read group {name}: its __consumer_offsets partition has no leader (see `ktui status`)"
 
 
 def no_such_group(name: str, faults: Sequence[Fault]) -> RequestError:
-    """Says so, and who could not be asked."""
+    """Build the error for a group that was not found, naming any brokers that did not respond."""
     silent = ", ".join(fault.where for fault in faults if (fault.what, fault.where) != FAULT)
     doubt = f" ({silent} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND

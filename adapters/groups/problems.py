@@ -1,7 +1,7 @@
-"""What is wrong with consumer groups, by what is known of all of them: nothing is asked for it.
+"""Detects consumer group problems from data that is already known, without sending requests.
 
-Nothing is said where a group that is well could look the same: one that commits seldom, or whose members are being
-restarted. `ktui group why` knows more, as it reads when the group committed before.
+Nothing is reported if a healthy group could look the same, such as one that commits rarely or whose members are
+restarting. `ktui group why` knows more, because it reads the group's earlier commits.
 """
 
 from __future__ import annotations
@@ -45,17 +45,17 @@ RECENT_S: Final = 86_400.0
 """A group that was never seen with members is in use if its log shows activity within this time."""
 _MINUTE_S: Final = 60.0
 _AFTERWARDS_S: Final = 90.0
-"""A broker that left this long after a group stood still is not the cause."""
+"""A broker that went down more than this long after a group stalled is not the cause."""
 _NAMED: Final = 20
-"""Partitions of a group whose brokers may be why."""
+"""The maximum number of a group's partitions whose brokers are checked as possible causes."""
 _STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.BEYOND_END})
 
 Connectors: TypeAlias = Mapping[str, tuple[str, ...]]
-"""By group the keys of what may be wrong with the connector that reads by it."""
+"""For each group, the keys of the possible problems of the connector that consumes through it."""
 
 
 class _Found(NamedTuple):
-    """Of one group: what is wrong, and the partitions that show it."""
+    """The problems of one group, and the partitions that show them."""
 
     detail: GroupDetail
     problems: tuple[Problem, ...] = ()
@@ -63,7 +63,7 @@ class _Found(NamedTuple):
 
 
 class _Explained(NamedTuple):
-    """What was found, with what may explain it."""
+    """A group's assessment, with the broker and connector problems that may have caused it."""
 
     found: _Found
     gone: Sequence[Broker] = ()
@@ -72,16 +72,16 @@ class _Explained(NamedTuple):
 
 
 class GroupProblems:
-    """Remembers what it found: a group is looked at again when something new is known of it."""
+    """A detector of consumer group problems that re-evaluates a group only when its details change."""
 
     def __init__(self) -> None:
         self._told: dict[str, _Explained] = {}
         self.judged = 0
-        """How many times one was looked at that is not well at first sight."""
+        """The number of evaluations of groups that did not appear healthy."""
         self.is_known = True
-        """Whether nothing may be wrong that cannot be seen, where somebody looks at groups at all."""
+        """Whether no problem can be hidden by missing data. This is also true if groups are not monitored."""
         self._has_seen_all = False
-        """Once: one that is new has its turn within a minute."""
+        """Whether every group has been read at some point. A new group is polled within a minute."""
         self._view: GroupsView | None = None
         self._causes: tuple[list[Broker], Connectors, bool] = ([], {}, False)
         self._problems: list[Problem] = []
@@ -89,6 +89,7 @@ class GroupProblems:
     def look(
         self, view: GroupsView, snapshot: ClusterSnapshot, connectors: Connectors | None = None
     ) -> list[Problem]:
+        """Return the current problems of all groups, linked to their possible causes, and update `is_known`."""
         away = [broker for broker in snapshot.brokers if broker.state in AWAY]
         keys, is_offline = connectors or {}, bool(Availability(snapshot).offline)
         if view is self._view and (away, keys, is_offline) == self._causes:
@@ -109,16 +110,16 @@ class GroupProblems:
         return self._problems
 
     def _is_known(self, view: GroupsView) -> bool:
+        """Return whether all groups have been read well enough to rule out hidden problems."""
         self._has_seen_all = view.is_listed and (self._has_seen_all or len(view.details) >= len(view.by_name))
         is_silent = not self._has_seen_all or bool(view.stale_coordinators or view.offline)
         return not is_silent and not any(_hides(detail, view) for detail in view.details.values())
 
 
 def _hides(detail: GroupDetail, view: GroupsView) -> bool:
-    """Whether something may be wrong with it that cannot be seen; who looks for some seconds cannot tell all."""
+    """Return whether missing data could hide a problem with the group. A short observation cannot reveal everything."""
     is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
-    # Until the age of what waits is known, it may be an hour behind.
-    # A lower bound is enough only for a caller that keeps watching: it grows until the group is late.
+    # Until the time lag is known, the group may be an hour behind.
     is_aged = (
         has_age(detail) or is_far_behind(detail) or (detail.behind_s is not None and view.watched_s is None)
     )
@@ -128,7 +129,10 @@ def _hides(detail: GroupDetail, view: GroupsView) -> bool:
 
 
 def judged(detail: GroupDetail, before: _Found | None = None, watched_s: float | None = None) -> _Found:
-    """`before`: what was found at the last look. `watched_s`: see `GroupsView`."""
+    """Return the problems of one group, and the partitions that show them.
+
+    `before` is the previous assessment. For `watched_s`, see `GroupsSnapshot`.
+    """
     if stopped := tuple(_stopped_consumers(detail)):
         return _Found(detail, stopped, tuple(_unread(detail)))
     if not _is_settled(detail):
@@ -146,21 +150,21 @@ def judged(detail: GroupDetail, before: _Found | None = None, watched_s: float |
 def _told(
     problems: Iterable[Problem], detail: GroupDetail, parts: Sequence[GroupPart], before: _Found | None
 ) -> _Found:
-    """What lasts began when it was first said to have begun."""
+    """Build an assessment in which ongoing problems keep their earliest start time."""
     known = {} if before is None else {problem.kind: problem.since for problem in before.problems}
     dated = (_dated(problem, known.get(problem.kind)) for problem in problems)
     return _Found(detail, tuple(dated), tuple(parts))
 
 
 def _is_well(detail: GroupDetail) -> bool:
-    """At first sight, or nothing is known of it."""
+    """Return whether the group needs no assessment because it appears healthy or has no data."""
     if detail.read_at is None or not detail.parts:
         return True
     return is_quiet(detail) and not detail.lost and not is_far_behind(detail)
 
 
 def _is_settled(detail: GroupDetail) -> bool:
-    """Whether it is known who reads, or that nobody will."""
+    """Return whether the group's membership is stable, or its members are not expected to return."""
     seen = detail.seen
     if not is_manned(detail):
         return True
@@ -170,7 +174,7 @@ def _is_settled(detail: GroupDetail) -> bool:
 
 
 def _still(detail: GroupDetail, before: _Found | None) -> _Found:
-    """While members come and go, what was wrong is so until the group gets on."""
+    """Keep the previous problems of a rebalancing group until its committed offsets advance."""
     if before is None or not before.problems or before.problems[0].effect.members == 0:
         return _Found(detail)
     offsets = {(part.topic, part.index): part.committed for part in detail.parts or ()}
@@ -179,15 +183,17 @@ def _still(detail: GroupDetail, before: _Found | None) -> _Found:
 
 
 def _dated(problem: Problem, known: float | None) -> Problem:
+    """Return the problem with its start time set to `known`, if that is earlier or it has none."""
     if known is None or (problem.since is not None and problem.since <= known):
         return problem
     return replace(problem, since=known)
 
 
-# The kinds
+# Problem kinds
 
 
 def _standing(detail: GroupDetail, late: Sequence[GroupPart]) -> Iterator[Problem]:
+    """Yield a stuck-group problem and an open-transaction problem for the stalled partitions, as applicable."""
     stuck = [part for part in late if part.status in _STUCK]
     for kind, severity, parts in (
         (Kind.GROUP_STUCK, _severity(stuck), stuck),
@@ -202,15 +208,17 @@ def _standing(detail: GroupDetail, late: Sequence[GroupPart]) -> Iterator[Proble
 
 
 def _severity(parts: Sequence[GroupPart]) -> Severity:
-    """Return a warning, not a page, where each partition may have been read up by an off-by-one consumer."""
+    """Return a warning if every partition may be fully consumed by an off-by-one consumer, and critical otherwise."""
     return Severity.AMBER if all(part.is_off_by_one is None for part in parts) else Severity.RED
 
 
 def _off_by_one(group: str) -> Problem:
+    """Return the note that a group commits one offset too low."""
     return Problem(Kind.GROUP_OFF_BY_ONE, About(group=group), Severity.NOTE)
 
 
 def _losing(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+    """Yield a problem if retention deleted unread records in any of these partitions."""
     some = [part for part in parts if part.lost]
     if some:
         lost = sum(part.lost or 0 for part in some)
@@ -221,6 +229,7 @@ def _losing(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem
 
 
 def _behind(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+    """Yield a warning if the partitions are far behind and the group is not catching up."""
     late_s = max((part.behind_s or 0.0 for part in parts), default=0.0)
     if late_s >= LATE_S and not catches_up(detail):
         since = detail.behind_since or (detail.read_at or 0.0) - late_s
@@ -230,14 +239,17 @@ def _behind(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem
 
 
 def _left(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
-    """Note a group that nobody reads any more. The age of its next record does not show when it stopped."""
+    """Yield a note for a group whose partitions are no longer consumed.
+
+    The age of its next record does not show when it stopped.
+    """
     if max(map(unread_s, parts), default=0.0) >= LEFT_S:
         since = None if has_members(detail) else detail.manned_at or detail.stopped_at
         yield _problem(Kind.GROUP_BEHIND, Severity.NOTE, detail, since)
 
 
 def _stopped_consumers(detail: GroupDetail) -> Iterator[Problem]:
-    """Report an empty group that was recently in use and is late or losing records."""
+    """Yield problems for an empty group that was recently in use and is lagging or losing records."""
     since, was_seen = detail.manned_at or detail.stopped_at, detail.manned_at is not None
     if since is None or has_members(detail):
         return
@@ -266,13 +278,17 @@ def _unread(detail: GroupDetail) -> Sequence[GroupPart]:
 
 
 def _problem(kind: Kind, severity: Severity, detail: GroupDetail, since: float | None) -> Problem:
+    """Build a problem about the group, with its lag and lag growth as the effect."""
     growth = None if detail.trend is None else round(detail.trend, 1)
     effect = Effect(records=detail.lag, growth=growth)
     return Problem(kind, About(group=detail.name), severity, since, effect, Act.WHY)
 
 
 def _stood_since(detail: GroupDetail, parts: Sequence[GroupPart]) -> float | None:
-    """By its last commit, where that is known, or by the age of what it has not read."""
+    """Return when the longest stall among these partitions began, or None if unknown.
+
+    This uses the last commit if it is known, and otherwise the age of the first unread record.
+    """
     ages = [
         part.standing.for_s
         if part.standing is not None and (part.standing.is_whole or part.standing.paused_s is not None)
@@ -283,13 +299,13 @@ def _stood_since(detail: GroupDetail, parts: Sequence[GroupPart]) -> float | Non
     return None if not known or detail.read_at is None else detail.read_at - max(known)
 
 
-# What explains it
+# Possible causes
 
 
 def _explained(
     told: _Explained, snapshot: ClusterSnapshot, away: Sequence[Broker], keys: tuple[str, ...]
 ) -> _Explained:
-    """The same where nothing else may be why."""
+    """Link an assessment's problems to their possible causes, or return it unchanged if the causes are the same."""
     found = told.found
     gone = _gone_before(found, away) if found.problems else ()
     if not found.problems or (told.problems and (told.gone, told.connectors) == (gone, keys)):
@@ -298,7 +314,7 @@ def _explained(
 
 
 def _gone_before(found: _Found, away: Sequence[Broker]) -> Sequence[Broker]:
-    """Those that were away when something went wrong, or soon after."""
+    """Return the unavailable brokers that went down before, or shortly after, the group's problems began."""
     if not away:
         return away
     since = [problem.since for problem in found.problems]
@@ -309,6 +325,7 @@ def _gone_before(found: _Found, away: Sequence[Broker]) -> Sequence[Broker]:
 def _with_causes(
     found: _Found, snapshot: ClusterSnapshot, gone: Sequence[Broker], connectors: tuple[str, ...]
 ) -> tuple[Problem, ...]:
+    """Return the group's problems with the keys of related broker and connector problems in `may_follow_from`."""
     needed = _brokers(found, snapshot) if gone else frozenset()
     brokers = (key_of(AWAY[broker.state], About(broker=broker.id)) for broker in gone if broker.id in needed)
     causes = (UNREACHABLE, *brokers, *connectors)
@@ -318,7 +335,10 @@ def _with_causes(
 
 
 def _brokers(found: _Found, snapshot: ClusterSnapshot) -> frozenset[int]:
-    """Those with a copy of what the group waits for, or of its offsets, where that cannot be read or written."""
+    """Return the brokers that host an unreadable or unwritable partition that the group needs.
+
+    This includes the group's partition of `__consumer_offsets`.
+    """
     wanted: defaultdict[str, set[int]] = defaultdict(set)
     for part in found.parts[:_NAMED]:
         wanted[part.topic].add(part.index)
@@ -334,7 +354,7 @@ def _brokers(found: _Found, snapshot: ClusterSnapshot) -> frozenset[int]:
 
 
 def _stopped(topic: Topic, indexes: Collection[int]) -> Iterator[int]:
-    """The numbers of their replicas."""
+    """Yield the encoded replica set of each of these partitions that cannot be read or written."""
     leaders, replicas, in_sync = (
         column(topic.table, which) for which in (Column.LEADER, Column.REPLICAS, Column.ISR)
     )

@@ -1,4 +1,4 @@
-"""Where partitions begin and end, and when their offsets were written as far as that was watched."""
+"""Caches partition start and end offsets, and estimates from them when records were written."""
 
 from __future__ import annotations
 
@@ -13,18 +13,19 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import StepPace, Steps, portions
 
 WATCHED_S: Final = 600.0
+"""The time for which past end offsets are retained."""
 
 
 class Written(NamedTuple):
-    """By `time.monotonic()`."""
+    """An estimate of when a record was written, as a `time.monotonic()` value."""
 
     at: float
     doubt_s: float
-    """How long the end was not looked at meanwhile."""
+    """The uncertainty: the time between the two end offset samples around the record."""
 
 
 class EndTimes:
-    """The ends of one partition in the last ten minutes, each with the last moment at which it was the end."""
+    """The end offsets of one partition over the last ten minutes, each with the last time it was observed."""
 
     __slots__ = ("_ats", "_ends")
 
@@ -33,12 +34,13 @@ class EndTimes:
         self._ats = array("d")
 
     def add(self, end: int, at: float) -> None:
+        """Record that `end` was the end offset at time `at`, and drop expired entries."""
         ends, ats = self._ends, self._ats
         if ends and end == ends[-1]:
             ats[-1] = max(at, ats[-1])
             return
         if ends and end < ends[-1]:
-            # Another topic of that name.
+            # The topic was recreated.
             del ends[:], ats[:]
         ends.append(end)
         ats.append(at)
@@ -46,7 +48,7 @@ class EndTimes:
             del ends[0], ats[0]
 
     def written(self, offset: int) -> Written | None:
-        """None: before the end was watched, or not yet."""
+        """Estimate when the offset was written, or return None if it is outside the observed range."""
         after = bisect_right(self._ends, offset)
         if not 0 < after < len(self._ends):
             return None
@@ -60,7 +62,10 @@ class EndTimes:
 
 
 class Ranges:
-    """Of all partitions that were asked for. A start that is not asked for again stays: it only grows."""
+    """A cache of the start and end offsets of all queried partitions.
+
+    A start offset is retained when it is not queried again, because it can only grow.
+    """
 
     def __init__(self) -> None:
         self.ends: dict[TopicPartition, int] = {}
@@ -73,7 +78,7 @@ class Ranges:
         starts: Mapping[TopicPartition, int],
         asked: Iterable[TopicPartition],
     ) -> Steps[None]:
-        """What was asked for and is absent is unknown now."""
+        """Store new start and end offsets. A partition in `asked` but not in `ends` loses its end offset."""
         for some in portions(asked):
             for key in filterfalse(ends.__contains__, some):
                 self.ends.pop(key, None)
@@ -81,7 +86,7 @@ class Ranges:
         pace = StepPace()
         for key, (end, at) in ends.items():
             if self.starts.get(key, 0) > end:
-                del self.starts[key]  # Another topic of that name.
+                del self.starts[key]  # The topic was recreated.
             self.ends[key] = end
             self._times.setdefault(key, EndTimes()).add(end, at)
             if pace.is_over():
@@ -93,31 +98,32 @@ class Ranges:
 
     @property
     def count(self) -> int:
-        """Partitions of which anything is known."""
+        """Return the number of cached partitions."""
         return max(len(self.ends), len(self.starts), len(self._times))
 
     def keep(self, keys: Collection[TopicPartition]) -> Steps[None]:
-        """Forget all others."""
+        """Drop all partitions except `keys`."""
         tables: tuple[dict[TopicPartition, Any], ...] = (self.ends, self.starts, self._times)
         for table in tables:
             yield from keep_only(table, keys)
 
     def forget_times(self) -> None:
-        """When they ended where."""
+        """Discard the history of end offsets."""
         self._times.clear()
 
     def written(self, key: TopicPartition, offset: int) -> Written | None:
-        """When the record there was written, if its partition was watched then."""
+        """Estimate when the record at the offset was written, or return None if the partition was not observed then."""
         times = self._times.get(key)
         return None if times is None else times.written(offset)
 
     def seen_at(self, key: TopicPartition, offset: int) -> float:
-        """Return a time at which the record there already existed, or infinity."""
+        """Return a time at which the record at the offset already existed, or infinity."""
         times = self._times.get(key)
         return inf if times is None else times.seen_at(offset)
 
 
 def keep_only(table: dict[TopicPartition, Any], keys: Collection[TopicPartition]) -> Steps[None]:
+    """Delete all entries of `table` except `keys`, incrementally."""
     for some in portions(list(table)):
         for key in filterfalse(keys.__contains__, some):
             del table[key]

@@ -1,4 +1,4 @@
-"""Which groups read one topic, gathered from one coordinator after the other. Pure."""
+"""Collects the groups that consume one topic, coordinator by coordinator. Does no I/O."""
 
 from __future__ import annotations
 
@@ -8,7 +8,11 @@ from ktui.adapters.groups.model import TopicReaders
 
 
 class ReadersSoFar:
-    """Names found are shown at once; those of a former round are forgotten when their coordinator was asked anew."""
+    """The progress of a search for the groups that consume a topic.
+
+    Groups are reported as soon as they are found. Results of an earlier pass remain until their coordinator has
+    been searched again.
+    """
 
     def __init__(self, topic: str) -> None:
         self.topic = topic
@@ -18,10 +22,10 @@ class ReadersSoFar:
         self._complete: set[int] = set()
         self._reasons: dict[int, str | None] = {}
         self._heirs: dict[int, set[int]] = {}
-        """By broker that is gone: those that may have its groups now, and have not been asked since."""
+        """For each departed broker, the brokers that may have its groups now and have not been searched since."""
 
     def _forget_others(self, there: Collection[int]) -> None:
-        """What a broker told that is gone counts until all others were asked anew."""
+        """Drop a departed broker's results once all remaining brokers have been searched again."""
         self._heirs = {broker: heirs for broker, heirs in self._heirs.items() if broker not in there}
         for broker in self._found.keys() - set(there):
             heirs = self._heirs.setdefault(broker, set(there))
@@ -32,25 +36,25 @@ class ReadersSoFar:
                 self._complete.discard(broker)
 
     def begin(self, broker: int) -> None:
-        """A round of questions to this coordinator begins."""
+        """Start a new pass over this coordinator's groups."""
         self._before[broker] = self._found.get(broker, frozenset())
         self._found[broker], self._asked[broker], self._reasons[broker] = frozenset(), 0, None
 
     def add(self, broker: int, asked: int, found: Collection[str], reason: str | None) -> None:
-        """Some groups have been looked at."""
+        """Record that `asked` more groups were checked, of which `found` consume the topic."""
         self._asked[broker] += asked
         self._found[broker] |= frozenset(found)
         self._reasons[broker] = self._reasons[broker] or reason
 
     def end(self, broker: int) -> None:
-        """All of its groups have been looked at."""
+        """Mark the pass over this coordinator's groups as complete."""
         self._before.pop(broker, None)
         for others in self._heirs.values():
             others.discard(broker)
         self._complete.add(broker)
 
     def told(self, groups_by_broker: Mapping[int, int]) -> TopicReaders:
-        """`groups_by_broker`: how many groups there are."""
+        """Return the consumers found so far, with the progress. `groups_by_broker` holds each broker's group count."""
         self._forget_others(groups_by_broker.keys())
         total = sum(groups_by_broker.values())
         asked = sum(

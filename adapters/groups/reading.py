@@ -1,4 +1,4 @@
-"""What one coordinator says of some of its groups: members and committed offsets."""
+"""Reads the members and committed offsets of groups from one coordinator."""
 
 from __future__ import annotations
 
@@ -25,39 +25,46 @@ from ktui.frozen import frozen
 T = TypeVar("T")
 
 AT_ONCE: Final = 100
-"""Groups in one request."""
+"""The maximum number of groups in one request."""
 _DESCRIBED: Final = 25
-"""Groups whose members are told in one answer: each may have hundreds, and it is read in one go."""
+"""The maximum number of groups described in one request.
+
+Each may have hundreds of members, and the response is decoded without yielding.
+"""
 _NAMED: Final = 3
 
 
 @frozen
 class GroupTold:
-    """One group, as far as it may be seen."""
+    """A coordinator's report on one group: its description and committed offsets, as far as permissions allow."""
 
     seen: GroupDescription | None
+    """The group's description, or None if it was not read."""
     offsets: CommittedOffsets | None
-    """Committed ones by topic and index; None: not read."""
+    """The committed offsets by partition, or None if they were not read."""
     reason: str | None = None
     has_moved: bool = False
-    """Whether another broker coordinates it now."""
+    """Whether another broker coordinates the group now."""
     hidden: frozenset[str] = frozenset()
-    """Topics of its members that this principal may not describe: what was committed there is not told."""
+    """The assigned topics that this principal may not describe. Their committed offsets are not returned."""
     is_partial: bool = False
-    """Whether it has such topics, or may have them: no offset is told, and the principal does not see all topics."""
+    """Whether the group has hidden topics, or may have: no offsets were returned and the principal cannot see
+    all topics.
+    """
 
 
 def batches(items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
-    """This many at a time."""
+    """Split `items` into consecutive slices of at most `size` items."""
     return (items[start : start + size] for start in range(0, len(items), size))
 
 
 async def read_groups(
     link: Link, groups: Iterable[GroupListed], topics: TopicMap | None = None, *, with_members: bool = True
 ) -> dict[str, GroupTold]:
-    """Members and offsets. AdapterError when the coordinator does not answer.
+    """Read the members and committed offsets of one coordinator's groups.
 
-    `topics`: those of the cluster, by which the partitions that members of streams groups hold are told.
+    `topics` holds the cluster's topics, which are used to work out the assignments of streams groups. Raises
+    AdapterError if the coordinator does not respond.
     """
     by_type: defaultdict[GroupType | None, list[str]] = defaultdict(list)
     for group in groups:
@@ -75,10 +82,10 @@ async def read_groups(
 
 
 def _within(told: GroupTold, topics: TopicMap) -> GroupTold:
-    """Without partitions that do not exist.
+    """Remove partitions that do not exist from the members' assignments.
 
-    A part of a Kafka Streams application has as many tasks as its largest source topic has partitions, so that some of
-    them read nothing of a smaller one.
+    A Kafka Streams subtopology has as many tasks as its largest source topic has partitions, so some tasks read
+    nothing from a smaller topic.
     """
     if told.seen is None:
         return told
@@ -88,6 +95,7 @@ def _within(told: GroupTold, topics: TopicMap) -> GroupTold:
         return topic is None or index < topic.partition_count
 
     def held(member: Member) -> Member:
+        """Return the member with only the assigned partitions that exist."""
         if member.assigned is None:
             return member
         kept = {
@@ -102,6 +110,7 @@ def _within(told: GroupTold, topics: TopicMap) -> GroupTold:
 async def _read(
     link: Link, kind: GroupType, names: Sequence[str], *, with_members: bool
 ) -> dict[str, GroupTold]:
+    """Read the offsets, and optionally the members, of a batch of groups of one type."""
     described: dict[str, GroupDescription | RequestError | NotSupported]
     try:
         described = {}
@@ -115,7 +124,11 @@ async def _read(
 
 
 async def _with_hidden(link: Link, kind: GroupType, told: Mapping[str, GroupTold]) -> dict[str, GroupTold]:
-    """What is left out of an answer looks as if it had never been committed: the coordinator is asked by name."""
+    """Mark the reports whose offsets are hidden by topic ACLs.
+
+    Offsets omitted from a response look as if they were never committed, so the coordinator is queried by topic
+    name.
+    """
     doubtful = {name: _without_offsets(one) for name, one in told.items() if one.offsets is not None}
     asked = frozenset().union(*doubtful.values())
     if not asked:
@@ -128,13 +141,17 @@ async def _with_hidden(link: Link, kind: GroupType, told: Mapping[str, GroupTold
 
 
 def _without_offsets(told: GroupTold) -> frozenset[str]:
-    """Topics that a member has and nothing was committed on; where there is nothing at all, one that surely exists."""
+    """Return the assigned topics that have no committed offsets.
+
+    For a group with neither assignments nor offsets, return a topic that is sure to exist.
+    """
     known = {topic for topic, _ in told.offsets or ()}
     held = {topic for member in told.seen.members for topic in member.assigned or ()} if told.seen else set()
     return frozenset(held - known if held or known else {OFFSETS})
 
 
 def _partial(told: GroupTold, hidden: frozenset[str]) -> GroupTold:
+    """Return the report marked as partial, with a reason, if any topics are hidden."""
     if not hidden:
         return told
     if OFFSETS in hidden:
@@ -150,7 +167,10 @@ def _partial(told: GroupTold, hidden: frozenset[str]) -> GroupTold:
 async def offsets_of(
     link: Link, kind: GroupType, names: Sequence[str], parts: Mapping[str, Sequence[int]] | None = None
 ) -> Mapping[str, CommittedOffsets | RequestError | NotSupported]:
-    """Committed offsets of these groups, or of these partitions alone; a share group's are always all."""
+    """Fetch the committed offsets of these groups, or an error for each.
+
+    `parts` limits the partitions, except for share groups, which always return all of them.
+    """
     try:
         if kind is GroupType.SHARE:
             return await fetch_share_offsets(link, names)
@@ -162,6 +182,7 @@ async def offsets_of(
 def _told(
     seen: GroupDescription | AdapterError | None, offsets: CommittedOffsets | AdapterError | None
 ) -> GroupTold:
+    """Combine a group's description and offsets, either of which may be an error, into one report."""
     errors = [error for error in (seen, offsets) if isinstance(error, AdapterError)]
     return GroupTold(
         seen if isinstance(seen, GroupDescription) else None,
@@ -175,7 +196,7 @@ def _told(
 async def readers_among(
     link: Link, groups: Sequence[GroupListed], topic: str, indexes: Sequence[int]
 ) -> tuple[set[str], str | None]:
-    """Which of these groups of one coordinator read the topic; and why one could not be asked, if so."""
+    """Return which of one coordinator's groups consume the topic, and the reason if any could not be checked."""
     found: set[str] = set()
     reason: str | None = None
     for kind in GroupType:
@@ -194,6 +215,7 @@ async def readers_among(
 
 
 async def _holders(link: Link, kind: GroupType, names: Sequence[str], topic: str) -> set[str]:
+    """Return the names of the groups that have a member assigned to the topic."""
     try:
         described = await describe_groups(link, kind, names)
     except NotSupported:

@@ -1,4 +1,4 @@
-"""Whose turn it is among the groups that nobody looks at, so that a screen has their past when it is opened."""
+"""Schedules the polling of groups that are not visible, so that their lag history exists when a screen opens."""
 
 from __future__ import annotations
 
@@ -11,25 +11,29 @@ from ktui.adapters.groups.model import GroupListed
 from ktui.adapters.groups.reading import AT_ONCE
 
 START_S: Final = 15.0
-"""The first screens are to be there before."""
+"""The delay before background polling starts, so that the first screens load first."""
 ROUND_S: Final = 60.0
+"""The target length of a poll cycle when there are many partitions."""
 LEAST_ROUND_S: Final = 20.0
-"""Where there are few partitions."""
+"""The length of a poll cycle when there are few partitions."""
 LATE_ROUND_S: Final = 10.0
-"""For groups that are late or new: it is to be known soon whether they are stuck."""
+"""The length of a poll cycle for lagging or new groups, so that stuck ones are detected soon."""
 PARTITIONS_PER_S: Final = 250.0
-"""Each costs some 70 bytes. With more than 15,000 a round takes longer than a minute."""
+"""The polling rate limit. Each partition costs about 70 bytes, and over 15,000 take more than a minute."""
 _USUAL_PER_S: Final = 170.0
-"""This many on average make a round longer than `LEAST_ROUND_S`, up to `ROUND_S`."""
+"""The average polling rate that sets the cycle length, between `MIN_CYCLE_S` and `MAX_CYCLE_S`."""
 
 
 class Rounds:
-    """Each group once in `least_s` to `ROUND_S`, some of one coordinator at a time."""
+    """A schedule that polls each group once per cycle, in batches from one coordinator at a time.
+
+    A cycle lasts between `least_s` and `MAX_CYCLE_S`.
+    """
 
     def __init__(self, least_s: float) -> None:
         self.due_at = time.monotonic() + START_S
         self.asked = 0
-        """Partitions in this round."""
+        """The number of partitions queried in this cycle."""
         self.lasts_s = self.least_s = least_s
         self._ends_at = 0.0
         self._left: dict[int, list[GroupListed]] = {}
@@ -41,7 +45,10 @@ class Rounds:
         is_free: Callable[[int], bool],
         pace: float,
     ) -> list[GroupListed]:
-        """Groups of one coordinator that is free; none while it is not time. `shown` are looked at anyway."""
+        """Return the next batch of groups from an idle coordinator, or an empty list if none is due.
+
+        Groups in `shown` are skipped, because they are polled separately.
+        """
         now = time.monotonic()
         if now < self.due_at:
             return []
@@ -65,9 +72,9 @@ class Rounds:
         return [group for group in some if group.name not in shown]
 
     def spend(self, partitions: int, pace: float) -> None:
-        """This many were asked for: the next ones wait."""
+        """Delay the next batch in proportion to the number of partitions just queried."""
         self.due_at = time.monotonic() + partitions / PARTITIONS_PER_S * max(1.0, pace)
 
     def skip(self, broker: int) -> None:
-        """It does not answer: its groups have their turn in the next round."""
+        """Skip an unresponsive broker's groups until the next cycle."""
         self._left.pop(broker, None)

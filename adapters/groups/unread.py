@@ -1,8 +1,8 @@
-"""The first unread record of a partition: when it was written is the time by which a group is behind.
+"""Fetches the first unread record of each partition, whose timestamp gives a group's time lag.
 
-No request tells the time of an offset, so the batch there is read. Of one Fetch only the first partition surely answers
-with a batch above the limit (KIP-74), and only one is read from tiered storage: what comes empty is asked for again,
-each in a request of its own.
+No request returns the timestamp of an offset, so the batch there is fetched. In one Fetch, only the first
+partition is guaranteed a batch above the size limit (KIP-74), and only one is read from tiered storage.
+Partitions that come back empty are therefore fetched again, each in its own request.
 """
 
 from __future__ import annotations
@@ -31,35 +31,35 @@ from ktui.adapters.groups.model import PartitionOffset
 
 
 class FirstRecord(NamedTuple):
-    """What stands at a place of a partition, or after it."""
+    """The first record at or after a given offset of a partition."""
 
     offset: int
-    """Its own; the end of the partition where there are only ends of transactions, or how far one has looked."""
+    """The record's offset. If only transaction markers were found, the end offset or where the search stopped."""
     written_ms: int | None
-    """Milliseconds since the epoch; None: it has no time, or may not be read."""
+    """The timestamp in milliseconds since the epoch, or None if the record has none or may not be read."""
     stable: int | None
-    """Up to here who reads committed records can read: an open transaction begins there, or nothing does."""
+    """The last stable offset, up to which `read_committed` consumers can read."""
 
     @property
     def is_denied(self) -> bool:
-        """Whether this principal may not read it."""
+        """Return whether this principal is not authorized to read the partition."""
         return self.stable is None
 
 
 Found = dict[PartitionOffset, FirstRecord]
 
 _BYTES: Final = 2_048
-"""Of each partition beyond the first: enough for small batches, and little where they are large."""
+"""The fetch size for each partition after the first. It fits small batches and wastes little on large ones."""
 _AHEAD_BYTES: Final = 1 << 20
-"""The same where all before was aborted: a transaction may have gigabytes."""
+"""The fetch size while skipping aborted records. A transaction may hold gigabytes."""
 _MOST_AHEAD: Final = 16
-"""After this many such answers others have their turn; the next look goes on from there."""
+"""The maximum number of fetches that skip aborted records. The next poll continues from there."""
 _PLACES: Final = 200
-"""In one request."""
+"""The maximum number of partitions in one request."""
 _AT_ONCE: Final = 20 * _PLACES
-"""For which questions are made before the first of them is asked."""
+"""The number of offsets for which requests are prepared before the first is sent."""
 _REQUESTS: Final = 16
-"""Sent together: a broker answers them one after the other."""
+"""The number of requests sent together. A broker handles them one after the other."""
 _RESPONSE_BYTES: Final = 1 << 20
 
 
@@ -83,6 +83,7 @@ async def read_first_records(
 async def _read_into(
     found: Found, client: KafkaClient, topics: TopicMap, places: Sequence[PartitionOffset]
 ) -> None:
+    """Fetch the first record at each position, with any follow-up fetches, and add the results to `found`."""
     questions = [
         _Question(topic, {place: place.offset for place in some})
         for name, wanted in _by_topic(places).items()
@@ -99,13 +100,15 @@ async def _read_into(
 
 
 class _Question(NamedTuple):
+    """A pending fetch of first records from the partitions of one topic."""
+
     topic: Topic
     offsets: Mapping[PartitionOffset, int]
-    """From where on to read for each place; no partition twice."""
+    """The offset to fetch from for each requested position. No partition appears twice."""
     reads_committed: bool = False
-    """Whether records of aborted transactions are left out: they may be all that is there."""
+    """Whether to omit aborted records, which may be all that remains."""
     ahead: int = 0
-    """This many answers before had none but these."""
+    """The number of earlier responses that held only aborted records."""
 
 
 def _by_topic(places: Iterable[PartitionOffset]) -> Mapping[str, list[PartitionOffset]]:
@@ -116,7 +119,7 @@ def _by_topic(places: Iterable[PartitionOffset]) -> Mapping[str, list[PartitionO
 
 
 def _apart(places: Sequence[PartitionOffset]) -> Iterable[Sequence[PartitionOffset]]:
-    """In requests that name no partition twice."""
+    """Split the positions into batches in which no partition appears twice."""
     by_partition: defaultdict[int, list[PartitionOffset]] = defaultdict(list)
     for place in places:
         by_partition[place.partition].append(place)
@@ -169,14 +172,16 @@ async def _ask(client: KafkaClient, question: _Question, found: Found) -> list[_
 
 
 def _has_ended(batches: Iterable[RecordBatch], offset: int, stable: int) -> bool:
-    """Whether a record is in a transaction that is over, be it committed or aborted."""
+    """Return whether the record at the offset belongs to a transaction that was committed or aborted."""
     return offset < stable and any(
         batch.is_transactional and batch.base_offset <= offset <= batch.last_offset for batch in batches
     )
 
 
 def _first_of(data: bytes, batches: Iterable[RecordBatch], offset: int) -> tuple[int, int | None] | None:
-    """Offset and time of the first record from there on; None where there are only ends of transactions, or nothing."""
+    """Return the offset and timestamp of the first record at or after `offset`, or None if there are only
+    markers or nothing.
+    """
     for batch in batches:
         if batch.last_offset >= offset and not batch.is_control:
             for at, written_ms in _offsets_and_times(data, batch):
@@ -186,9 +191,9 @@ def _first_of(data: bytes, batches: Iterable[RecordBatch], offset: int) -> tuple
 
 
 def _offsets_and_times(data: bytes, batch: RecordBatch) -> Iterator[tuple[int, int | None]]:
-    """One after the other: mostly the first is the one."""
+    """Iterate lazily over the offsets and timestamps of a batch's records. Usually only the first is needed."""
     if batch.magic < 2:
-        # Its reader takes long to load, and hardly anybody has such batches.
+        # Imported lazily: the reader is slow to load, and legacy batches are rare.
         from ktui.adapters.client.batches.compiled_reader import chunks_of
 
         return ((record.offset, record.timestamp) for some in chunks_of(data, batch) for record in some)
