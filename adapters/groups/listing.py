@@ -41,27 +41,27 @@ class GroupLister:
         if (fault := Availability(self._snapshot).fault(time.time())) is not None:
             self._faults[FAULT] = fault
         brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
-        answers = await asyncio.gather(
-            *(self._asked(JobKind.LIST, broker, self._list(broker)) for broker in brokers)
+        responses = await asyncio.gather(
+            *(self._asked(JobKind.LIST, broker, self._list_broker_groups(broker)) for broker in brokers)
         )
-        found = [group for groups in answers if groups is not None for group in groups]
+        found = [group for groups in responses if groups is not None for group in groups]
         return {group.name: group for group in sorted(found, key=lambda group: group.name)}
 
-    async def _list(self, broker: int) -> tuple[GroupListed, ...]:
+    async def _list_broker_groups(self, broker: int) -> tuple[GroupListed, ...]:
         return await self._client.on_broker(
             ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
         )
 
-    async def _asked(self, kind: JobKind, broker: int, ask: Awaitable[T]) -> T | None:
+    async def _asked(self, kind: JobKind, broker: int, request: Awaitable[T]) -> T | None:
         """Await a request and return its result, or record the broker's failure and return None."""
         try:
-            answer = await ask
+            result = await request
         except AdapterError as error:
             fault = Fault(kind, f"broker {broker}", str(error), time.time())
             self._faults[fault.what, fault.where] = fault
             return None
         self._clear_fault(kind, broker)
-        return answer
+        return result
 
     def _clear_fault(self, kind: JobKind, broker: int) -> None:
         self._faults.pop((kind, f"broker {broker}"), None)

@@ -256,13 +256,13 @@ class SummedParts(tuple[GroupPart, ...]):
 
 def summed(parts: Iterable[GroupPart]) -> Steps[SummedParts]:
     """Return the partitions together with their lag totals, computed incrementally."""
-    made, totals = SummedParts(parts), []
-    for some in portions(made):
-        if committed := [part for part in some if part.committed is not None]:
-            totals.append(_together(committed))
+    result, totals = SummedParts(parts), []
+    for chunk in portions(result):
+        if committed := [part for part in chunk if part.committed is not None]:
+            totals.append(_aggregate(committed))
         yield
-    made.totals = _together(totals) if totals else Totals()
-    return made
+    result.totals = _aggregate(totals) if totals else Totals()
+    return result
 
 
 Past = tuple[tuple[int, int], ...]
@@ -340,7 +340,7 @@ class GroupDetail:
         return None if lag is None or trend is None or trend >= 0 else lag / -trend
 
 
-_BADNESS: Final = {status: number for number, status in enumerate(LagStatus)}
+_STATUS_RANK: Final = {status: number for number, status in enumerate(LagStatus)}
 
 
 def lag_of(parts: Iterable[GroupPart]) -> int | None:
@@ -355,14 +355,14 @@ def continued(past: Past, now: float, lag: int) -> Past:
     the epoch.
     """
     step = int(now // PAST_STEP_S)
-    return (*(one for one in past if step - PAST_STEPS < one[0] < step), (step, lag))
+    return (*(entry for entry in past if step - PAST_STEPS < entry[0] < step), (step, lag))
 
 
-def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
+def _aggregate(items: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
     """Combine partitions or subtotals into one set of lag totals."""
-    columns = (list(map(attrgetter(name), some)) for name in Totals._fields)
+    columns = (list(map(attrgetter(name), items)) for name in Totals._fields)
     lags, lost, ages, trends, statuses, at_least, off_by_one = columns
-    worst = max(set(statuses) - {None}, key=_BADNESS.__getitem__, default=None)
+    worst = max(set(statuses) - {None}, key=_STATUS_RANK.__getitem__, default=None)
     return Totals(
         None if None in lags else sum(lags),
         None if None in lost else sum(lost),

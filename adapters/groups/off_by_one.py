@@ -38,18 +38,18 @@ def was_at_end(committed_at: float, written_at: float) -> bool:
 
 def classify(partitions: Collection[Watched]) -> Steps[bool]:
     """Mark all partitions of a group if it is off by one, and return whether its commits are known to reach the end."""
-    short, is_known = 0, False
-    for some in portions(partitions):
-        for one in some:
-            reaches_end = one.reaches_end()
+    short_count, is_known = 0, False
+    for chunk in portions(partitions):
+        for partition in chunk:
+            reaches_end = partition.reaches_end()
             if reaches_end:
                 return True
-            short += reaches_end is False
-            is_known |= one.is_off_by_one
+            short_count += reaches_end is False
+            is_known |= partition.is_off_by_one
         yield
-    if is_known or short >= LEAST_PARTITIONS:
-        for some in portions(partitions):
-            for one in some:
-                one.mark_off_by_one()
+    if is_known or short_count >= LEAST_PARTITIONS:
+        for chunk in portions(partitions):
+            for partition in chunk:
+                partition.mark_off_by_one()
             yield
     return False

@@ -59,7 +59,7 @@ class GroupReader(GroupLister):
         self._timeout_s = timeout_s
         self._read_habits = read_habits
         """Reads the commit log of groups that stall while they are observed."""
-        self._habit_turns = HabitTurns()
+        self._pattern_queue = HabitTurns()
 
     async def find(self, name: str) -> GroupListed:
         """Return the listing of the named group.
@@ -81,35 +81,35 @@ class GroupReader(GroupLister):
 
         With `over_s`, poll for that many seconds to measure their trend and status too.
         """
-        book = GroupStore()
-        book.in_sight = frozenset(group.name for group in groups)
-        await self._look(groups, book)
+        store = GroupStore()
+        store.in_sight = frozenset(group.name for group in groups)
+        await self._poll(groups, store)
         if over_s is not None:
             pause = min(PERIOD_S, over_s / LOOKS)
-            self._habit_turns, until = HabitTurns(), time.monotonic() + over_s
+            self._pattern_queue, until = HabitTurns(), time.monotonic() + over_s
             while time.monotonic() < until:
                 due_at = time.monotonic() + pause
-                await self._learn_habits(book, due_at)
+                await self._load_commit_patterns(store, due_at)
                 await asyncio.sleep(due_at - time.monotonic())
-                await self._look(groups, book)
-        unsure = [group for group in groups if _is_unsure(book.view.details.get(group.name))]
+                await self._poll(groups, store)
+        unsure = [group for group in groups if _has_unconfirmed_loss(store.view.details.get(group.name))]
         if unsure:
-            await self._look(unsure, book)
-        await self._read_records(book)
-        self._tell_hidden(book.view.details.values())
-        return book.view.details
+            await self._poll(unsure, store)
+        await self._read_first_unread(store)
+        self._report_hidden_offsets(store.view.details.values())
+        return store.view.details
 
-    async def _learn_habits(self, book: GroupStore, until: float) -> None:
+    async def _load_commit_patterns(self, store: GroupStore, until: float) -> None:
         """Read the commit patterns of as many queued groups as possible before the deadline `until`."""
-        self._habit_turns.offer(book.view.details.values())
+        self._pattern_queue.offer(store.view.details.values())
         while self._read_habits is not None and time.monotonic() < until:
-            name = self._habit_turns.next()
+            name = self._pattern_queue.next()
             if name is None:
                 return
-            habits = await self._habit_turns.read(name, self._read_habits)
-            await book.write(book.habits_in_steps(name, habits))
+            patterns = await self._pattern_queue.read(name, self._read_habits)
+            await store.write(store.habits_in_steps(name, patterns))
 
-    def _tell_hidden(self, details: Iterable[GroupDetail]) -> None:
+    def _report_hidden_offsets(self, details: Iterable[GroupDetail]) -> None:
         """Record a single failure for all groups with hidden offsets, since there may be thousands."""
         hidden = [detail for detail in details if detail.is_partial]
         if hidden:
@@ -142,35 +142,37 @@ class GroupReader(GroupLister):
         indexes = range(0 if known is None else known.partition_count)
         found: set[str] = set()
 
-        async def look(broker: int, some: Sequence[GroupListed]) -> None:
+        async def search_coordinator(broker: int, coordinated: Sequence[GroupListed]) -> None:
             """Add one coordinator's groups that consume the topic to `found`."""
             link = self._client.link(ApiKey.OFFSET_FETCH, broker)
-            for few in batches(some, AT_ONCE):
-                found.update((await readers_among(link, few, topic, indexes))[0])
+            for batch in batches(coordinated, AT_ONCE):
+                found.update((await readers_among(link, batch, topic, indexes))[0])
 
         await asyncio.gather(
             *(
-                self._asked(JobKind.READERS, broker, look(broker, some))
-                for broker, some in _by_coordinator(groups.values()).items()
+                self._asked(JobKind.READERS, broker, search_coordinator(broker, coordinated))
+                for broker, coordinated in _group_by_coordinator(groups.values()).items()
             )
         )
         return [group for name, group in groups.items() if name in found]
 
-    async def _look(self, groups: Sequence[GroupListed], book: GroupStore) -> None:
+    async def _poll(self, groups: Sequence[GroupListed], store: GroupStore) -> None:
         """Read the groups from their coordinators and the offset ranges from the leaders, and store both."""
         await asyncio.gather(
             *(
-                self._asked(JobKind.GROUPS, broker, self._read(broker, some, book))
-                for broker, some in _by_coordinator(groups).items()
+                self._asked(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated, store))
+                for broker, coordinated in _group_by_coordinator(groups).items()
             )
         )
         names = [group.name for group in groups]
-        keys = await book.write(book.keys_in_steps(names))
+        keys = await store.write(store.keys_in_steps(names))
         leaders = await by_leaders(self._snapshot.topics, keys)
-        answers = await asyncio.gather(*(self._ranges(leader, parts) for leader, parts in leaders.items()))
-        await book.write(book.ends_in_steps(book.committed(names), keys, *joined(answers)))
+        responses = await asyncio.gather(
+            *(self._fetch_ranges(leader, parts) for leader, parts in leaders.items())
+        )
+        await store.write(store.ends_in_steps(store.committed(names), keys, *joined(responses)))
 
-    async def _ranges(self, leader: int, parts: Parts) -> LeaderRanges:
+    async def _fetch_ranges(self, leader: int, parts: Parts) -> LeaderRanges:
         """Fetch start and end offsets from the snapshot's leader, then follow the partitions that it no longer leads."""
         found = await self._asked(JobKind.ENDS, leader, ranges_of_all(self._pool, leader, parts))
         found = found or LeaderRanges({}, {})
@@ -182,34 +184,37 @@ class GroupReader(GroupLister):
             self._clear_fault(JobKind.ENDS, leader)
         return joined((found, moved))
 
-    async def _read(self, broker: int, groups: Sequence[GroupListed], book: GroupStore) -> None:
+    async def _read_coordinator(self, broker: int, groups: Sequence[GroupListed], store: GroupStore) -> None:
         """Read the members and offsets of one coordinator's groups into the store."""
-        told = await self._client.on_broker(
+        reports = await self._client.on_broker(
             ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups, self._snapshot.topics)
         )
-        await book.write(book.groups_in_steps(told, time.time()))
+        await store.write(store.groups_in_steps(reports, time.time()))
 
-    async def _read_records(self, book: GroupStore) -> None:
+    async def _read_first_unread(self, store: GroupStore) -> None:
         """Fetch and store the first unread records of the groups with the most lag."""
-        late = [detail for detail in book.view.details.values() if detail.lag != 0]
-        late.sort(key=lambda detail: detail.lag or 0, reverse=True)
-        names = [detail.name for detail in late[:MOST_READ]]
-        places = await book.write(book.places_in_steps(names))
-        leaders = await by_leaders(self._snapshot.topics, (place[:2] for place in places))
+        lagging = [detail for detail in store.view.details.values() if detail.lag != 0]
+        lagging.sort(key=lambda detail: detail.lag or 0, reverse=True)
+        names = [detail.name for detail in lagging[:MOST_READ]]
+        positions = await store.write(store.places_in_steps(names))
+        leaders = await by_leaders(self._snapshot.topics, (position[:2] for position in positions))
 
-        async def ask(parts: Parts) -> None:
+        async def fetch_from_leader(parts: Parts) -> None:
             """Fetch and store the first unread records in one leader's partitions."""
-            here = await places_in(parts, places)
+            leader_positions = await places_in(parts, positions)
             client = KafkaClient(self._pool, timeout_s=self._timeout_s)
-            found = await read_first_records(client, self._snapshot.topics, here)
-            await book.write(book.records_in_steps(names, found))
+            found = await read_first_records(client, self._snapshot.topics, leader_positions)
+            await store.write(store.records_in_steps(names, found))
 
         await asyncio.gather(
-            *(self._asked(JobKind.RECORDS, leader, ask(parts)) for leader, parts in leaders.items())
+            *(
+                self._asked(JobKind.RECORDS, leader, fetch_from_leader(parts))
+                for leader, parts in leaders.items()
+            )
         )
 
 
-def _is_unsure(detail: GroupDetail | None) -> bool:
+def _has_unconfirmed_loss(detail: GroupDetail | None) -> bool:
     """Return whether a partition appears overtaken by retention, which needs a second poll to confirm.
 
     The group may only be committing very quickly.
@@ -225,15 +230,15 @@ def offline_group(name: str) -> str:
 
 def no_such_group(name: str, faults: Sequence[Fault]) -> RequestError:
     """Build the error for a group that was not found, naming any brokers that did not respond."""
-    silent = ", ".join(fault.where for fault in faults if (fault.what, fault.where) != FAULT)
-    doubt = f" ({silent} did not respond)" if silent else ""
+    unresponsive = ", ".join(fault.where for fault in faults if (fault.what, fault.where) != FAULT)
+    caveat = f" ({unresponsive} did not respond)" if unresponsive else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
     return RequestError(
-        code, name_of(code), f"Group {name} does not exist, or you are not authorized to describe it{doubt}."
+        code, name_of(code), f"Group {name} does not exist, or you are not authorized to describe it{caveat}."
     )
 
 
-def _by_coordinator(groups: Iterable[GroupListed]) -> dict[int, list[GroupListed]]:
+def _group_by_coordinator(groups: Iterable[GroupListed]) -> dict[int, list[GroupListed]]:
     found: defaultdict[int, list[GroupListed]] = defaultdict(list)
     for group in groups:
         found[group.coordinator].append(group)

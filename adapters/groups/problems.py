@@ -44,9 +44,9 @@ from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Seve
 RECENT_S: Final = 86_400.0
 """A group that was never seen with members is in use if its log shows activity within this time."""
 _MINUTE_S: Final = 60.0
-_AFTERWARDS_S: Final = 90.0
+_CAUSE_WINDOW_S: Final = 90.0
 """A broker that went down more than this long after a group stalled is not the cause."""
-_NAMED: Final = 20
+_MAX_CHECKED_PARTITIONS: Final = 20
 """The maximum number of a group's partitions whose brokers are checked as possible causes."""
 _STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.BEYOND_END})
 
@@ -54,7 +54,7 @@ Connectors: TypeAlias = Mapping[str, tuple[str, ...]]
 """For each group, the keys of the possible problems of the connector that consumes through it."""
 
 
-class _Found(NamedTuple):
+class _Assessment(NamedTuple):
     """The problems of one group, and the partitions that show them."""
 
     detail: GroupDetail
@@ -62,10 +62,10 @@ class _Found(NamedTuple):
     parts: tuple[GroupPart, ...] = ()
 
 
-class _Explained(NamedTuple):
+class _ExplainedAssessment(NamedTuple):
     """A group's assessment, with the broker and connector problems that may have caused it."""
 
-    found: _Found
+    found: _Assessment
     gone: Sequence[Broker] = ()
     connectors: tuple[str, ...] = ()
     problems: tuple[Problem, ...] = ()
@@ -75,7 +75,7 @@ class GroupProblems:
     """A detector of consumer group problems that re-evaluates a group only when its details change."""
 
     def __init__(self) -> None:
-        self._told: dict[str, _Explained] = {}
+        self._assessments: dict[str, _ExplainedAssessment] = {}
         self.judged = 0
         """The number of evaluations of groups that did not appear healthy."""
         self.is_known = True
@@ -90,33 +90,37 @@ class GroupProblems:
         self, view: GroupsView, snapshot: ClusterSnapshot, connectors: Connectors | None = None
     ) -> list[Problem]:
         """Return the current problems of all groups, linked to their possible causes, and update `is_known`."""
-        away = [broker for broker in snapshot.brokers if broker.state in AWAY]
+        unavailable = [broker for broker in snapshot.brokers if broker.state in AWAY]
         keys, is_offline = connectors or {}, bool(Availability(snapshot).offline)
-        if view is self._view and (away, keys, is_offline) == self._causes:
+        if view is self._view and (unavailable, keys, is_offline) == self._causes:
             return self._problems
-        self._view, self._causes = view, (away, keys, is_offline)
-        before, self._told = self._told, {}
+        self._view, self._causes = view, (unavailable, keys, is_offline)
+        before, self._assessments = self._assessments, {}
         for name, detail in view.details.items():
-            if _is_well(detail):
+            if _can_skip(detail):
                 continue
-            told = before.get(name)
-            if told is None or told.found.detail is not detail:
+            entry = before.get(name)
+            if entry is None or entry.found.detail is not detail:
                 self.judged += 1
-                told = _Explained(judged(detail, told and told.found, view.watched_s))
-            self._told[name] = _explained(told, snapshot, away, keys.get(name, ()))
-        self.is_known = view is EMPTY_GROUPS or (self._is_known(view) and not is_offline)
-        self._problems = [problem for told in self._told.values() for problem in told.problems]
-        self._problems += (_off_by_one(name) for name, detail in view.details.items() if detail.is_off_by_one)
+                entry = _ExplainedAssessment(judged(detail, entry and entry.found, view.watched_s))
+            self._assessments[name] = _update_causes(entry, snapshot, unavailable, keys.get(name, ()))
+        self.is_known = view is EMPTY_GROUPS or (self._has_complete_data(view) and not is_offline)
+        self._problems = [problem for entry in self._assessments.values() for problem in entry.problems]
+        self._problems += (
+            _off_by_one_problem(name) for name, detail in view.details.items() if detail.is_off_by_one
+        )
         return self._problems
 
-    def _is_known(self, view: GroupsView) -> bool:
+    def _has_complete_data(self, view: GroupsView) -> bool:
         """Return whether all groups have been read well enough to rule out hidden problems."""
         self._has_seen_all = view.is_listed and (self._has_seen_all or len(view.details) >= len(view.by_name))
-        is_silent = not self._has_seen_all or bool(view.stale_coordinators or view.offline)
-        return not is_silent and not any(_hides(detail, view) for detail in view.details.values())
+        is_incomplete = not self._has_seen_all or bool(view.stale_coordinators or view.offline)
+        return not is_incomplete and not any(
+            _may_hide_problem(detail, view) for detail in view.details.values()
+        )
 
 
-def _hides(detail: GroupDetail, view: GroupsView) -> bool:
+def _may_hide_problem(detail: GroupDetail, view: GroupsView) -> bool:
     """Return whether missing data could hide a problem with the group. A short observation cannot reveal everything."""
     is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
     # Until the time lag is known, the group may be an hour behind.
@@ -128,61 +132,68 @@ def _hides(detail: GroupDetail, view: GroupsView) -> bool:
     return is_unread or (is_unjudged and bool(detail.lag))
 
 
-def judged(detail: GroupDetail, before: _Found | None = None, watched_s: float | None = None) -> _Found:
+def judged(
+    detail: GroupDetail, before: _Assessment | None = None, watched_s: float | None = None
+) -> _Assessment:
     """Return the problems of one group, and the partitions that show them.
 
     `before` is the previous assessment. For `watched_s`, see `GroupsSnapshot`.
     """
-    if stopped := tuple(_stopped_consumers(detail)):
-        return _Found(detail, stopped, tuple(_unread(detail)))
-    if not _is_settled(detail):
-        still, parts = _still(detail, before), moving(detail)
-        return still if still.problems else _told(_behind(detail, parts), detail, parts, before)
+    if stopped := tuple(_stopped_consumer_problems(detail)):
+        return _Assessment(detail, stopped, tuple(_lagging_partitions(detail)))
+    if not _is_membership_settled(detail):
+        carried, parts = _carry_over_problems(detail, before), moving(detail)
+        return (
+            carried if carried.problems else _assessments(_lag_problems(detail, parts), detail, parts, before)
+        )
     parts = held(detail)
     if not parts:
-        left = [part for part in detail.parts or () if part.status is LagStatus.STOPPED]
-        return _Found(detail, tuple(_left(detail, left)), tuple(left))
-    late = [part for part in parts if stands_too_long(part, detail, watched_s)]
-    found = [*_losing(detail, parts), *(list(_standing(detail, late)) or _behind(detail, parts))]
-    return _told(found, detail, late or parts, before)
+        abandoned = [part for part in detail.parts or () if part.status is LagStatus.STOPPED]
+        return _Assessment(detail, tuple(_abandoned_group_problems(detail, abandoned)), tuple(abandoned))
+    stalled = [part for part in parts if stands_too_long(part, detail, watched_s)]
+    found = [
+        *_lost_record_problems(detail, parts),
+        *(list(_stall_problems(detail, stalled)) or _lag_problems(detail, parts)),
+    ]
+    return _assessments(found, detail, stalled or parts, before)
 
 
-def _told(
-    problems: Iterable[Problem], detail: GroupDetail, parts: Sequence[GroupPart], before: _Found | None
-) -> _Found:
+def _assessments(
+    problems: Iterable[Problem], detail: GroupDetail, parts: Sequence[GroupPart], before: _Assessment | None
+) -> _Assessment:
     """Build an assessment in which ongoing problems keep their earliest start time."""
     known = {} if before is None else {problem.kind: problem.since for problem in before.problems}
-    dated = (_dated(problem, known.get(problem.kind)) for problem in problems)
-    return _Found(detail, tuple(dated), tuple(parts))
+    dated = (_with_earliest_start(problem, known.get(problem.kind)) for problem in problems)
+    return _Assessment(detail, tuple(dated), tuple(parts))
 
 
-def _is_well(detail: GroupDetail) -> bool:
+def _can_skip(detail: GroupDetail) -> bool:
     """Return whether the group needs no assessment because it appears healthy or has no data."""
     if detail.read_at is None or not detail.parts:
         return True
     return is_quiet(detail) and not detail.lost and not is_far_behind(detail)
 
 
-def _is_settled(detail: GroupDetail) -> bool:
+def _is_membership_settled(detail: GroupDetail) -> bool:
     """Return whether the group's membership is stable, or its members are not expected to return."""
-    seen = detail.seen
+    description = detail.seen
     if not is_manned(detail):
         return True
-    if seen is None:
+    if description is None:
         return detail.reason is not None and detail.manned_at == detail.read_at
-    return seen.is_live and seen.state not in MOVING_STATES
+    return description.is_live and description.state not in MOVING_STATES
 
 
-def _still(detail: GroupDetail, before: _Found | None) -> _Found:
+def _carry_over_problems(detail: GroupDetail, before: _Assessment | None) -> _Assessment:
     """Keep the previous problems of a rebalancing group until its committed offsets advance."""
     if before is None or not before.problems or before.problems[0].effect.members == 0:
-        return _Found(detail)
+        return _Assessment(detail)
     offsets = {(part.topic, part.index): part.committed for part in detail.parts or ()}
     is_same = all(offsets.get((part.topic, part.index)) == part.committed for part in before.parts)
-    return _Found(detail, before.problems, before.parts) if is_same else _Found(detail)
+    return _Assessment(detail, before.problems, before.parts) if is_same else _Assessment(detail)
 
 
-def _dated(problem: Problem, known: float | None) -> Problem:
+def _with_earliest_start(problem: Problem, known: float | None) -> Problem:
     """Return the problem with its start time set to `known`, if that is earlier or it has none."""
     if known is None or (problem.since is not None and problem.since <= known):
         return problem
@@ -192,19 +203,19 @@ def _dated(problem: Problem, known: float | None) -> Problem:
 # Problem kinds
 
 
-def _standing(detail: GroupDetail, late: Sequence[GroupPart]) -> Iterator[Problem]:
+def _stall_problems(detail: GroupDetail, stalled: Sequence[GroupPart]) -> Iterator[Problem]:
     """Yield a stuck-group problem and an open-transaction problem for the stalled partitions, as applicable."""
-    stuck = [part for part in late if part.status in _STUCK]
+    stuck = [part for part in stalled if part.status in _STUCK]
     for kind, severity, parts in (
         (Kind.GROUP_STUCK, _severity(stuck), stuck),
         (
             Kind.OPEN_TRANSACTION,
             Severity.AMBER,
-            [part for part in late if part.status is LagStatus.OPEN_TRANSACTION],
+            [part for part in stalled if part.status is LagStatus.OPEN_TRANSACTION],
         ),
     ):
         if parts:
-            yield _problem(kind, severity, detail, _stood_since(detail, parts))
+            yield _build_problem(kind, severity, detail, _stalled_since(detail, parts))
 
 
 def _severity(parts: Sequence[GroupPart]) -> Severity:
@@ -212,62 +223,64 @@ def _severity(parts: Sequence[GroupPart]) -> Severity:
     return Severity.AMBER if all(part.is_off_by_one is None for part in parts) else Severity.RED
 
 
-def _off_by_one(group: str) -> Problem:
+def _off_by_one_problem(group: str) -> Problem:
     """Return the note that a group commits one offset too low."""
     return Problem(Kind.GROUP_OFF_BY_ONE, About(group=group), Severity.NOTE)
 
 
-def _losing(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+def _lost_record_problems(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
     """Yield a problem if retention deleted unread records in any of these partitions."""
-    some = [part for part in parts if part.lost]
-    if some:
-        lost = sum(part.lost or 0 for part in some)
+    affected = [part for part in parts if part.lost]
+    if affected:
+        lost = sum(part.lost or 0 for part in affected)
         name = detail.name
         causes = tuple(key_of(kind, About(group=name)) for kind in (Kind.GROUP_STUCK, Kind.GROUP_BEHIND))
-        problem = _problem(Kind.GROUP_LOSING_RECORDS, _severity(some), detail, _stood_since(detail, some))
+        problem = _build_problem(
+            Kind.GROUP_LOSING_RECORDS, _severity(affected), detail, _stalled_since(detail, affected)
+        )
         yield replace(problem, effect=replace(problem.effect, lost=lost), may_follow_from=causes)
 
 
-def _behind(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+def _lag_problems(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
     """Yield a warning if the partitions are far behind and the group is not catching up."""
-    late_s = max((part.behind_s or 0.0 for part in parts), default=0.0)
-    if late_s >= LATE_S and not catches_up(detail):
-        since = detail.behind_since or (detail.read_at or 0.0) - late_s
-        problem = _problem(Kind.GROUP_BEHIND, Severity.AMBER, detail, since)
-        minutes = late_s // _MINUTE_S * _MINUTE_S
+    time_lag_s = max((part.behind_s or 0.0 for part in parts), default=0.0)
+    if time_lag_s >= LATE_S and not catches_up(detail):
+        since = detail.behind_since or (detail.read_at or 0.0) - time_lag_s
+        problem = _build_problem(Kind.GROUP_BEHIND, Severity.AMBER, detail, since)
+        minutes = time_lag_s // _MINUTE_S * _MINUTE_S
         yield replace(problem, effect=replace(problem.effect, behind_s=minutes))
 
 
-def _left(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
+def _abandoned_group_problems(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
     """Yield a note for a group whose partitions are no longer consumed.
 
     The age of its next record does not show when it stopped.
     """
     if max(map(unread_s, parts), default=0.0) >= LEFT_S:
         since = None if has_members(detail) else detail.manned_at or detail.stopped_at
-        yield _problem(Kind.GROUP_BEHIND, Severity.NOTE, detail, since)
+        yield _build_problem(Kind.GROUP_BEHIND, Severity.NOTE, detail, since)
 
 
-def _stopped_consumers(detail: GroupDetail) -> Iterator[Problem]:
+def _stopped_consumer_problems(detail: GroupDetail) -> Iterator[Problem]:
     """Yield problems for an empty group that was recently in use and is lagging or losing records."""
     since, was_seen = detail.manned_at or detail.stopped_at, detail.manned_at is not None
     if since is None or has_members(detail):
         return
     if not LATE_S <= (detail.read_at or 0.0) - since < (ABANDONED_S if was_seen else RECENT_S):
         return
-    parts = _unread(detail)
+    parts = _lagging_partitions(detail)
     stopped = (part for part in parts if part.status is LagStatus.STOPPED and not is_still_committed(part))
-    late = [part for part in stopped if unread_s(part) >= LATE_S]
-    if late and was_seen:
-        problem = _problem(Kind.GROUP_BEHIND, _severity(late), detail, since)
-        minutes = max(map(unread_s, late)) // _MINUTE_S * _MINUTE_S
+    lagging = [part for part in stopped if unread_s(part) >= LATE_S]
+    if lagging and was_seen:
+        problem = _build_problem(Kind.GROUP_BEHIND, _severity(lagging), detail, since)
+        minutes = max(map(unread_s, lagging)) // _MINUTE_S * _MINUTE_S
         yield replace(problem, effect=replace(problem.effect, behind_s=minutes, members=0))
     # The loss gets its own alert: it is new harm, and usually comes days after the first one.
-    for problem in _losing(detail, parts):
+    for problem in _lost_record_problems(detail, parts):
         yield replace(problem, since=None, may_follow_from=())
 
 
-def _unread(detail: GroupDetail) -> Sequence[GroupPart]:
+def _lagging_partitions(detail: GroupDetail) -> Sequence[GroupPart]:
     """Return the partitions with lag or lost records, except on topics that the group had stopped reading."""
     topics = detail.assigned_topics
     return [
@@ -277,14 +290,14 @@ def _unread(detail: GroupDetail) -> Sequence[GroupPart]:
     ]
 
 
-def _problem(kind: Kind, severity: Severity, detail: GroupDetail, since: float | None) -> Problem:
+def _build_problem(kind: Kind, severity: Severity, detail: GroupDetail, since: float | None) -> Problem:
     """Build a problem about the group, with its lag and lag growth as the effect."""
     growth = None if detail.trend is None else round(detail.trend, 1)
     effect = Effect(records=detail.lag, growth=growth)
     return Problem(kind, About(group=detail.name), severity, since, effect, Act.WHY)
 
 
-def _stood_since(detail: GroupDetail, parts: Sequence[GroupPart]) -> float | None:
+def _stalled_since(detail: GroupDetail, parts: Sequence[GroupPart]) -> float | None:
     """Return when the longest stall among these partitions began, or None if unknown.
 
     This uses the last commit if it is known, and otherwise the age of the first unread record.
@@ -302,31 +315,34 @@ def _stood_since(detail: GroupDetail, parts: Sequence[GroupPart]) -> float | Non
 # Possible causes
 
 
-def _explained(
-    told: _Explained, snapshot: ClusterSnapshot, away: Sequence[Broker], keys: tuple[str, ...]
-) -> _Explained:
+def _update_causes(
+    entry: _ExplainedAssessment,
+    snapshot: ClusterSnapshot,
+    unavailable: Sequence[Broker],
+    keys: tuple[str, ...],
+) -> _ExplainedAssessment:
     """Link an assessment's problems to their possible causes, or return it unchanged if the causes are the same."""
-    found = told.found
-    gone = _gone_before(found, away) if found.problems else ()
-    if not found.problems or (told.problems and (told.gone, told.connectors) == (gone, keys)):
-        return told
-    return _Explained(found, gone, keys, _with_causes(found, snapshot, gone, keys))
+    found = entry.found
+    gone = _suspect_brokers(found, unavailable) if found.problems else ()
+    if not found.problems or (entry.problems and (entry.gone, entry.connectors) == (gone, keys)):
+        return entry
+    return _ExplainedAssessment(found, gone, keys, _with_causes(found, snapshot, gone, keys))
 
 
-def _gone_before(found: _Found, away: Sequence[Broker]) -> Sequence[Broker]:
+def _suspect_brokers(found: _Assessment, unavailable: Sequence[Broker]) -> Sequence[Broker]:
     """Return the unavailable brokers that went down before, or shortly after, the group's problems began."""
-    if not away:
-        return away
+    if not unavailable:
+        return unavailable
     since = [problem.since for problem in found.problems]
-    until = max(inf if at is None else at + _AFTERWARDS_S for at in since)
-    return [broker for broker in away if (broker.since or 0.0) <= until]
+    until = max(inf if at is None else at + _CAUSE_WINDOW_S for at in since)
+    return [broker for broker in unavailable if (broker.since or 0.0) <= until]
 
 
 def _with_causes(
-    found: _Found, snapshot: ClusterSnapshot, gone: Sequence[Broker], connectors: tuple[str, ...]
+    found: _Assessment, snapshot: ClusterSnapshot, gone: Sequence[Broker], connectors: tuple[str, ...]
 ) -> tuple[Problem, ...]:
     """Return the group's problems with the keys of related broker and connector problems in `may_follow_from`."""
-    needed = _brokers(found, snapshot) if gone else frozenset()
+    needed = _blocking_brokers(found, snapshot) if gone else frozenset()
     brokers = (key_of(AWAY[broker.state], About(broker=broker.id)) for broker in gone if broker.id in needed)
     causes = (UNREACHABLE, *brokers, *connectors)
     return tuple(
@@ -334,33 +350,33 @@ def _with_causes(
     )
 
 
-def _brokers(found: _Found, snapshot: ClusterSnapshot) -> frozenset[int]:
+def _blocking_brokers(found: _Assessment, snapshot: ClusterSnapshot) -> frozenset[int]:
     """Return the brokers that host an unreadable or unwritable partition that the group needs.
 
     This includes the group's partition of `__consumer_offsets`.
     """
     wanted: defaultdict[str, set[int]] = defaultdict(set)
-    for part in found.parts[:_NAMED]:
+    for part in found.parts[:_MAX_CHECKED_PARTITIONS]:
         wanted[part.topic].add(part.index)
     offsets = snapshot.topics.get(OFFSETS)
     if offsets is not None and offsets.partition_count:
         wanted[OFFSETS].add(partition_of(found.detail.name, offsets.partition_count))
-    held_by: set[int] = set()
+    replica_sets: set[int] = set()
     for name, indexes in wanted.items():
         topic = snapshot.topics.get(name)
         if topic is not None:
-            held_by.update(_stopped(topic, indexes))
-    return frozenset(broker for number in held_by for broker in replicas_of(number))
+            replica_sets.update(_unavailable_replica_sets(topic, indexes))
+    return frozenset(broker for number in replica_sets for broker in replicas_of(number))
 
 
-def _stopped(topic: Topic, indexes: Collection[int]) -> Iterator[int]:
+def _unavailable_replica_sets(topic: Topic, indexes: Collection[int]) -> Iterator[int]:
     """Yield the encoded replica set of each of these partitions that cannot be read or written."""
     leaders, replicas, in_sync = (
         column(topic.table, which) for which in (Column.LEADER, Column.REPLICAS, Column.ISR)
     )
-    rule = topic.settings
+    settings = topic.settings
     for index in indexes:
         if index < len(replicas):
-            kind = (leaders[index], replicas[index], in_sync[index])
-            if class_by_numbers(*kind, rule.min_isr, rule.is_strict) in STOPPED:
+            state = (leaders[index], replicas[index], in_sync[index])
+            if class_by_numbers(*state, settings.min_isr, settings.is_strict) in STOPPED:
                 yield replicas[index]

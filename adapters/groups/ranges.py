@@ -92,8 +92,8 @@ class Ranges:
             if pace.is_over():
                 yield
                 pace.restart()
-        for told in portions(starts.items()):
-            self.starts.update(told)
+        for chunk in portions(starts.items()):
+            self.starts.update(chunk)
             yield
 
     @property
@@ -124,7 +124,7 @@ class Ranges:
 
 def keep_only(table: dict[TopicPartition, Any], keys: Collection[TopicPartition]) -> Steps[None]:
     """Delete all entries of `table` except `keys`, incrementally."""
-    for some in portions(list(table)):
-        for key in filterfalse(keys.__contains__, some):
+    for chunk in portions(list(table)):
+        for key in filterfalse(keys.__contains__, chunk):
             del table[key]
         yield

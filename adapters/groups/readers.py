@@ -17,51 +17,55 @@ class ReadersSoFar:
     def __init__(self, topic: str) -> None:
         self.topic = topic
         self._found: dict[int, frozenset[str]] = {}
-        self._before: dict[int, frozenset[str]] = {}
-        self._asked: dict[int, int] = {}
+        self._previous: dict[int, frozenset[str]] = {}
+        self._checked: dict[int, int] = {}
         self._complete: set[int] = set()
         self._reasons: dict[int, str | None] = {}
-        self._heirs: dict[int, set[int]] = {}
+        self._successors: dict[int, set[int]] = {}
         """For each departed broker, the brokers that may have its groups now and have not been searched since."""
 
-    def _forget_others(self, there: Collection[int]) -> None:
+    def _drop_departed_brokers(self, live_brokers: Collection[int]) -> None:
         """Drop a departed broker's results once all remaining brokers have been searched again."""
-        self._heirs = {broker: heirs for broker, heirs in self._heirs.items() if broker not in there}
-        for broker in self._found.keys() - set(there):
-            heirs = self._heirs.setdefault(broker, set(there))
-            heirs &= set(there)
-            if not heirs:
-                for known in (self._found, self._before, self._asked, self._reasons, self._heirs):
-                    known.pop(broker, None)
+        self._successors = {
+            broker: successors
+            for broker, successors in self._successors.items()
+            if broker not in live_brokers
+        }
+        for broker in self._found.keys() - set(live_brokers):
+            successors = self._successors.setdefault(broker, set(live_brokers))
+            successors &= set(live_brokers)
+            if not successors:
+                for table in (self._found, self._previous, self._checked, self._reasons, self._successors):
+                    table.pop(broker, None)
                 self._complete.discard(broker)
 
     def begin(self, broker: int) -> None:
         """Start a new pass over this coordinator's groups."""
-        self._before[broker] = self._found.get(broker, frozenset())
-        self._found[broker], self._asked[broker], self._reasons[broker] = frozenset(), 0, None
+        self._previous[broker] = self._found.get(broker, frozenset())
+        self._found[broker], self._checked[broker], self._reasons[broker] = frozenset(), 0, None
 
     def add(self, broker: int, asked: int, found: Collection[str], reason: str | None) -> None:
         """Record that `asked` more groups were checked, of which `found` consume the topic."""
-        self._asked[broker] += asked
+        self._checked[broker] += asked
         self._found[broker] |= frozenset(found)
         self._reasons[broker] = self._reasons[broker] or reason
 
     def end(self, broker: int) -> None:
         """Mark the pass over this coordinator's groups as complete."""
-        self._before.pop(broker, None)
-        for others in self._heirs.values():
+        self._previous.pop(broker, None)
+        for others in self._successors.values():
             others.discard(broker)
         self._complete.add(broker)
 
     def told(self, groups_by_broker: Mapping[int, int]) -> TopicReaders:
         """Return the consumers found so far, with the progress. `groups_by_broker` holds each broker's group count."""
-        self._forget_others(groups_by_broker.keys())
+        self._drop_departed_brokers(groups_by_broker.keys())
         total = sum(groups_by_broker.values())
-        asked = sum(
+        checked = sum(
             groups_by_broker.get(broker, 0) if broker in self._complete else count
-            for broker, count in self._asked.items()
+            for broker, count in self._checked.items()
         )
-        names = frozenset().union(*self._found.values(), *self._before.values())
+        names = frozenset().union(*self._found.values(), *self._previous.values())
         reasons = tuple(dict.fromkeys(reason for reason in self._reasons.values() if reason))
         is_complete = groups_by_broker.keys() <= self._complete
-        return TopicReaders(self.topic, names, min(asked, total), total, is_complete, reasons)
+        return TopicReaders(self.topic, names, min(checked, total), total, is_complete, reasons)

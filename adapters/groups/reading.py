@@ -26,12 +26,12 @@ T = TypeVar("T")
 
 AT_ONCE: Final = 100
 """The maximum number of groups in one request."""
-_DESCRIBED: Final = 25
+_GROUPS_PER_DESCRIBE: Final = 25
 """The maximum number of groups described in one request.
 
 Each may have hundreds of members, and the response is decoded without yielding.
 """
-_NAMED: Final = 3
+_MAX_NAMED_TOPICS: Final = 3
 
 
 @frozen
@@ -69,99 +69,110 @@ async def read_groups(
     by_type: defaultdict[GroupType | None, list[str]] = defaultdict(list)
     for group in groups:
         by_type[group.type].append(group.name)
-    told: dict[str, GroupTold] = {}
+    reports: dict[str, GroupTold] = {}
     for kind, names in by_type.items():
         if kind is None:
-            told |= {name: GroupTold(None, None, "unsupported group type") for name in names}
+            reports |= {name: GroupTold(None, None, "unsupported group type") for name in names}
             continue
-        for some in batches(names, AT_ONCE):
-            told |= await _read(link, kind, some, with_members=with_members)
+        for batch in batches(names, AT_ONCE):
+            reports |= await _read_batch(link, kind, batch, with_members=with_members)
         if kind is GroupType.STREAMS and topics is not None:
-            told |= {name: _within(told[name], topics) for name in names}
-    return told
+            reports |= {name: _without_nonexistent_partitions(reports[name], topics) for name in names}
+    return reports
 
 
-def _within(told: GroupTold, topics: TopicMap) -> GroupTold:
+def _without_nonexistent_partitions(report: GroupTold, topics: TopicMap) -> GroupTold:
     """Remove partitions that do not exist from the members' assignments.
 
     A Kafka Streams subtopology has as many tasks as its largest source topic has partitions, so some tasks read
     nothing from a smaller topic.
     """
-    if told.seen is None:
-        return told
+    if report.seen is None:
+        return report
 
     def exists(name: str, index: int) -> bool:
         topic = topics.get(name)
         return topic is None or index < topic.partition_count
 
-    def held(member: Member) -> Member:
+    def trim_assignment(member: Member) -> Member:
         """Return the member with only the assigned partitions that exist."""
         if member.assigned is None:
             return member
-        kept = {
+        existing = {
             name: tuple(index for index in indexes if exists(name, index))
             for name, indexes in member.assigned.items()
         }
-        return replace(member, assigned={name: indexes for name, indexes in kept.items() if indexes})
+        return replace(member, assigned={name: indexes for name, indexes in existing.items() if indexes})
 
-    return replace(told, seen=replace(told.seen, members=tuple(map(held, told.seen.members))))
+    return replace(
+        report, seen=replace(report.seen, members=tuple(map(trim_assignment, report.seen.members)))
+    )
 
 
-async def _read(
+async def _read_batch(
     link: Link, kind: GroupType, names: Sequence[str], *, with_members: bool
 ) -> dict[str, GroupTold]:
     """Read the offsets, and optionally the members, of a batch of groups of one type."""
     described: dict[str, GroupDescription | RequestError | NotSupported]
     try:
         described = {}
-        for some in batches(names, _DESCRIBED) if with_members else ():
-            described |= await describe_groups(link, kind, some)
+        for batch in batches(names, _GROUPS_PER_DESCRIBE) if with_members else ():
+            described |= await describe_groups(link, kind, batch)
     except NotSupported as error:
         described = dict.fromkeys(names, error)
     offsets = await offsets_of(link, kind, names)
-    told = {name: _told(described.get(name), offsets.get(name)) for name in names}
-    return await _with_hidden(link, kind, told)
+    reports = {name: _build_report(described.get(name), offsets.get(name)) for name in names}
+    return await _mark_hidden_topics(link, kind, reports)
 
 
-async def _with_hidden(link: Link, kind: GroupType, told: Mapping[str, GroupTold]) -> dict[str, GroupTold]:
+async def _mark_hidden_topics(
+    link: Link, kind: GroupType, reports: Mapping[str, GroupTold]
+) -> dict[str, GroupTold]:
     """Mark the reports whose offsets are hidden by topic ACLs.
 
     Offsets omitted from a response look as if they were never committed, so the coordinator is queried by topic
     name.
     """
-    doubtful = {name: _without_offsets(one) for name, one in told.items() if one.offsets is not None}
-    asked = frozenset().union(*doubtful.values())
-    if not asked:
-        return dict(told)
+    candidates = {
+        name: _topics_to_probe(report) for name, report in reports.items() if report.offsets is not None
+    }
+    topics = frozenset().union(*candidates.values())
+    if not topics:
+        return dict(reports)
     try:
-        hidden = await hidden_topics(link, kind, next(iter(doubtful)), sorted(asked))
+        hidden = await hidden_topics(link, kind, next(iter(candidates)), sorted(topics))
     except NotSupported:
         hidden = frozenset()
-    return {name: _partial(one, doubtful.get(name, frozenset()) & hidden) for name, one in told.items()}
+    return {
+        name: _mark_partial(report, candidates.get(name, frozenset()) & hidden)
+        for name, report in reports.items()
+    }
 
 
-def _without_offsets(told: GroupTold) -> frozenset[str]:
+def _topics_to_probe(report: GroupTold) -> frozenset[str]:
     """Return the assigned topics that have no committed offsets.
 
     For a group with neither assignments nor offsets, return a topic that is sure to exist.
     """
-    known = {topic for topic, _ in told.offsets or ()}
-    held = {topic for member in told.seen.members for topic in member.assigned or ()} if told.seen else set()
-    return frozenset(held - known if held or known else {OFFSETS})
+    committed = {topic for topic, _ in report.offsets or ()}
+    assigned = (
+        {topic for member in report.seen.members for topic in member.assigned or ()} if report.seen else set()
+    )
+    return frozenset(assigned - committed if assigned or committed else {OFFSETS})
 
 
-def _partial(told: GroupTold, hidden: frozenset[str]) -> GroupTold:
+def _mark_partial(report: GroupTold, hidden: frozenset[str]) -> GroupTold:
     """Return the report marked as partial, with a reason, if any topics are hidden."""
     if not hidden:
-        return told
+        return report
     if OFFSETS in hidden:
-        why = (
+        reason = (
             "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
         )
-        return replace(told, is_partial=True, reason=told.reason or why)
-    names = ", ".join(sorted(hidden)[:_NAMED]) + (", …" if len(hidden) > _NAMED else "")
-    why = f"its committed offsets on {names} are hidden; needs Describe on topic {names}"
-    return replace(told, hidden=hidden, is_partial=True, reason=told.reason or why)
+        return replace(report, is_partial=True, reason=report.reason or reason)
+    names = ", ".join(sorted(hidden)[:_MAX_NAMED_TOPICS]) + (", …" if len(hidden) > _MAX_NAMED_TOPICS else "")
+    reason = f"its committed offsets on {names} are hidden; needs Describe on topic {names}"
+    return replace(report, hidden=hidden, is_partial=True, reason=report.reason or reason)
 
 
 async def offsets_of(
@@ -179,17 +190,18 @@ async def offsets_of(
         return dict.fromkeys(names, error)
 
 
-def _told(
-    seen: GroupDescription | AdapterError | None, offsets: CommittedOffsets | AdapterError | None
+def _build_report(
+    description: GroupDescription | AdapterError | None, offsets: CommittedOffsets | AdapterError | None
 ) -> GroupTold:
     """Combine a group's description and offsets, either of which may be an error, into one report."""
-    errors = [error for error in (seen, offsets) if isinstance(error, AdapterError)]
+    errors = [error for error in (description, offsets) if isinstance(error, AdapterError)]
     return GroupTold(
-        seen if isinstance(seen, GroupDescription) else None,
+        description if isinstance(description, GroupDescription) else None,
         offsets if isinstance(offsets, dict) else None,
         str(errors[0]) if errors else None,
         any(isinstance(error, RequestError) and error.code == ErrorCode.NOT_COORDINATOR for error in errors),
-        is_partial=isinstance(seen, RequestError) and seen.code == ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        is_partial=isinstance(description, RequestError)
+        and description.code == ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     )
 
 
@@ -203,21 +215,25 @@ async def readers_among(
         names = [group.name for group in groups if group.type is kind]
         if not names:
             continue
-        for name, told in (await offsets_of(link, kind, names, {topic: indexes})).items():
-            if isinstance(told, AdapterError):
-                reason = str(told)
-            elif any(key[0] == topic for key in told):
+        for name, result in (await offsets_of(link, kind, names, {topic: indexes})).items():
+            if isinstance(result, AdapterError):
+                reason = str(result)
+            elif any(key[0] == topic for key in result):
                 found.add(name)
         live = [g.name for g in groups if g.type is kind and g.state not in EMPTY_STATES]
         if live:
-            found |= await _holders(link, kind, live, topic)
+            found |= await _groups_assigned_to(link, kind, live, topic)
     return found, reason
 
 
-async def _holders(link: Link, kind: GroupType, names: Sequence[str], topic: str) -> set[str]:
+async def _groups_assigned_to(link: Link, kind: GroupType, names: Sequence[str], topic: str) -> set[str]:
     """Return the names of the groups that have a member assigned to the topic."""
     try:
         described = await describe_groups(link, kind, names)
     except NotSupported:
         return set()
-    return {n for n, seen in described.items() if isinstance(seen, GroupDescription) and seen.reads(topic)}
+    return {
+        n
+        for n, description in described.items()
+        if isinstance(description, GroupDescription) and description.reads(topic)
+    }

@@ -20,7 +20,7 @@ LATE_ROUND_S: Final = 10.0
 """The length of a poll cycle for lagging or new groups, so that stuck ones are detected soon."""
 PARTITIONS_PER_S: Final = 250.0
 """The polling rate limit. Each partition costs about 70 bytes, and over 15,000 take more than a minute."""
-_USUAL_PER_S: Final = 170.0
+_AVERAGE_PARTITIONS_PER_S: Final = 170.0
 """The average polling rate that sets the cycle length, between `MIN_CYCLE_S` and `MAX_CYCLE_S`."""
 
 
@@ -36,7 +36,7 @@ class Rounds:
         """The number of partitions queried in this cycle."""
         self.lasts_s = self.least_s = least_s
         self._ends_at = 0.0
-        self._left: dict[int, list[GroupListed]] = {}
+        self._remaining: dict[int, list[GroupListed]] = {}
 
     def next(
         self,
@@ -52,24 +52,28 @@ class Rounds:
         now = time.monotonic()
         if now < self.due_at:
             return []
-        if not self._left:
+        if not self._remaining:
             if now < self._ends_at:
                 return []
-            left: defaultdict[int, list[GroupListed]] = defaultdict(list)
+            by_coordinator: defaultdict[int, list[GroupListed]] = defaultdict(list)
             for group in groups:
-                left[group.coordinator].append(group)
-            if not left:
+                by_coordinator[group.coordinator].append(group)
+            if not by_coordinator:
                 return []
-            self.lasts_s = max(self.least_s, min(ROUND_S, self.asked / _USUAL_PER_S))
-            self._left, self._ends_at, self.asked = dict(left), now + self.lasts_s * max(1.0, pace), 0
-        broker = next(filter(is_free, self._left), None)
+            self.lasts_s = max(self.least_s, min(ROUND_S, self.asked / _AVERAGE_PARTITIONS_PER_S))
+            self._remaining, self._ends_at, self.asked = (
+                dict(by_coordinator),
+                now + self.lasts_s * max(1.0, pace),
+                0,
+            )
+        broker = next(filter(is_free, self._remaining), None)
         if broker is None:
             return []
-        some, rest = self._left[broker][:AT_ONCE], self._left[broker][AT_ONCE:]
-        self._left[broker] = rest
+        batch, rest = self._remaining[broker][:AT_ONCE], self._remaining[broker][AT_ONCE:]
+        self._remaining[broker] = rest
         if not rest:
-            del self._left[broker]
-        return [group for group in some if group.name not in shown]
+            del self._remaining[broker]
+        return [group for group in batch if group.name not in shown]
 
     def spend(self, partitions: int, pace: float) -> None:
         """Delay the next batch in proportion to the number of partitions just queried."""
@@ -77,4 +81,4 @@ class Rounds:
 
     def skip(self, broker: int) -> None:
         """Skip an unresponsive broker's groups until the next cycle."""
-        self._left.pop(broker, None)
+        self._remaining.pop(broker, None)

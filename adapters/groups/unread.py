@@ -48,17 +48,17 @@ class FirstRecord(NamedTuple):
 
 Found = dict[PartitionOffset, FirstRecord]
 
-_BYTES: Final = 2_048
+_PARTITION_BYTES: Final = 2_048
 """The fetch size for each partition after the first. It fits small batches and wastes little on large ones."""
-_AHEAD_BYTES: Final = 1 << 20
+_SKIP_ABORTED_BYTES: Final = 1 << 20
 """The fetch size while skipping aborted records. A transaction may hold gigabytes."""
-_MOST_AHEAD: Final = 16
+_MAX_ABORTED_FETCHES: Final = 16
 """The maximum number of fetches that skip aborted records. The next poll continues from there."""
-_PLACES: Final = 200
+_PARTITIONS_PER_FETCH: Final = 200
 """The maximum number of partitions in one request."""
-_AT_ONCE: Final = 20 * _PLACES
+_OFFSETS_PER_CHUNK: Final = 20 * _PARTITIONS_PER_FETCH
 """The number of offsets for which requests are prepared before the first is sent."""
-_REQUESTS: Final = 16
+_CONCURRENT_FETCHES: Final = 16
 """The number of requests sent together. A broker handles them one after the other."""
 _RESPONSE_BYTES: Final = 1 << 20
 
@@ -70,10 +70,10 @@ async def read_first_records(
 
     Raises AdapterError if a leader does not respond, or if a quota prevents reading anything.
     """
-    left, found = list(places), Found()
+    pending, found = list(places), Found()
     try:
-        for start in range(0, len(left), _AT_ONCE):
-            await _read_into(found, client, topics, left[start : start + _AT_ONCE])
+        for start in range(0, len(pending), _OFFSETS_PER_CHUNK):
+            await _read_into(found, client, topics, pending[start : start + _OFFSETS_PER_CHUNK])
     except ThrottledError:
         if not found:
             raise
@@ -81,25 +81,27 @@ async def read_first_records(
 
 
 async def _read_into(
-    found: Found, client: KafkaClient, topics: TopicMap, places: Sequence[PartitionOffset]
+    found: Found, client: KafkaClient, topics: TopicMap, positions: Sequence[PartitionOffset]
 ) -> None:
     """Fetch the first record at each position, with any follow-up fetches, and add the results to `found`."""
-    questions = [
-        _Question(topic, {place: place.offset for place in some})
-        for name, wanted in _by_topic(places).items()
+    requests = [
+        _FetchRequest(topic, {position: position.offset for position in chunk})
+        for name, wanted in _group_by_topic(positions).items()
         if (topic := topics.get(name)) is not None
-        for some in _apart(wanted)
+        for chunk in _split_into_requests(wanted)
     ]
-    while questions:
-        now, questions = questions[:_REQUESTS], questions[_REQUESTS:]
-        results = await asyncio.gather(*(_ask(client, one, found) for one in now), return_exceptions=True)
+    while requests:
+        batch, requests = requests[:_CONCURRENT_FETCHES], requests[_CONCURRENT_FETCHES:]
+        results = await asyncio.gather(
+            *(_fetch_first_records(client, request, found) for request in batch), return_exceptions=True
+        )
         for result in results:
             if isinstance(result, BaseException):
                 raise result
-            questions += result
+            requests += result
 
 
-class _Question(NamedTuple):
+class _FetchRequest(NamedTuple):
     """A pending fetch of first records from the partitions of one topic."""
 
     topic: Topic
@@ -111,92 +113,103 @@ class _Question(NamedTuple):
     """The number of earlier responses that held only aborted records."""
 
 
-def _by_topic(places: Iterable[PartitionOffset]) -> Mapping[str, list[PartitionOffset]]:
+def _group_by_topic(positions: Iterable[PartitionOffset]) -> Mapping[str, list[PartitionOffset]]:
     found: defaultdict[str, list[PartitionOffset]] = defaultdict(list)
-    for place in places:
-        found[place.topic].append(place)
+    for position in positions:
+        found[position.topic].append(position)
     return found
 
 
-def _apart(places: Sequence[PartitionOffset]) -> Iterable[Sequence[PartitionOffset]]:
+def _split_into_requests(positions: Sequence[PartitionOffset]) -> Iterable[Sequence[PartitionOffset]]:
     """Split the positions into batches in which no partition appears twice."""
     by_partition: defaultdict[int, list[PartitionOffset]] = defaultdict(list)
-    for place in places:
-        by_partition[place.partition].append(place)
-    for turn in range(max(map(len, by_partition.values()))):
-        some = [of_one[turn] for of_one in by_partition.values() if turn < len(of_one)]
-        yield from (some[start : start + _PLACES] for start in range(0, len(some), _PLACES))
+    for position in positions:
+        by_partition[position.partition].append(position)
+    for index in range(max(map(len, by_partition.values()))):
+        chunk = [
+            same_partition[index] for same_partition in by_partition.values() if index < len(same_partition)
+        ]
+        yield from (
+            chunk[start : start + _PARTITIONS_PER_FETCH]
+            for start in range(0, len(chunk), _PARTITIONS_PER_FETCH)
+        )
 
 
-async def _ask(client: KafkaClient, question: _Question, found: Found) -> list[_Question]:
+async def _fetch_first_records(
+    client: KafkaClient, request: _FetchRequest, found: Found
+) -> list[_FetchRequest]:
     """Add the results of one fetch to `found`, and return the fetches that must follow."""
-    topic, offsets, committed, ahead = question
+    topic, offsets, committed, ahead = request
     reader = PartitionReader(client, topic, read_committed=committed, max_throttle_s=BRIEF_THROTTLE_S)
-    wanted = {place.partition: offset for place, offset in offsets.items()}
-    results = await reader.fetch_many(wanted, _AHEAD_BYTES if ahead else _BYTES, _RESPONSE_BYTES)
-    again: list[_Question] = []
-    over: dict[PartitionOffset, int] = {}
-    for place in offsets:
-        part = results[place.partition]
+    wanted = {position.partition: offset for position, offset in offsets.items()}
+    results = await reader.fetch_many(
+        wanted, _SKIP_ABORTED_BYTES if ahead else _PARTITION_BYTES, _RESPONSE_BYTES
+    )
+    follow_ups: list[_FetchRequest] = []
+    in_ended_transaction: dict[PartitionOffset, int] = {}
+    for position in offsets:
+        part = results[position.partition]
         if isinstance(part, AuthorizationError):
-            found[place] = FirstRecord(place.offset, None, None)
+            found[position] = FirstRecord(position.offset, None, None)
         if isinstance(part, RequestError) and not isinstance(part, ThrottledError):
             continue
         if isinstance(part, AdapterError):
             raise part
         try:
-            record = _first_of(part.data, part.visible, place.offset)
+            record = _find_first_record(part.data, part.visible, position.offset)
         except (ProtocolError, NotSupported):
-            found[place] = FirstRecord(place.offset, None, part.header.last_stable)
+            found[position] = FirstRecord(position.offset, None, part.header.last_stable)
             continue
         if (
             record is not None
             and not committed
-            and _has_ended(part.visible, record[0], part.header.last_stable)
+            and _is_in_ended_transaction(part.visible, record[0], part.header.last_stable)
         ):
-            over[place] = offsets[place]
+            in_ended_transaction[position] = offsets[position]
         elif record is not None:
-            found[place] = FirstRecord(*record, part.header.last_stable)
+            found[position] = FirstRecord(*record, part.header.last_stable)
         elif part.next_offset >= part.header.high_watermark:
-            found[place] = FirstRecord(part.header.high_watermark, None, part.header.last_stable)
+            found[position] = FirstRecord(part.header.high_watermark, None, part.header.last_stable)
         elif committed and part.next_offset >= part.header.last_stable:
-            again.append(_Question(topic, {place: part.header.last_stable}))
-        elif ahead == _MOST_AHEAD:
-            found[place] = FirstRecord(part.next_offset, None, part.header.last_stable)
+            follow_ups.append(_FetchRequest(topic, {position: part.header.last_stable}))
+        elif ahead == _MAX_ABORTED_FETCHES:
+            found[position] = FirstRecord(part.next_offset, None, part.header.last_stable)
         elif part.batches or len(offsets) > 1:
-            passed = ahead + 1 if committed and part.batches else ahead
-            again.append(_Question(topic, {place: part.next_offset}, committed, passed))
-    if over:
-        again.append(_Question(topic, over, reads_committed=True))
-    return again
+            aborted_fetches = ahead + 1 if committed and part.batches else ahead
+            follow_ups.append(_FetchRequest(topic, {position: part.next_offset}, committed, aborted_fetches))
+    if in_ended_transaction:
+        follow_ups.append(_FetchRequest(topic, in_ended_transaction, reads_committed=True))
+    return follow_ups
 
 
-def _has_ended(batches: Iterable[RecordBatch], offset: int, stable: int) -> bool:
+def _is_in_ended_transaction(batches: Iterable[RecordBatch], offset: int, stable: int) -> bool:
     """Return whether the record at the offset belongs to a transaction that was committed or aborted."""
     return offset < stable and any(
         batch.is_transactional and batch.base_offset <= offset <= batch.last_offset for batch in batches
     )
 
 
-def _first_of(data: bytes, batches: Iterable[RecordBatch], offset: int) -> tuple[int, int | None] | None:
+def _find_first_record(
+    data: bytes, batches: Iterable[RecordBatch], offset: int
+) -> tuple[int, int | None] | None:
     """Return the offset and timestamp of the first record at or after `offset`, or None if there are only
     markers or nothing.
     """
     for batch in batches:
         if batch.last_offset >= offset and not batch.is_control:
-            for at, written_ms in _offsets_and_times(data, batch):
+            for at, written_ms in _iter_offsets_and_timestamps(data, batch):
                 if at >= offset:
                     return at, None if written_ms is None or written_ms < 0 else written_ms
     return None
 
 
-def _offsets_and_times(data: bytes, batch: RecordBatch) -> Iterator[tuple[int, int | None]]:
+def _iter_offsets_and_timestamps(data: bytes, batch: RecordBatch) -> Iterator[tuple[int, int | None]]:
     """Iterate lazily over the offsets and timestamps of a batch's records. Usually only the first is needed."""
     if batch.magic < 2:
         # Imported lazily: the reader is slow to load, and legacy batches are rare.
         from ktui.adapters.client.batches.compiled_reader import chunks_of
 
-        return ((record.offset, record.timestamp) for some in chunks_of(data, batch) for record in some)
+        return ((record.offset, record.timestamp) for chunk in chunks_of(data, batch) for record in chunk)
     body_at = batch.start + HEADER_BYTES
     body = memoryview(data)[body_at : batch.end]
     plain = data[batch.start : body_at] + (decompress(batch.codec, body) if batch.codec else body)
