@@ -1,4 +1,4 @@
-"""What screens read of groups: one frozen picture with a revision of its own, and what they ask for."""
+"""The immutable snapshot of consumer groups that screens read, and the selection of data that they request."""
 
 from __future__ import annotations
 
@@ -13,16 +13,17 @@ from ktui.frozen import frozen
 
 @frozen
 class Wanted:
-    """What is on screen; nothing else is asked for."""
+    """The group data that is visible on screen and should be polled with priority."""
 
     has_list: bool = False
     groups: frozenset[str] = frozenset()
-    """Whose members and lag are in sight."""
+    """The groups whose members and lag are visible."""
     topic: str | None = None
-    """Whose readers are looked for."""
+    """The topic whose consumer groups should be found."""
 
     @property
     def is_nothing(self) -> bool:
+        """Return whether no group data is requested."""
         return not (self.has_list or self.groups or self.topic)
 
 
@@ -31,21 +32,24 @@ NOTHING: Final = Wanted()
 
 @frozen(eq=False)
 class GroupsView:
-    """Compared by identity; a new one only when something in it is new."""
+    """An immutable snapshot of all known consumer groups.
+
+    Snapshots are compared by identity, and a new one is created only when something changes.
+    """
 
     revision: int = 0
     is_listed: bool = False
-    """Whether every broker was asked for its groups, or has failed to answer."""
+    """Whether every broker has listed its groups or failed to respond."""
     listed: tuple[GroupListed, ...] = ()
-    """By name."""
+    """All groups, sorted by name."""
     by_name: Mapping[str, GroupListed] = field(default_factory=dict)
     details: Mapping[str, GroupDetail] = field(default_factory=dict)
     readers: TopicReaders | None = None
     faults: tuple[Fault, ...] = ()
-    """Coordinators that did not answer; the groups of each are as they were last seen."""
+    """The failures of coordinators that did not respond. Their groups are as they were last seen."""
     stale_coordinators: frozenset[int] = frozenset()
     watched_s: float | None = None
-    """How long a command watched the groups; None: they are watched all the time."""
+    """How long a one-off command observed the groups, or None if they are monitored continuously."""
     offline: frozenset[str] = frozenset()
     """Groups whose partition of `__consumer_offsets` has no leader; they are as they were last seen."""
 
@@ -55,4 +59,4 @@ class GroupsView:
 
 
 EMPTY_GROUPS: Final = GroupsView()
-"""Where nobody looks at groups."""
+"""The snapshot that is used when groups are not monitored."""

@@ -1,4 +1,7 @@
-"""Keeps groups fresh: those that are looked at at once, the others in turn; each coordinator at its own pace."""
+"""Polls consumer groups continuously: visible ones immediately, and the others in rotation.
+
+Each coordinator is polled independently.
+"""
 
 from __future__ import annotations
 
@@ -44,17 +47,21 @@ READERS_S: Final = 60.0
 ANSWER_S: Final = 5.0
 STEP_S: Final = 0.25
 IDLE_STEP_S: Final = 1.0
-"""While nobody looks."""
+"""The scheduler interval while no group data is visible."""
 TOLD_S: Final = 5.0
-"""Of groups out of sight: screens need not be drawn anew for each of them."""
+"""The delay before updates to off-screen groups are published, so that screens do not redraw for each."""
 GATHERED_S: Final = 0.05
-"""What comes within this time is told together: lists of several brokers, offsets and ends of the same groups."""
+"""Updates within this time are published together, such as several brokers' lists or a group's offsets and ends."""
 
 _HABITS: Final = CoordinatorJob(JobKind.HABITS, -1)
 
 
 class GroupWatch:
-    """`snapshot` gives what is known of the cluster; `view` is what is known of groups, and `on_view` told of it."""
+    """A background poller that keeps a `GroupsSnapshot` up to date.
+
+    `snapshot` returns the current cluster metadata. `view` is the latest result, which is also passed to
+    `on_view`.
+    """
 
     def __init__(
         self,
@@ -71,15 +78,15 @@ class GroupWatch:
         self._woken = asyncio.Event()
         self._jobs = Jobs(self._failed, self._done)
         self._asked: dict[int, set[str]] = {}
-        """The groups that each coordinator has been asked about in this period."""
+        """The groups requested from each coordinator in the current interval."""
         self._ends: dict[int, tuple[set[str], list[Parts]]] = {}
-        """Groups and partitions whose ends are to be asked of each leader."""
+        """The groups and partitions whose end offsets are waiting to be fetched from each leader."""
         self._unread: dict[int, set[str]] = {}
         """Groups whose first unread records are to be read from each leader."""
         self.rounds = Rounds(LEAST_ROUND_S)
         self._late_rounds = Rounds(LATE_ROUND_S)
         self._late: set[str] = set()
-        """Groups out of sight that may be stuck, or are new: members and first unread records are asked for as well."""
+        """Off-screen groups that are new or may be stuck. Their members and first unread records are read too."""
         self._readers: ReadersSoFar | None = None
         self._on_view = on_view
         self._read_habits = read_habits
@@ -91,7 +98,7 @@ class GroupWatch:
         return self._book.view
 
     def look_at(self, wanted: Wanted) -> None:
-        """What is on screen now."""
+        """Set which group data is visible, and start polling it immediately."""
         if wanted.topic != self._wanted.topic:
             self._readers = None if wanted.topic is None else ReadersSoFar(wanted.topic)
             self._book.take_readers(None)
@@ -101,16 +108,16 @@ class GroupWatch:
         self._woken.set()
 
     def remember(self, last_active: Mapping[str, LastActive]) -> None:
-        """Take over which groups an earlier run saw with members."""
+        """Restore the record of which groups an earlier run saw with members."""
         self._book.last_active = dict(last_active)
 
     def refresh(self) -> None:
-        """Ask for everything that is looked at, now."""
+        """Poll all visible data again immediately."""
         self._jobs.forget(*JobKind)
         self._woken.set()
 
     async def run(self) -> None:
-        """Until it is cancelled."""
+        """Poll until cancelled."""
         self._tell()
         try:
             while True:
@@ -125,6 +132,7 @@ class GroupWatch:
             self._jobs.stop()
 
     def _step(self) -> None:
+        """Start every polling job that is due."""
         is_idle = self._wanted.is_nothing
         if is_idle and not self._late and time.monotonic() < self.rounds.due_at:
             return
@@ -145,10 +153,12 @@ class GroupWatch:
         self._step_habits()
 
     def _step_round(self) -> None:
+        """Start polling the next batch of off-screen groups from the priority schedule and the regular one."""
+
         def is_free(broker: int) -> bool:
             return not self._jobs.is_running(CoordinatorJob(JobKind.ROUND, broker))
 
-        # Who is listed later would have its turn a round later.
+        # Wait for the complete list: a group that is listed later would miss a whole cycle.
         listed = self.view.listed if self.view.is_listed else ()
         late = [group for name in sorted(self._late) if (group := self.view.by_name.get(name)) is not None]
         self._late = {group.name for group in late}
@@ -163,6 +173,7 @@ class GroupWatch:
                 )
 
     def _step_groups(self, broker: int) -> None:
+        """Start reading the broker's visible groups that have not been read in the current interval."""
         job = CoordinatorJob(JobKind.GROUPS, broker)
         if self._jobs.is_running(job):
             return
@@ -176,11 +187,13 @@ class GroupWatch:
             self._jobs.start(job, self._read(broker, new))
 
     def _step_readers(self, broker: int) -> None:
+        """Start searching the broker's groups for consumers of the selected topic, if that is due."""
         job, readers = CoordinatorJob(JobKind.READERS, broker), self._readers
         if readers is not None and self._book.has_list(broker) and self._is_due(job, READERS_S):
             self._jobs.start(job, self._find(broker, readers))
 
     def _step_ends(self) -> None:
+        """Start the queued requests for end offsets and first unread records on leaders that are idle."""
         for leader in list(self._ends):
             job = CoordinatorJob(JobKind.ENDS, leader)
             if not self._jobs.is_running(job):
@@ -191,35 +204,44 @@ class GroupWatch:
                 self._jobs.start(job, self._read_records(leader, self._unread.pop(leader)))
 
     def _step_habits(self) -> None:
+        """Start reading the commit log of the next queued group, if that is due."""
         if self._read_habits is not None and self._is_due(_HABITS, HABITS_S):
             name = self._habit_turns.next()
             if name is not None:
                 self._jobs.start(_HABITS, self._learn_habits(name, self._read_habits))
 
     async def _learn_habits(self, name: str, read: ReadHabits) -> None:
+        """Read a group's commit patterns from `__consumer_offsets` and store them."""
         await self._book.write(self._book.habits_in_steps(name, await self._habit_turns.read(name, read)))
 
     def _is_due(self, job: CoordinatorJob, period_s: float) -> bool:
+        """Return whether the job is not running and its interval, scaled by `pace`, has elapsed."""
         return not self._jobs.is_running(job) and self._jobs.age_s(job) >= period_s * max(1.0, self.pace)
 
     def _brokers(self) -> list[int]:
+        """Return the IDs of all brokers that are not missing."""
         return [b.id for b in self.snapshot().brokers if b.state is not BrokerState.MISSING]
 
     def _in_sight(self, broker: int) -> list[GroupListed]:
+        """Return the visible groups that the broker coordinates."""
         known = (self.view.by_name.get(name) for name in sorted(self._wanted.groups))
         return [group for group in known if group is not None and group.coordinator == broker]
 
     def _link(self, broker: int) -> Link:
+        """Return a link to the broker on the lane for group requests."""
         return self._pool.link(broker, Lane.GROUPS, timeout_s=ANSWER_S)
 
-    # How they end
+    # Job completion
 
     def _done(self, job: CoordinatorJob) -> None:
+        """Clear the job's earlier failure and publish its results."""
         self._book.clear_fault(job.kind, f"broker {job.broker}")
         self._go_on(job)
 
     async def _forgive(self, broker: int) -> None:
-        """It answers again: what it is not asked for any more would stay a fault for ever."""
+        """Clear a recovered broker's failures for requests that it no longer receives, which would otherwise
+        remain forever.
+        """
         leads = broker in await self._by_leader(self._wanted.groups)
         still_asked = {
             JobKind.GROUPS: bool(self._in_sight(broker)),
@@ -232,6 +254,7 @@ class GroupWatch:
                 self._book.clear_fault(kind, f"broker {broker}")
 
     def _failed(self, job: CoordinatorJob, reason: str) -> None:
+        """Record and publish a job's failure. A failed background poll only skips the broker for this cycle."""
         fault = Fault(job.kind, f"broker {job.broker}", reason, time.time())
         if job.kind is JobKind.LIST:
             self._book.take_availability(Availability(self.snapshot()))
@@ -244,6 +267,7 @@ class GroupWatch:
         self._go_on(job)
 
     def _go_on(self, job: CoordinatorJob) -> None:
+        """Wake the scheduler and schedule a publication, with a longer delay after a background poll."""
         self._woken.set()
         if job.kind is JobKind.ROUND:
             self._tell_in(TOLD_S)
@@ -251,13 +275,14 @@ class GroupWatch:
             self._tell_soon()
 
     def _tell_soon(self) -> None:
-        """At once where nothing more is awaited."""
+        """Publish the snapshot now if no responses are pending, and otherwise after a short delay."""
         if not self._jobs.are_running and not self._ends:
             self._tell()
         else:
             self._tell_in(GATHERED_S)
 
     def _tell_in(self, seconds: float) -> None:
+        """Schedule a publication in `seconds`, unless an earlier one is already scheduled."""
         loop = asyncio.get_running_loop()
         if self._telling is not None:
             if self._telling.when() <= loop.time() + seconds:
@@ -266,14 +291,16 @@ class GroupWatch:
         self._telling = loop.call_later(seconds, self._tell)
 
     def _tell(self) -> None:
+        """Pass the current snapshot to the `on_view` callback, and cancel any scheduled publication."""
         if self._telling is not None:
             self._telling.cancel()
             self._telling = None
         self._on_view(self.view)
 
-    # The questions
+    # Requests
 
     async def _list(self, broker: int) -> None:
+        """List the broker's groups, store them, and give newly appeared groups polling priority."""
         asked_at = time.monotonic()
         groups = await list_groups(self._link(broker), broker)
         if self.view.is_listed:
@@ -285,8 +312,9 @@ class GroupWatch:
             await self._forgive(broker)
 
     async def _read(self, broker: int, groups: list[GroupListed]) -> None:
+        """Read the members and offsets of visible groups, and queue requests for their end offsets."""
         told = await self._told(broker, groups, with_members=True)
-        # What was shown before is shown anew when its ends are told.
+        # Groups that are already published are updated when their end offsets arrive.
         is_new = not told.keys() <= self.view.details.keys()
         await self._book.write(self._book.groups_in_steps(told, time.time(), shows=is_new))
         leaders = await self._by_leader(told)
@@ -300,20 +328,25 @@ class GroupWatch:
     async def _told(
         self, broker: int, groups: list[GroupListed], *, with_members: bool
     ) -> Mapping[str, GroupTold]:
+        """Fetch the groups' reports from their coordinator, and trigger a new listing if any group has moved."""
         told = await read_groups(
             self._link(broker), groups, self.snapshot().topics, with_members=with_members
         )
         if any(one.has_moved for one in told.values()):
             self._jobs.forget(JobKind.LIST)
-        # Who coordinates it no more knows nothing of it: what was known stays until the new one is found.
+        # A former coordinator knows nothing about the group, so keep the old data until the new one is found.
         return {name: one for name, one in told.items() if not one.has_moved or name not in self.view.details}
 
     async def _by_leader(self, names: Iterable[str]) -> dict[int, Parts]:
+        """Return the partitions that these groups have committed or are assigned, grouped by leader."""
         keys = await self._book.write(self._book.keys_in_steps(names))
         return await by_leaders(self.snapshot().topics, keys)
 
     async def _read_in_turn(self, broker: int, groups: list[GroupListed], rounds: Rounds) -> None:
-        """Groups out of sight: all that is told of them at once, and a leader that does not answer is left out."""
+        """Read the offsets and lag of a batch of off-screen groups, and publish each group's data together.
+
+        Leaders that do not respond are skipped.
+        """
         are_late = rounds is self._late_rounds
         told = await self._told(broker, groups, with_members=are_late)
         await self._book.write(
@@ -344,12 +377,14 @@ class GroupWatch:
     async def _ranges(
         self, leader: int, parts: Parts, standing: Mapping[str, CommittedOffsets]
     ) -> LeaderRanges | None:
+        """Fetch the partitions' offset ranges from their leader, or return None if the request fails."""
         try:
             return await ranges_of_late(self._pool, leader, parts, standing.values())
         except AdapterError:
             return None
 
     async def _ask_ends(self, leader: int, names: Collection[str], waiting: list[Parts]) -> None:
+        """Fetch and store the queued end offsets from one leader, then queue fetches of first unread records."""
         parts = (await by_leaders(self.snapshot().topics, keys_in(*waiting))).get(leader, {})
         committed, keys = self._book.committed(names), keys_in(*waiting)
         standing = await self._book.write(self._book.standing_in_steps(names))
@@ -365,7 +400,7 @@ class GroupWatch:
             self._unread.setdefault(leader, set()).update(shown)
 
     async def _read_records(self, leader: int, names: Collection[str]) -> None:
-        """The first ones that they have not read."""
+        """Fetch and store the groups' first unread records from one leader."""
         topics = self.snapshot().topics
         places = await self._book.write(self._book.places_in_steps(names))
         parts = (await by_leaders(topics, (place[:2] for place in places))).get(leader, {})
@@ -375,6 +410,7 @@ class GroupWatch:
             await self._book.write(self._book.records_in_steps(names, found))
 
     async def _find(self, broker: int, readers: ReadersSoFar) -> None:
+        """Search the broker's groups for consumers of the topic, publishing progress after each batch."""
         known = self.snapshot().topics.get(readers.topic)
         indexes = range(0 if known is None else known.partition_count)
         readers.begin(broker)
@@ -388,13 +424,14 @@ class GroupWatch:
         self._take_readers(readers)
 
     def _take_readers(self, readers: ReadersSoFar) -> None:
+        """Store and publish the current result of the search for a topic's consumers."""
         counts = {broker: len(self._book.coordinated_by(broker)) for broker in self._brokers()}
         self._book.take_readers(readers.told(counts))
         self._tell_soon()
 
 
 def _in_pieces(told: Mapping[str, GroupTold]) -> Iterator[list[str]]:
-    """Groups by the dozen where each has many partitions."""
+    """Split the groups into batches of names, ending each batch when it reaches the partition limit of one request."""
     names: list[str] = []
     count = 0
     for name, one in told.items():

@@ -1,7 +1,6 @@
-"""Why a group is behind: rules over facts.
+"""Diagnoses why a consumer group is lagging by applying rules to collected facts.
 
-`inspection.py` asks a few bounded questions and puts together `GroupFacts`, once or again and again while somebody
-watches. `rules.py` has one pure function for each cause, which looks at nothing else. A rule says nothing where a
-healthy group could look the same; `unsettled.py` tells whether watching longer would decide it. Nothing is committed,
-joined or created.
+Start with `inspection.py`, which sends a few bounded requests and assembles `GroupFacts`, once or repeatedly.
+`rules.py` has one pure function for each cause. A rule reports nothing if a healthy group could look the same,
+and `inconclusive.py` decides whether observing for longer would help. Nothing is committed, joined or created.
 """

@@ -1,4 +1,4 @@
-"""The closer questions, for the partitions that a group is furthest behind on."""
+"""Inspects the partitions with the most lag: their next record, open transaction, retention and size."""
 
 from __future__ import annotations
 
@@ -30,16 +30,18 @@ from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus
 
 MOST: Final = 20
-"""Partitions that are looked at closer."""
+"""The maximum number of partitions that are inspected in detail."""
 FRESH_S: Final = 10.0
-"""How often we read the next record of a partition in which the group makes progress."""
+"""The interval between reads of the next record in a partition where the group makes progress."""
 _VERDICT_S: Final = 5.0
-"""How long the verdict on an open transaction is reused."""
+"""The time for which the verdict on an open transaction is reused."""
 _KEPT_S: Final = 60.0
 _BEGINS_S: Final = 10.0
-"""For this long after a rebalance a member may ask where to begin."""
+"""The time after a rebalance in which a member may still look up its starting offset."""
 _NEVER_S: Final = 300.0
-"""A group that commits nothing for this long keeps its offsets elsewhere: max.poll.interval.ms ends a stuck member."""
+"""A group that commits nothing for this long stores its offsets elsewhere, since `max.poll.interval.ms` removes
+a stuck member.
+"""
 _OPEN: Final = frozenset({TransactionStatus.LIVE, TransactionStatus.COMPLETING})
 _AGE: Final = "retention.ms"
 _SIZE: Final = "retention.bytes"
@@ -48,24 +50,24 @@ _POLICY: Final = "cleanup.policy"
 
 
 class _Held(NamedTuple):
-    """Where a group stands, and where its partition was stable then."""
+    """A group's position in a partition, with the last stable offset at that time."""
 
     committed: int
     stable: int
 
 
 class _Holder(NamedTuple):
-    """What a partition has waited for since it was stable up to there."""
+    """A cached lookup of the open transaction that holds a partition at a given last stable offset."""
 
     stable: int
     seen_at: float
     transaction: OpenTransaction | None
     checked_at: float
-    """When the verdict was reached. It can change while the last stable offset stays."""
+    """The time of the verdict, which can change while the last stable offset stays the same."""
 
 
 class PartitionInspector:
-    """Asks only for what has changed since the last look."""
+    """An inspector of a group's most lagging partitions that requests only what changed since the last poll."""
 
     def __init__(self, pool: BrokerPool, *, timeout_s: float) -> None:
         self._client = KafkaClient(pool, timeout_s=timeout_s)
@@ -76,9 +78,9 @@ class PartitionInspector:
         self._kept: dict[str, Kept] = {}
         self._kept_at = -_KEPT_S
         self._kept_of: set[str] = set()
-        """The topics that were asked about last."""
+        """The topics whose retention was last requested."""
         self._not_kept: dict[str, str] = {}
-        """Why their retention is not known."""
+        """The reasons why the retention of some topics is unknown."""
         self._sizes: dict[TopicPartition, tuple[float, int | None]] = {}
         self._begun_at: float | None = None
         self._since: dict[TopicPartition, tuple[float, Next]] = {}
@@ -86,9 +88,9 @@ class PartitionInspector:
     async def look(
         self, snapshot: ClusterSnapshot, parts: Sequence[PartFacts], held_from: float | None
     ) -> tuple[list[PartFacts], Mapping[str, str]]:
-        """The same with what was found; and what could not be read, with the reason.
+        """Return the partitions with details added to the most lagging ones, and the reasons for any failed reads.
 
-        `held_from`: since when the members have what they have.
+        `held_from` is the time since which the assignments have been unchanged.
         """
         self._forget_others({part.key for part in parts})
         behind = await in_steps(_behind(parts))
@@ -108,7 +110,7 @@ class PartitionInspector:
         return [by_key.get(part.key, part) for part in parts], unknown
 
     def _forget_others(self, keys: set[TopicPartition]) -> None:
-        """Topics come and go while a group is watched."""
+        """Drop the cached data of all partitions except `keys`, since topics come and go during monitoring."""
         notes: tuple[dict[TopicPartition, Any], ...] = (
             self._committed, self._next, self._read_at, self._holders, self._sizes, self._since
         )  # fmt: skip
@@ -117,11 +119,12 @@ class PartitionInspector:
                 del some[key]
 
     async def _closer(self, snapshot: ClusterSnapshot, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
+        """Add the next record, retention and any blocking transaction to a partition's facts. Errors go to `unknown`."""
         retention_s, known = self._kept.get(part.topic, Kept()).for_s, self._next.get(part.key)
         before, self._committed[part.key] = self._committed.get(part.key), part.committed
         is_fresh = time.monotonic() - self._read_at.get(part.key, -FRESH_S) < FRESH_S
         if known is not None and before != part.committed and is_fresh:
-            found = known[1]  # It moves: where it was a moment ago is good enough.
+            found = known[1]  # The group is progressing, so a recent result is good enough.
             return replace(part, unread=found.record, busy_key=found.busy_key, retention_s=retention_s)
         topic = snapshot.topics.get(part.topic)
         if topic is None:
@@ -155,7 +158,10 @@ class PartitionInspector:
             return part
 
     async def _begun(self, topic: Topic, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
-        """With the first record that its member gets whatever auto.offset.reset says: that came since it began."""
+        """Add the first record that a member without commits must receive, whatever `auto.offset.reset` says.
+
+        That is the first record written after the member started.
+        """
         first, since = part.unread, self._begun_at
         assert first is not None
         nothing = replace(part, unread=None, busy_key=None)
@@ -183,6 +189,7 @@ class PartitionInspector:
         return PartitionReader(self._client, topic, read_committed=read_committed)
 
     async def _next_record(self, topic: Topic, part: PartFacts) -> Next:
+        """Return the next record that the group will consume, from the cache if its position is unchanged."""
         assert part.stable is not None
         place = _Held(max(part.committed or 0, part.start or 0), part.stable)
         known = self._next.get(part.key)
@@ -194,6 +201,7 @@ class PartitionInspector:
         return found
 
     async def _holder(self, snapshot: ClusterSnapshot, leader: int, part: PartFacts) -> _Holder:
+        """Return the open transaction that blocks the partition, reusing a recent lookup if possible."""
         assert part.stable is not None
         known = self._holders.get(part.key)
         if known is not None and known.stable != part.stable:
@@ -211,7 +219,10 @@ class PartitionInspector:
     async def _read_retention(
         self, snapshot: ClusterSnapshot, topics: set[str], unknown: dict[str, str]
     ) -> None:
-        """What is known is asked for again now and then, as it may be changed; what is not, soon."""
+        """Refresh the topics' cached retention settings if due, and add any errors to `unknown`.
+
+        Known settings are refreshed occasionally, because they can change. Failed reads are retried sooner.
+        """
         age_s = time.monotonic() - self._kept_at
         broker = next((one.id for one in snapshot.brokers if one.state is BrokerState.UP), None)
         is_due = topics - self._kept_of or age_s >= (FRESH_S if self._not_kept else _KEPT_S)
@@ -232,7 +243,7 @@ class PartitionInspector:
         unknown |= self._not_kept
 
     async def _with_size(self, leader: int, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
-        """Where the group stands among the oldest records, which go when the partition gets too large."""
+        """Add how close the partition is to its size limit, if the group's position is among the oldest records."""
         most_bytes = self._kept.get(part.topic, Kept()).most_bytes
         if most_bytes is None or not part.is_among_oldest:
             return part
@@ -248,7 +259,7 @@ class PartitionInspector:
 
 
 def _behind(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
-    """The furthest first."""
+    """Return the partitions that have lag or are awaiting their first commit, largest lag first."""
     found, pace = [], StepPace()
     for part in parts:
         if part.lag or _is_new(part):
@@ -260,11 +271,11 @@ def _behind(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
 
 
 def _is_new(part: PartFacts) -> bool:
-    """A member has it, nothing was committed, and there are records."""
+    """Return whether the partition is assigned and has records, but no committed offset."""
     return part.committed is None and part.owner is not None and (part.end or 0) > (part.start or 0)
 
 
-# Whose open transaction holds up the readers of a partition.
+# Open transactions that block a partition's consumers
 async def holder_of(
     leader: Link, coordinators: Mapping[int, Link] | Sequence[Link], topic: str, partition: int
 ) -> OpenTransaction | None:
@@ -296,17 +307,17 @@ async def holder_of(
     return OpenTransaction(producer.id, offset, last_write, name, verdict=verdict)
 
 
-# When a topic's oldest records are deleted: by their age, and by the size of their partition.
+# Retention by age and by partition size
 class Kept(NamedTuple):
-    """None: they are not deleted by it, or it is not known."""
+    """A topic's retention time and size. Each is None if it does not apply or is unknown."""
 
     for_s: float | None = None
     most_bytes: int | None = None
-    """What is above `retention.bytes` goes when it makes up a whole segment."""
+    """`retention.bytes` plus one segment, because the excess is deleted only in whole segments."""
 
 
 async def kept_by(link: Link, topics: Sequence[str]) -> dict[str, Kept | RequestError]:
-    """By topic. AdapterError."""
+    """Fetch the retention limits of each topic, or its error. Raises AdapterError."""
     told = await describe_topic_configs(link, topics, (_AGE, _SIZE, _SEGMENT, _POLICY))
     return {
         topic: values
@@ -317,7 +328,7 @@ async def kept_by(link: Link, topics: Sequence[str]) -> dict[str, Kept | Request
 
 
 def kept(settings: Mapping[str, str]) -> Kept:
-    """By the values in force."""
+    """Return the retention limits for a topic's effective configs."""
     if "delete" not in settings.get(_POLICY, ""):
         return Kept()
     age_ms, size, segment = (int(settings.get(key) or -1) for key in (_AGE, _SIZE, _SEGMENT))
@@ -325,7 +336,9 @@ def kept(settings: Mapping[str, str]) -> Kept:
 
 
 async def size_of(link: Link, topic: str, partition: int) -> int | None:
-    """Bytes of its replica on that broker; None: it has none. AdapterError."""
+    """Return the size in bytes of the partition's replica on this broker, or None if it has none. Raises
+    AdapterError.
+    """
     told = await describe_log_dirs(link, {topic: [partition]})
     return told.replica_bytes.get(topic, {}).get(partition)
 

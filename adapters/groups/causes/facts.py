@@ -1,4 +1,4 @@
-"""All that the rules look at. Frozen; unknown is None. Times are seconds since the epoch."""
+"""The immutable input of the lag diagnosis rules. Unknown values are None, and times are seconds since the epoch."""
 
 from __future__ import annotations
 
@@ -16,30 +16,30 @@ from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, M
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 
 HABIT: Final = 20
-"""The newest commits, which tell how a group commits."""
+"""The number of recent commits from which a group's commit pattern is derived."""
 LEAST_MOVES: Final = 3
-"""This many commits tell how often a group commits."""
+"""The minimum number of commits that shows how often a group commits."""
 UNKNOWN_PATIENCE_S: Final = 30.0
-"""How long a group may take for one batch, until it has shown how often it commits."""
+"""The time that a group may take for one batch while its commit interval is unknown."""
 LEAST_PATIENCE_S: Final = 10.0
-"""Clients commit every 5 s unless told otherwise."""
+"""The shortest stall timeout. Clients commit every 5 s by default."""
 MOST_PATIENCE_S: Final = 600.0
 _USUAL_PAUSES: Final = 3.0
 SESSION_S: Final = 45.0
-"""Of members that do not tell theirs: Kafka's default."""
+"""Kafka's default session timeout, which is assumed when a member's own is unknown."""
 _USUAL_PAUSE_S: Final = 5.0
 _NOTICED_S: Final = 1.0
 
 
 class OffsetMove(NamedTuple):
-    """An offset that was another one from this moment on."""
+    """A committed or end offset, with the time from which it had this value."""
 
     at: float
     offset: int
 
 
 class Unread(NamedTuple):
-    """The first record that the group gets next."""
+    """The next record that a group will consume."""
 
     offset: int
     at: float | None
@@ -47,45 +47,45 @@ class Unread(NamedTuple):
 
 
 class BusyKey(NamedTuple):
-    """The key that most of some unread records have."""
+    """The most frequent key in a sample of unread records."""
 
     key: bytes
     share: float
-    """Of the records that were looked at, from 0 to 1."""
+    """The fraction of the sampled records that have this key, from 0 to 1."""
 
 
 class OpenTransaction(NamedTuple):
-    """What readers of committed records wait for."""
+    """An open transaction that blocks `read_committed` consumers of a partition."""
 
     producer_id: int
     offset: int
-    """Its first record on the partition."""
+    """The offset of the transaction's first record in the partition."""
     since: float | None
     transactional_id: str | None = None
-    """None: no coordinator reported the producer."""
+    """The transactional ID, or None if no coordinator reported the producer."""
     timeout_s: float | None = None
-    """Its coordinator ends it after this time."""
+    """The timeout after which the coordinator aborts the transaction."""
     verdict: TransactionVerdict = NO_VERDICT
     state: str | None = None
     """The coordinator's state of a live or completing transaction, such as PrepareCommit."""
 
 
 class Roster(NamedTuple):
-    """The members from this moment on: who each is, by id."""
+    """A group's members from a given time on, as a mapping from member ID to client identity."""
 
     at: float
     members: Mapping[str, str]
 
 
 class BrokerTrouble(NamedTuple):
-    """A broker that the group needs and that does not do its part."""
+    """A failure of a broker that the group depends on."""
 
     broker: int | None
-    """None: nobody leads."""
+    """The broker ID, or None if the partition has no leader and no broker is to blame."""
     reason: str
     since: float | None = None
     part: TopicPartition | None = None
-    """The partition that cannot be read; None: the group itself is not coordinated."""
+    """The partition that cannot be read, or None if the group's coordinator has failed."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -105,33 +105,32 @@ class PartFacts:
     start: int | None = None
     end: int | None = None
     stable: int | None = None
-    """Readers of committed records get nothing from this offset on."""
+    """The last stable offset. `read_committed` consumers receive nothing from here on."""
     owner: Member | None = None
     moves: tuple[OffsetMove, ...] = ()
-    """Commits of another offset than before, oldest first."""
+    """The commits that changed the offset, oldest first."""
     seen_from: float = 0.0
-    """From then on `moves` has all."""
+    """The time from which `moves` is complete."""
     ends: tuple[OffsetMove, ...] = ()
-    """Where the partition ended at some moments, oldest first."""
+    """Samples of the end offset, oldest first."""
     unread: Unread | None = None
-    """None: there is none that the group could get, or it was not asked for."""
+    """The next record for the group, or None if there is none or it was not fetched."""
     begins_at: int | None = None
-    """Where nothing was committed: from here on its member gets the records wherever it began to read."""
+    """For a partition without commits, the offset from which its member receives records wherever it started."""
     may_have_begun_before: bool = False
-    """There are older records, and auto.offset.reset decides whether it gets them."""
+    """Whether older records exist, which the member may or may not receive depending on `auto.offset.reset`."""
     is_read_up: bool = False
-    """What is left are ends of transactions, or records that were aborted."""
+    """Whether only transaction markers and aborted records remain."""
     busy_key: BusyKey | None = None
     watched_s: float = inf
-    """How long we watched its commits. Earlier ones carry the time of the brokers, whose clock may be another
-    one than that of this machine."""
+    """How long the commits have been observed. Earlier commits have broker timestamps, which may be skewed."""
     transaction: OpenTransaction | None = None
     held_s: float = inf
-    """The same of the transaction."""
+    """How long the open transaction has been observed."""
     retention_s: float | None = None
-    """None: records are not deleted by their age, or it is not known."""
+    """The retention time, or None if records are not deleted by age or it is unknown."""
     fullness: float | None = None
-    """1 when its oldest records are deleted for its size; None: that never happens, or it was not asked for."""
+    """The partition's size as a fraction of its retention limit, or None if it has no limit or was not measured."""
 
     @property
     def key(self) -> TopicPartition:
@@ -139,12 +138,12 @@ class PartFacts:
 
     @property
     def position(self) -> int | None:
-        """Where the group goes on, or its member surely has not come to yet."""
+        """Return the committed offset or, without one, the offset from which the member is sure to receive records."""
         return self.begins_at if self.committed is None else self.committed
 
     @cached_property
     def lag(self) -> int:
-        """Records to read; 0 where an offset is not known or beyond the end."""
+        """Return the number of records to read, or 0 if an offset is unknown or beyond the end."""
         position = self.position
         if position is None or self.end is None or self.is_read_up:
             return 0
@@ -152,7 +151,7 @@ class PartFacts:
 
     @property
     def is_among_oldest(self) -> bool:
-        """Whether retention soon comes to what the group reads next."""
+        """Return whether the group's position is among the oldest records, which retention deletes next."""
         if self.committed is None or not self.lag:
             return False
         start, end = self.start or 0, self.end or 0
@@ -160,7 +159,7 @@ class PartFacts:
 
     @cached_property
     def usual_pause_s(self) -> float | None:
-        """Between two commits; None: too few were seen."""
+        """Return the median interval between recent commits, or None if too few were seen."""
         newest = self.moves[-HABIT:]
         if len(newest) < LEAST_MOVES:
             return None
@@ -168,7 +167,7 @@ class PartFacts:
 
     @property
     def usual_step(self) -> int:
-        """Records that it commits at once; 0: not known."""
+        """Return the median number of records per recent commit, or 0 if unknown."""
         newest = self.moves[-HABIT:]
         return (
             round(median(after.offset - before.offset for before, after in pairwise(newest)))
@@ -178,10 +177,13 @@ class PartFacts:
 
     @property
     def patience_s(self) -> float:
-        """A shorter standstill says nothing: its member may need this long, or may have died unnoticed."""
+        """Return how long the partition may stall before that is significant.
+
+        Its member may need this long for a batch, or may have died without being detected yet.
+        """
         pause = self.usual_pause_s
         if pause is None:
-            # One pause is not a habit, but it shows that the group may take that long.
+            # One pause is not a pattern, but it shows that the group may take that long.
             one_pause = self.moves[-1].at - self.moves[0].at if self.moves else 0.0
             reads_s = max(UNKNOWN_PATIENCE_S, _USUAL_PAUSES * one_pause)
         else:
@@ -194,11 +196,11 @@ class PartFacts:
 
     @property
     def moved_at(self) -> float:
-        """When it was committed last, or from when on it surely was not."""
+        """Return when the committed offset last changed, or the start of observation if it never did."""
         return self.moves[-1].at if self.moves else self.seen_from
 
     def stands_since(self, now: float) -> float | None:
-        """From when on the group left a record that it could have read; None: there is none."""
+        """Return the time since which a readable record has been waiting without a commit, or None if there is none."""
         if self.unread is None or not self.lag:
             return None
         written_at = self.unread.at or 0.0
@@ -211,7 +213,7 @@ class PartFacts:
         return self.unread is not None and (self.unread.at or 0.0) > now + CLOCK_SKEW_S
 
     def end_at(self, at: float) -> float | None:
-        """Where it ended at a moment, between the two nearest that are known; None: before all that is known."""
+        """Return the interpolated end offset at a given time, or None if that precedes all samples."""
         after = bisect_right(self.ends, at, key=lambda move: move.at)
         if not after:
             return None
@@ -225,31 +227,31 @@ class PartFacts:
 
 @dataclass(frozen=True, eq=False)
 class GroupFacts:
-    """One group at one moment, with as much of its past as could be read. Compared by identity."""
+    """The state of one group at one time, with as much history as could be read. Compared by identity."""
 
     name: str
     now: float
     watched_s: float = 0.0
     knows_past: bool = True
-    """Whether there is more than was seen while watching."""
+    """Whether history from before the observation is available."""
     state: str | None = None
-    """None: its coordinator does not tell."""
+    """The group state, or None if the coordinator did not report it."""
     moving_since: float | None = None
-    """Since when a rebalance has been seen to go on; None: there is none."""
+    """The time when the current rebalance was first seen, or None if there is none."""
     commits_without_members: bool = False
-    """It never had any: its readers choose their partitions by themselves."""
+    """Whether the group never had members, because its consumers assign partitions manually."""
     members: tuple[Member, ...] = ()
     rosters: tuple[Roster, ...] = ()
-    """Oldest first, the members of now included."""
+    """The membership history, oldest first, including the current members."""
     parts: tuple[PartFacts, ...] = ()
-    """By topic and index."""
+    """The partitions, sorted by topic and index."""
     troubles: tuple[BrokerTrouble, ...] = ()
     is_awaited: bool = False
-    """A broker did not answer just now and may be busy, or the coordinator has just changed."""
+    """Whether a broker just failed to respond and may only be busy, or the coordinator has just changed."""
     unknown: Mapping[str, str] = field(default_factory=dict)
-    """What could not be read, and why."""
+    """The data that could not be read, with the reason for each item."""
     is_partial: bool = False
-    """Whether it has, or may have, offsets on topics that this principal may not describe."""
+    """Whether the group has, or may have, offsets on topics that this principal may not describe."""
 
     @property
     def is_empty(self) -> bool:

@@ -1,4 +1,4 @@
-"""What a rule found: one cause, where it is, and the facts that show it. No text for people."""
+"""The results of lag diagnosis rules: a cause, its location and its evidence. Contains no display text."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.frozen import frozen
 
 
 class LagCause(StrEnum):
-    """The names that scripts rely on."""
+    """A cause of consumer lag. Scripts rely on the values."""
 
     STUCK_RECORD = "stuck-record"
     OPEN_TRANSACTION = "open-transaction"
@@ -27,70 +27,74 @@ class LagCause(StrEnum):
 
 @frozen
 class StandsStill:
-    """Of `stuck-record`."""
+    """The evidence that a consumer is stuck on a record (`stuck-record`)."""
 
     unread: int
     client: str | None
     waiting: tuple[TopicPartition, ...] = ()
-    """Others of the same member, which stand still too."""
+    """The same member's other partitions that are stalled too."""
     at_once: int = 0
-    """How many records it usually commits together: any of them may be the one. 0: not known."""
+    """The usual number of records per commit, any of which may be the culprit, or 0 if unknown."""
     has_begun: bool = True
-    """Whether it has ever committed anything of the partition."""
+    """Whether the group has ever committed an offset for the partition."""
     is_pause_known: bool = True
-    """Whether it has committed often enough to tell how often it does."""
+    """Whether enough commits were seen to know the commit interval."""
     committed: int | None = None
-    """Only where no record lies at that offset, but the end of a transaction or a gap of compaction."""
+    """The committed offset, set only if it points to a transaction marker or a compaction gap."""
 
 
 @frozen
 class HeldUp:
-    """Of `open-transaction`."""
+    """The evidence that an open transaction blocks a partition (`open-transaction`)."""
 
     transaction: OpenTransaction
     waiting: int
-    """Offsets from its first record to the end."""
+    """The number of offsets from the transaction's first record to the end."""
 
 
 @frozen
 class Left:
-    """Of `members-come-and-go`."""
+    """The evidence that a member repeatedly leaves the group (`members-come-and-go`)."""
 
     who: str
     times: int
     within_s: float
     is_at_one_record: bool = False
-    """None of them got past the record that is told."""
+    """Whether none of the members got past the reported record."""
 
 
 @frozen
 class FallsBehind:
-    """Of `too-slow`, `too-few-members` and `hot-partition`; records a second of the partitions that are meant."""
+    """The evidence that records are produced faster than they are consumed.
+
+    It is used for `too-slow`, `too-few-members` and `hot-partition`. Rates are records per second on the
+    affected partitions.
+    """
 
     written: float
     read: float
     members: int
     partitions: int
-    """That are written to."""
+    """The number of partitions that receive writes."""
     needed: int | None = None
-    """This many members would keep up, at this pace."""
+    """The number of members that would keep up at the current rates."""
     share: float | None = None
-    """The part of the topic's records that the partition gets, from 0 to 1."""
+    """The fraction of the topic's records that the partition receives, from 0 to 1."""
     key_share: float | None = None
 
 
 @frozen
 class Nobody:
-    """Of `no-members`."""
+    """The evidence that no member consumes the unread records (`no-members`)."""
 
     unread: int
     has_others: bool = False
-    """The group has members, and none of them has it."""
+    """Whether the group has members, none of which is assigned the partitions."""
 
 
 @frozen
 class BrokerFails:
-    """Of `broker-trouble`."""
+    """The evidence that a failed broker blocks the group (`broker-trouble`)."""
 
     broker: int | None
     reason: str
@@ -98,30 +102,30 @@ class BrokerFails:
 
 @frozen
 class GoesOn:
-    """Of `rebalancing`."""
+    """The evidence that a rebalance is taking too long (`rebalancing`)."""
 
     state: str
     for_s: float
     members: int
     committed_at: float | None = None
-    """The last time; None: not known."""
+    """The time of the last commit, or None if unknown."""
 
 
 @frozen
 class Lost:
-    """Of `records-lost`."""
+    """The evidence that retention has deleted unread records, or is about to (`records-lost`)."""
 
     count: int
-    """0: none yet."""
+    """The number of records lost, which is 0 if the loss is only imminent."""
     deleted_at: float | None = None
-    """When the next ones may be deleted; None: when their partition has grown enough."""
+    """The time when the next records may be deleted, or None if that depends on the partition's size."""
     older_than: float | None = None
-    """Those that were lost were written before."""
+    """A time before which all the lost records were written."""
 
 
 @frozen
 class Beyond:
-    """Of `beyond-end`."""
+    """The evidence that a committed offset is beyond the end of its partition (`beyond-end`)."""
 
     committed: int
     end: int
@@ -134,7 +138,7 @@ Evidence = (
 
 @frozen
 class Finding:
-    """Fields that do not apply, or are not known, are None."""
+    """A diagnosed cause of lag, with its evidence and location. Fields that do not apply or are unknown are None."""
 
     cause: LagCause
     evidence: Evidence

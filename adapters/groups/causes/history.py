@@ -1,4 +1,4 @@
-"""What was seen of a group so far, look after look. No I/O."""
+"""Accumulates a group's commits, end offsets and membership across polls. Does no I/O."""
 
 from __future__ import annotations
 
@@ -14,30 +14,30 @@ from ktui.adapters.groups.causes.restless import WINDOW_S
 from ktui.adapters.groups.model import MOVING_STATES, GroupDescription, Member
 
 KEPT_S: Final = BACK_S[0]
-"""What a pace is told by. A large group makes thousands of commits in that time."""
+"""The length of the history from which rates are computed. A large group makes thousands of commits in this time."""
 
 
 class PartHistory:
-    """Commits and ends of one partition."""
+    """The recent commits and end offsets of one partition."""
 
     def __init__(self, seen_from: float) -> None:
         self.seen_from = seen_from
         self.watched_from = 0.0
-        """Later than the first look where it was committed while nobody looked."""
+        """The start of continuous observation. It is reset if the offset changed during a gap between polls."""
         self.moves: list[OffsetMove] = []
         self.ends: list[OffsetMove] = []
         self.committed: int | None = None
         self._was_asked = False
 
     def take_past(self, commits: Iterable[OffsetMove]) -> None:
-        """What the log of commits tells, oldest first; the first one may be older than what is whole."""
+        """Add commits from the commit log, oldest first. The first may predate the complete part of the log."""
         for at, offset in commits:
             if offset != self.committed:
                 self.moves.append(OffsetMove(at, offset))
             self.committed = offset
 
     def take_committed(self, at: float, offset: int | None) -> None:
-        """What it is at this moment."""
+        """Record the committed offset observed at time `at`, and drop expired commits."""
         if offset is not None:
             if offset != self.committed and (self._was_asked or self.moves):
                 self.moves.append(OffsetMove(at, offset))
@@ -47,10 +47,10 @@ class PartHistory:
         del self.moves[: max(0, min(old, len(self.moves) - HABIT))]
 
     def take_end(self, end: OffsetMove) -> None:
-        """Where it ends at this moment."""
+        """Record the current end offset, and drop expired samples."""
         ends = self.ends
         if ends and end.offset < ends[-1].offset:
-            ends.clear()  # Another topic of that name.
+            ends.clear()  # The topic was recreated.
         if len(ends) > 1 and ends[-2].offset == ends[-1].offset == end.offset:
             ends[-1] = end
         else:
@@ -62,13 +62,13 @@ class PartHistory:
             ends[0] = OffsetMove(oldest, ends[0].offset)
 
     def take_past_ends(self, ends: Iterable[OffsetMove]) -> None:
-        """Where it ended before the first look."""
+        """Insert end offsets from before the first poll."""
         for end in ends:
             insort(self.ends, end)
 
 
 class MemberHistory:
-    """Who was in the group, and since when partitions change hands."""
+    """The recent membership of a group, and the start time of its current rebalance."""
 
     def __init__(self) -> None:
         self.rosters: list[Roster] = []
@@ -76,20 +76,21 @@ class MemberHistory:
         self._sessions: Mapping[str, float] = {}
 
     def take_past(self, rosters: Iterable[Roster], sessions: Mapping[str, float]) -> None:
+        """Replace the history with the rosters and session timeouts from the commit log."""
         self.rosters, self._sessions = list(rosters), sessions
 
     @property
     def changed_at(self) -> float | None:
-        """Since then everybody has what he has now; None: nobody was told yet."""
+        """Return when the membership last changed, or None if none has been recorded."""
         return self.rosters[-1].at if self.rosters else None
 
     def with_sessions(self, seen: GroupDescription) -> GroupDescription:
-        """Coordinators do not describe them."""
+        """Return the description with the members' session timeouts added, since coordinators do not report them."""
         members = (replace(one, session_s=self._sessions.get(one.id)) for one in seen.members)
         return replace(seen, members=tuple(members))
 
     def take(self, at: float, seen: GroupDescription) -> None:
-        """As the coordinator describes it at this moment."""
+        """Record the members and rebalance state that the coordinator reported at time `at`."""
         self._add(Roster(at, names(seen.members)))
         if seen.state not in MOVING_STATES:
             self.moving_since = None
@@ -97,6 +98,7 @@ class MemberHistory:
             self.moving_since = at
 
     def _add(self, roster: Roster) -> None:
+        """Append the roster if the membership changed, and drop expired rosters."""
         if not self.rosters or self.rosters[-1].members.keys() != roster.members.keys():
             self.rosters.append(roster)
         while len(self.rosters) > 2 and self.rosters[1].at < roster.at - WINDOW_S:
@@ -104,5 +106,7 @@ class MemberHistory:
 
 
 def names(members: Iterable[Member]) -> Mapping[str, str]:
-    """Who each member is, beside its id, which is another one each time it joins."""
+    """Map each member ID, which changes on every join, to a stable identity: the instance ID, or the client ID
+    and host.
+    """
     return {member.id: member.instance_id or f"{member.client_id} ({member.host})" for member in members}

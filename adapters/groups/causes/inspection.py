@@ -1,4 +1,4 @@
-"""Looks at one group, once or again and again: each look gives the facts with all that was seen before."""
+"""Polls one group, once or repeatedly, and combines each result with earlier ones into `GroupFacts`."""
 
 from __future__ import annotations
 
@@ -37,11 +37,11 @@ from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 T = TypeVar("T")
 
 SILENT_S: Final = 12.0
-"""A broker that does not answer for less may be busy, or be started anew."""
+"""A broker that is unresponsive for less than this time may only be busy or restarting."""
 PERIOD_S: Final = 1.0
-"""Between two looks."""
+"""The interval between polls."""
 UNSEEN_S: Final = 20.0
-"""After a longer pause the log is read again: what was committed meanwhile would seem to be of just now."""
+"""The gap between polls after which the commit log is read again. Otherwise missed commits would appear new."""
 _MEMBERS: Final = "members"
 _OFFSETS: Final = "offsets"
 _THE_PAST: Final = "group history"
@@ -50,7 +50,7 @@ _PAST: Final = ReadLimits(most_bytes=16 << 20, most_s=3.0)
 
 @dataclass
 class _Look:
-    """What one look has heard so far."""
+    """The data collected so far during one poll."""
 
     now: float
     snapshot: ClusterSnapshot
@@ -61,7 +61,7 @@ class _Look:
 
 
 class Inspection:
-    """`snapshot` gives the newest picture of the cluster."""
+    """An ongoing inspection that collects facts about one group. `snapshot` returns the latest cluster metadata."""
 
     def __init__(
         self, pool: BrokerPool, snapshot: Callable[[], ClusterSnapshot], group: str, *, timeout_s: float
@@ -74,16 +74,18 @@ class Inspection:
         self._listed: GroupListed | None = None
         self._began_at = self._looked_at = time.time()
         self._commits_from = self._began_at
-        """From then on it is known what was committed."""
+        """The time from which all commits are known."""
         self._parts: dict[TopicPartition, PartHistory] = {}
         self._members = MemberHistory()
         self._unknown: dict[str, str] = {}
         self._silent_since: dict[tuple[int | None, bool], float] = {}
-        """By broker, and whether it was asked as the coordinator."""
+        """The time when each broker stopped responding, keyed by its ID and whether it was queried as the
+        coordinator.
+        """
         self._closer = PartitionInspector(pool, timeout_s=timeout_s)
 
     async def look(self) -> GroupFacts:
-        """AdapterError when there is no such group, or nobody tells of it."""
+        """Poll the group and return its facts. Raises AdapterError if it does not exist or no broker lists it."""
         look = _Look(time.time(), self._snapshot())
         if self._listed is None or look.now - self._looked_at > UNSEEN_S:
             self._listed = await self._find(look)
@@ -126,7 +128,10 @@ class Inspection:
     async def until_settled(
         self, longest_s: float = LONGEST_S, *, waits: Callable[[], None] = lambda: None
     ) -> GroupFacts:
-        """Look again every second while that may tell more; `waits` is called when it begins to. AdapterError."""
+        """Poll every second until the diagnosis is conclusive or `longest_s` has passed, and return the facts.
+
+        `waits` is called once if more than one poll is needed. Raises AdapterError.
+        """
         facts = await self.look()
         if is_unsettled(facts) and longest_s:
             waits()
@@ -138,7 +143,9 @@ class Inspection:
     # The coordinator
 
     async def _find(self, look: _Look) -> GroupListed | None:
-        """None: its coordinator is in trouble."""
+        """Return the group's listing, or None if its coordinator has failed. Raises RequestError if it does not
+        exist.
+        """
         reader = GroupReader(self._pool, look.snapshot, timeout_s=self._timeout_s)
         found = (await reader.list_all()).get(self.group)
         if found is None:
@@ -150,9 +157,11 @@ class Inspection:
         return found
 
     async def _read_past(self, told: GroupTold | None) -> None:
-        """Commits and members from before the first look; where they may not be read, the looks tell.
+        """Load the commits and members from before the first poll. If they cannot be read, only polls provide
+        history.
 
-        `told`: what was committed before the log was read. What is not in the log is older than that.
+        `report` holds the offsets from before the log was read. Those that are not in the log are older than
+        it.
         """
         past = await read_past(self._pool, self.group, limits=_PAST)
         if past.whole_from is None:
@@ -164,6 +173,7 @@ class Inspection:
         await in_steps(self._take_past(past, {} if told is None else told.offsets or {}))
 
     def _take_past(self, past: GroupPast, offsets: CommittedOffsets) -> Steps[None]:
+        """Rebuild each partition's commit history from the commit log and the current offsets."""
         pace = StepPace()
         for key in past.commits.keys() | offsets.keys():
             before = self._parts.get(key)
@@ -181,18 +191,22 @@ class Inspection:
                 pace.restart()
 
     async def _ask_coordinator(self, look: _Look, group: GroupListed) -> GroupTold | None:
+        """Return the coordinator's report on the group, or None if the request fails.
+
+        If it fails or the group has moved, the next poll looks up the coordinator again.
+        """
         link = self._client.link(ApiKey.DESCRIBE_GROUPS, group.coordinator)
         told = await self._asked(look, group.coordinator, read_groups(link, [group], look.snapshot.topics))
         one = None if told is None else told.get(group.name)
         if one is None or one.has_moved:
             self._listed = None
-            look.is_awaited |= one is not None  # Its new coordinator is asked at the next look.
+            look.is_awaited |= one is not None  # The next poll queries the new coordinator.
         elif one.seen is not None:
             return replace(one, seen=self._members.with_sessions(one.seen))
         return one
 
     def _take(self, look: _Look, told: GroupTold) -> Steps[set[TopicPartition]]:
-        """Keep what its coordinator says; gives the partitions that it committed or holds."""
+        """Add the coordinator's report to the history, and return the partitions that are committed or assigned."""
         for what in (_MEMBERS, _OFFSETS):
             self._unknown.pop(what, None)
         if told.reason is not None:
@@ -217,7 +231,11 @@ class Inspection:
         return keys
 
     async def _ask_again(self, look: _Look, group: GroupListed, told: GroupTold) -> None:
-        """Who deletes what it has read (Kafka Streams does) commits first, so that it only seems to have lost it."""
+        """Fetch the committed offsets again if they appear to be before the log start, to rule out a false loss.
+
+        A client that deletes what it has read, as Kafka Streams does, commits first and so only appears to lose
+        records.
+        """
         offsets = told.offsets or {}
         overtaken = [
             key for key, bound in look.bounds.items() if key in offsets and offsets[key].offset < bound.start
@@ -231,11 +249,13 @@ class Inspection:
     # The leaders
 
     async def _ask_leaders(self, look: _Look, keys: set[TopicPartition]) -> None:
+        """Fetch the partitions' offsets from all their leaders, and record the partitions that have no leader."""
         leaders = await by_leaders(look.snapshot.topics, keys)
         await asyncio.gather(*(self._ask_leader(look, leader, parts) for leader, parts in leaders.items()))
         look.troubles += leaderless(look.snapshot, keys)
 
     async def _ask_leader(self, look: _Look, leader: int, parts: Parts) -> None:
+        """Fetch the start, end and last stable offsets from one leader, and the past end offsets of new partitions."""
         link = self._client.link(ApiKey.LIST_OFFSETS, leader)
         keys = [(topic, index) for topic, indexes in parts.items() for index in indexes]
         told = await self._asked(look, leader, bounds(link, parts), keys)
@@ -251,7 +271,7 @@ class Inspection:
                 self._parts[key].take_past_ends(moves)
 
     def _take_ends(self, now: float, told: Mapping[TopicPartition, Bounds]) -> Steps[set[TopicPartition]]:
-        """Gives the partitions of which no end was known."""
+        """Add the end offsets to the history, and return the partitions that had none before."""
         new, pace = set(), StepPace()
         for key, bound in told.items():
             history = self._parts[key]
@@ -266,7 +286,10 @@ class Inspection:
     async def _asked(
         self, look: _Look, broker: int, question: Awaitable[T], parts: list[TopicPartition] | None = None
     ) -> T | None:
-        """What a broker does not answer is trouble of the partitions that it leads, or of the group."""
+        """Await a request and return its result, or record the failure and return None.
+
+        A lasting lack of response is recorded as an issue of `parts`, or of the whole group if `parts` is None.
+        """
         try:
             answer = await question
             self._silent_since.pop((broker, parts is None), None)
@@ -284,13 +307,17 @@ class Inspection:
             return None
 
     def _may_be_busy(self, look: _Look, broker: int | None, *, is_coordinator: bool) -> bool:
-        """It did not answer: whether that is for too short a time to be trouble. One question is not enough."""
+        """Note that a broker did not respond, and return whether it is too early to count that as a failure.
+
+        One missed response is not enough.
+        """
         now = time.time()
         is_young = now - self._silent_since.setdefault((broker, is_coordinator), now) < SILENT_S
         look.is_awaited |= is_young
         return is_young
 
     def _made_parts(self, look: _Look, told: GroupTold, keys: set[TopicPartition]) -> Steps[list[PartFacts]]:
+        """Build the facts of these partitions incrementally, sorted by topic and index."""
         parts, pace = [], StepPace()
         for key in sorted(keys):
             parts.append(self._part(look, told, key))
@@ -300,6 +327,7 @@ class Inspection:
         return parts
 
     def _part(self, look: _Look, told: GroupTold, key: TopicPartition) -> PartFacts:
+        """Build one partition's facts from the current poll and its history."""
         committed, history = (told.offsets or {}).get(key), self._parts[key]
         start, end, stable = look.bounds.get(key, (None, None, None))
         return PartFacts(
@@ -316,21 +344,21 @@ class Inspection:
         )
 
 
-# What the log of a group's commits tells, in the shape of what is seen when looking. Pure.
+# Conversion of commit log entries to the types that polling produces
 def past_moves(commits: Commits) -> Iterator[OffsetMove]:
-    """Oldest first."""
+    """Convert logged commits to `OffsetMove` values, oldest first, skipping deletions."""
     return (OffsetMove(one.at_ms / 1000, one.offset) for one in commits if one.offset is not None)
 
 
 def past_rosters(past: GroupPast) -> list[Roster]:
-    """The members of each generation, where they are known."""
+    """Return a roster for each generation whose members are known."""
     return [
         Roster(one.at_ms / 1000, names(one.members)) for one in past.generations if one.members is not None
     ]
 
 
 def past_sessions(past: GroupPast) -> dict[str, float]:
-    """After how many seconds of silence each member is none any more, by its id."""
+    """Return each past member's session timeout in seconds, by member ID."""
     return {
         member.id: member.session_s
         for one in past.generations
@@ -339,9 +367,9 @@ def past_sessions(past: GroupPast) -> dict[str, float]:
     }
 
 
-# Brokers that a group needs and that are not there, as the picture of the cluster tells. Pure.
+# Unavailable brokers that a group needs, according to the cluster metadata
 def leaderless(snapshot: ClusterSnapshot, keys: Collection[TopicPartition]) -> Iterator[BrokerTrouble]:
-    """Partitions that nobody leads, each with the replica that is missing."""
+    """Yield an issue for each of these partitions that has no leader, naming its unavailable replica."""
     for name, some in groupby(sorted(keys), itemgetter(0)):
         topic = snapshot.topics.get(name)
         if topic is None:
@@ -353,6 +381,7 @@ def leaderless(snapshot: ClusterSnapshot, keys: Collection[TopicPartition]) -> I
 
 
 def _without_leader(snapshot: ClusterSnapshot, topic: Topic, index: int) -> BrokerTrouble:
+    """Build the issue for a leaderless partition, blaming the replica that went down last, if any."""
     key = topic.name, index
     replicas = partition_at(topic.table, index).replicas
     missing = [
@@ -367,7 +396,10 @@ def _without_leader(snapshot: ClusterSnapshot, topic: Topic, index: int) -> Brok
 def coordinator_trouble(
     snapshot: ClusterSnapshot, group: str, faults: Sequence[Fault]
 ) -> BrokerTrouble | None:
-    """Why nobody lists the group: the partition that keeps it has no leader, or its leader does not answer."""
+    """Return the coordinator failure that explains why no broker lists the group, or None if there is none.
+
+    Either its partition of `__consumer_offsets` has no leader, or that leader does not respond.
+    """
     topic = snapshot.topics.get(OFFSETS)
     if topic is None or not topic.partition_count:
         return None
