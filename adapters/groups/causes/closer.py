@@ -33,12 +33,12 @@ MOST: Final = 20
 """The maximum number of partitions that are inspected in detail."""
 FRESH_S: Final = 10.0
 """The interval between reads of the next record in a partition where the group makes progress."""
-_VERDICT_S: Final = 5.0
+_VERDICT_TTL_S: Final = 5.0
 """The time for which the verdict on an open transaction is reused."""
-_KEPT_S: Final = 60.0
-_BEGINS_S: Final = 10.0
+_RETENTION_TTL_S: Final = 60.0
+_POSITION_LOOKUP_S: Final = 10.0
 """The time after a rebalance in which a member may still look up its starting offset."""
-_NEVER_S: Final = 300.0
+_EXTERNAL_OFFSETS_S: Final = 300.0
 """A group that commits nothing for this long stores its offsets elsewhere, since `max.poll.interval.ms` removes
 a stuck member.
 """
@@ -49,14 +49,14 @@ _SEGMENT: Final = "segment.bytes"
 _POLICY: Final = "cleanup.policy"
 
 
-class _Held(NamedTuple):
+class _ReadPosition(NamedTuple):
     """A group's position in a partition, with the last stable offset at that time."""
 
     committed: int
     stable: int
 
 
-class _Holder(NamedTuple):
+class _BlockingTransaction(NamedTuple):
     """A cached lookup of the open transaction that holds a partition at a given last stable offset."""
 
     stable: int
@@ -72,18 +72,18 @@ class PartitionInspector:
     def __init__(self, pool: BrokerPool, *, timeout_s: float) -> None:
         self._client = KafkaClient(pool, timeout_s=timeout_s)
         self._committed: dict[TopicPartition, int | None] = {}
-        self._next: dict[TopicPartition, tuple[_Held, Next]] = {}
+        self._next: dict[TopicPartition, tuple[_ReadPosition, Next]] = {}
         self._read_at: dict[TopicPartition, float] = {}
-        self._holders: dict[TopicPartition, _Holder] = {}
-        self._kept: dict[str, Kept] = {}
-        self._kept_at = -_KEPT_S
-        self._kept_of: set[str] = set()
+        self._transactions: dict[TopicPartition, _BlockingTransaction] = {}
+        self._retention: dict[str, Kept] = {}
+        self._retention_read_at = -_RETENTION_TTL_S
+        self._retention_topics: set[str] = set()
         """The topics whose retention was last requested."""
-        self._not_kept: dict[str, str] = {}
+        self._retention_errors: dict[str, str] = {}
         """The reasons why the retention of some topics is unknown."""
         self._sizes: dict[TopicPartition, tuple[float, int | None]] = {}
-        self._begun_at: float | None = None
-        self._since: dict[TopicPartition, tuple[float, Next]] = {}
+        self._started_at: float | None = None
+        self._first_since_start: dict[TopicPartition, tuple[float, Next]] = {}
 
     async def look(
         self, snapshot: ClusterSnapshot, parts: Sequence[PartFacts], held_from: float | None
@@ -92,35 +92,40 @@ class PartitionInspector:
 
         `held_from` is the time since which the assignments have been unchanged.
         """
-        self._forget_others({part.key for part in parts})
-        behind = await in_steps(_behind(parts))
+        self._prune_caches({part.key for part in parts})
+        behind = await in_steps(_lagging_partitions(parts))
         chosen = behind[:MOST]
         unknown: dict[str, str] = {}
-        left = sum(part.lag > 0 for part in behind[MOST:])
-        if left:
+        skipped = sum(part.lag > 0 for part in behind[MOST:])
+        if skipped:
             unknown["records"] = (
-                f"{left} more lagging {'partition was' if left == 1 else 'partitions were'} not inspected"
+                f"{skipped} more lagging {'partition was' if skipped == 1 else 'partitions were'} not inspected"
             )
-        self._begun_at = None if held_from is None else held_from + _BEGINS_S
-        if all(part.committed is None for part in parts) and time.time() - (held_from or 0) > _NEVER_S:
-            self._begun_at = None
+        self._started_at = None if held_from is None else held_from + _POSITION_LOOKUP_S
+        if (
+            all(part.committed is None for part in parts)
+            and time.time() - (held_from or 0) > _EXTERNAL_OFFSETS_S
+        ):
+            self._started_at = None
         await self._read_retention(snapshot, {part.topic for part in chosen}, unknown)
-        found = await asyncio.gather(*(self._closer(snapshot, part, unknown) for part in chosen))
+        found = await asyncio.gather(*(self._inspect_partition(snapshot, part, unknown) for part in chosen))
         by_key = {part.key: part for part in found}
         return [by_key.get(part.key, part) for part in parts], unknown
 
-    def _forget_others(self, keys: set[TopicPartition]) -> None:
+    def _prune_caches(self, keys: set[TopicPartition]) -> None:
         """Drop the cached data of all partitions except `keys`, since topics come and go during monitoring."""
-        notes: tuple[dict[TopicPartition, Any], ...] = (
-            self._committed, self._next, self._read_at, self._holders, self._sizes, self._since
+        caches: tuple[dict[TopicPartition, Any], ...] = (
+            self._committed, self._next, self._read_at, self._transactions, self._sizes, self._first_since_start
         )  # fmt: skip
-        for some in notes:
-            for key in some.keys() - keys:
-                del some[key]
+        for cache in caches:
+            for key in cache.keys() - keys:
+                del cache[key]
 
-    async def _closer(self, snapshot: ClusterSnapshot, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
+    async def _inspect_partition(
+        self, snapshot: ClusterSnapshot, part: PartFacts, unknown: dict[str, str]
+    ) -> PartFacts:
         """Add the next record, retention and any blocking transaction to a partition's facts. Errors go to `unknown`."""
-        retention_s, known = self._kept.get(part.topic, Kept()).for_s, self._next.get(part.key)
+        retention_s, known = self._retention.get(part.topic, Kept()).for_s, self._next.get(part.key)
         before, self._committed[part.key] = self._committed.get(part.key), part.committed
         is_fresh = time.monotonic() - self._read_at.get(part.key, -FRESH_S) < FRESH_S
         if known is not None and before != part.committed and is_fresh:
@@ -140,14 +145,14 @@ class PartitionInspector:
             unknown[f"records of {part.topic}"] = found.unknown
             return part
         if part.committed is None and found.record is not None:
-            return await self._begun(topic, part, unknown)
+            return await self._with_assumed_start(topic, part, unknown)
         if found.record is not None or part.stable is None or part.end is None:
-            return await self._with_size(leader, part, unknown)
+            return await self._with_fullness(leader, part, unknown)
         if part.stable == part.end:
             return replace(part, is_read_up=True)
         try:
-            holder = await self._holder(snapshot, leader, part)
-            held_s, transaction = time.monotonic() - holder.seen_at, holder.transaction
+            blocker = await self._blocking_transaction(snapshot, leader, part)
+            held_s, transaction = time.monotonic() - blocker.seen_at, blocker.transaction
             if transaction is not None:
                 # A record's timestamp is set by its producer: one that is missing or in the future must not hide it.
                 first_seen = time.time() - held_s
@@ -157,19 +162,19 @@ class PartitionInspector:
             unknown[f"open transaction on {part.topic}-{part.index}"] = str(error)
             return part
 
-    async def _begun(self, topic: Topic, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
+    async def _with_assumed_start(self, topic: Topic, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
         """Add the first record that a member without commits must receive, whatever `auto.offset.reset` says.
 
         That is the first record written after the member started.
         """
-        first, since = part.unread, self._begun_at
+        first, since = part.unread, self._started_at
         assert first is not None
-        nothing = replace(part, unread=None, busy_key=None)
+        without_record = replace(part, unread=None, busy_key=None)
         if since is None:
-            return nothing
+            return without_record
         if first.at is not None and first.at >= since:
             return replace(part, begins_at=first.offset)
-        known = self._since.get(part.key)
+        known = self._first_since_start.get(part.key)
         if known is None or known[0] != since:
             try:
                 known = (
@@ -178,12 +183,12 @@ class PartitionInspector:
                 )
             except AdapterError as error:
                 unknown[f"records of {part.topic}"] = str(error)
-                return nothing
-        came = known[1].record
-        if came is None:
-            return nothing
-        self._since[part.key] = known
-        return replace(nothing, unread=came, begins_at=came.offset, may_have_begun_before=True)
+                return without_record
+        record = known[1].record
+        if record is None:
+            return without_record
+        self._first_since_start[part.key] = known
+        return replace(without_record, unread=record, begins_at=record.offset, may_have_begun_before=True)
 
     def _reader(self, topic: Topic, *, read_committed: bool) -> PartitionReader:
         return PartitionReader(self._client, topic, read_committed=read_committed)
@@ -191,30 +196,34 @@ class PartitionInspector:
     async def _next_record(self, topic: Topic, part: PartFacts) -> Next:
         """Return the next record that the group will consume, from the cache if its position is unchanged."""
         assert part.stable is not None
-        place = _Held(max(part.committed or 0, part.start or 0), part.stable)
+        position = _ReadPosition(max(part.committed or 0, part.start or 0), part.stable)
         known = self._next.get(part.key)
-        if known is not None and (known[0] == place or (known[0][0] == place[0] and known[1].record)):
+        if known is not None and (known[0] == position or (known[0][0] == position[0] and known[1].record)):
             return known[1]
-        reader = self._reader(topic, read_committed=place.committed <= place.stable)
-        found = await read_next(reader, part.index, place.committed)
-        self._next[part.key], self._read_at[part.key] = (place, found), time.monotonic()
+        reader = self._reader(topic, read_committed=position.committed <= position.stable)
+        found = await read_next(reader, part.index, position.committed)
+        self._next[part.key], self._read_at[part.key] = (position, found), time.monotonic()
         return found
 
-    async def _holder(self, snapshot: ClusterSnapshot, leader: int, part: PartFacts) -> _Holder:
+    async def _blocking_transaction(
+        self, snapshot: ClusterSnapshot, leader: int, part: PartFacts
+    ) -> _BlockingTransaction:
         """Return the open transaction that blocks the partition, reusing a recent lookup if possible."""
         assert part.stable is not None
-        known = self._holders.get(part.key)
+        known = self._transactions.get(part.key)
         if known is not None and known.stable != part.stable:
             known = None
-        if known is not None and time.monotonic() - known.checked_at < _VERDICT_S:
+        if known is not None and time.monotonic() - known.checked_at < _VERDICT_TTL_S:
             return known
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
         links = {broker: self._client.link(ApiKey.LIST_TRANSACTIONS, broker) for broker in up}
         link = self._client.link(ApiKey.DESCRIBE_PRODUCERS, leader)
         found = await holder_of(link, links, part.topic, part.index)
         now = time.monotonic()
-        self._holders[part.key] = _Holder(part.stable, now if known is None else known.seen_at, found, now)
-        return self._holders[part.key]
+        self._transactions[part.key] = _BlockingTransaction(
+            part.stable, now if known is None else known.seen_at, found, now
+        )
+        return self._transactions[part.key]
 
     async def _read_retention(
         self, snapshot: ClusterSnapshot, topics: set[str], unknown: dict[str, str]
@@ -223,46 +232,56 @@ class PartitionInspector:
 
         Known settings are refreshed occasionally, because they can change. Failed reads are retried sooner.
         """
-        age_s = time.monotonic() - self._kept_at
-        broker = next((one.id for one in snapshot.brokers if one.state is BrokerState.UP), None)
-        is_due = topics - self._kept_of or age_s >= (FRESH_S if self._not_kept else _KEPT_S)
+        age_s = time.monotonic() - self._retention_read_at
+        broker = next(
+            (candidate.id for candidate in snapshot.brokers if candidate.state is BrokerState.UP), None
+        )
+        is_due = topics - self._retention_topics or age_s >= (
+            FRESH_S if self._retention_errors else _RETENTION_TTL_S
+        )
         if topics and is_due and broker is not None:
-            self._kept_at, self._kept_of, self._not_kept = time.monotonic(), topics, {}
+            self._retention_read_at, self._retention_topics, self._retention_errors = (
+                time.monotonic(),
+                topics,
+                {},
+            )
             link = self._client.link(ApiKey.DESCRIBE_CONFIGS, broker)
             try:
-                told = await kept_by(link, sorted(topics))
+                response = await kept_by(link, sorted(topics))
             except AdapterError as error:
-                self._not_kept["retention"] = str(error)
+                self._retention_errors["retention"] = str(error)
             else:
-                self._kept = {topic: found for topic, found in told.items() if isinstance(found, Kept)}
-                self._not_kept = {
+                self._retention = {
+                    topic: found for topic, found in response.items() if isinstance(found, Kept)
+                }
+                self._retention_errors = {
                     f"retention of {topic}": str(found)
-                    for topic, found in told.items()
+                    for topic, found in response.items()
                     if isinstance(found, RequestError)
                 }
-        unknown |= self._not_kept
+        unknown |= self._retention_errors
 
-    async def _with_size(self, leader: int, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
+    async def _with_fullness(self, leader: int, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
         """Add how close the partition is to its size limit, if the group's position is among the oldest records."""
-        most_bytes = self._kept.get(part.topic, Kept()).most_bytes
-        if most_bytes is None or not part.is_among_oldest:
+        max_bytes = self._retention.get(part.topic, Kept()).most_bytes
+        if max_bytes is None or not part.is_among_oldest:
             return part
-        asked_at, size = self._sizes.get(part.key, (-FRESH_S, None))
-        if time.monotonic() - asked_at >= FRESH_S:
+        requested_at, size = self._sizes.get(part.key, (-FRESH_S, None))
+        if time.monotonic() - requested_at >= FRESH_S:
             link = self._client.link(ApiKey.DESCRIBE_LOG_DIRS, leader)
             try:
                 size = await size_of(link, *part.key)
             except AdapterError as error:
                 unknown[f"size of {part.topic}-{part.index}"] = str(error)
             self._sizes[part.key] = time.monotonic(), size
-        return part if size is None else replace(part, fullness=size / most_bytes)
+        return part if size is None else replace(part, fullness=size / max_bytes)
 
 
-def _behind(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
+def _lagging_partitions(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
     """Return the partitions that have lag or are awaiting their first commit, largest lag first."""
     found, pace = [], StepPace()
     for part in parts:
-        if part.lag or _is_new(part):
+        if part.lag or _awaits_first_commit(part):
             found.append(part)
         if pace.is_over():
             yield
@@ -270,7 +289,7 @@ def _behind(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
     return sorted(found, key=attrgetter("lag"), reverse=True)
 
 
-def _is_new(part: PartFacts) -> bool:
+def _awaits_first_commit(part: PartFacts) -> bool:
     """Return whether the partition is assigned and has records, but no committed offset."""
     return part.committed is None and part.owner is not None and (part.end or 0) > (part.start or 0)
 
@@ -283,13 +302,17 @@ async def holder_of(
 
     `coordinators` are all brokers by ID. Without the IDs, a transaction can never be shown to be hanging.
     """
-    told = (await describe_producers(leader, {topic: [partition]}))[topic, partition]
-    if isinstance(told, RequestError):
-        raise told
-    open_ones = [(one.open_since_offset, one) for one in told if one.open_since_offset is not None]
-    if not open_ones:
+    producers = (await describe_producers(leader, {topic: [partition]}))[topic, partition]
+    if isinstance(producers, RequestError):
+        raise producers
+    open_producers = [
+        (candidate.open_since_offset, candidate)
+        for candidate in producers
+        if candidate.open_since_offset is not None
+    ]
+    if not open_producers:
         return None
-    offset, producer = min(open_ones)
+    offset, producer = min(open_producers)
     if not isinstance(coordinators, Mapping):
         coordinators = dict(enumerate(coordinators, -len(coordinators)))
     diagnosis = await diagnose(coordinators, [PartitionProducer(topic, partition, producer, leader)])
@@ -318,12 +341,12 @@ class Kept(NamedTuple):
 
 async def kept_by(link: Link, topics: Sequence[str]) -> dict[str, Kept | RequestError]:
     """Fetch the retention limits of each topic, or its error. Raises AdapterError."""
-    told = await describe_topic_configs(link, topics, (_AGE, _SIZE, _SEGMENT, _POLICY))
+    configs = await describe_topic_configs(link, topics, (_AGE, _SIZE, _SEGMENT, _POLICY))
     return {
         topic: values
         if isinstance(values, RequestError)
-        else kept({k: one.value or "" for k, one in values.items()})
-        for topic, values in told.items()
+        else kept({k: entry.value or "" for k, entry in values.items()})
+        for topic, values in configs.items()
     }
 
 
@@ -339,8 +362,8 @@ async def size_of(link: Link, topic: str, partition: int) -> int | None:
     """Return the size in bytes of the partition's replica on this broker, or None if it has none. Raises
     AdapterError.
     """
-    told = await describe_log_dirs(link, {topic: [partition]})
-    return told.replica_bytes.get(topic, {}).get(partition)
+    response = await describe_log_dirs(link, {topic: [partition]})
+    return response.replica_bytes.get(topic, {}).get(partition)
 
 
 __getattr__ = old_names_of(__name__)

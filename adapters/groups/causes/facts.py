@@ -24,11 +24,11 @@ UNKNOWN_PATIENCE_S: Final = 30.0
 LEAST_PATIENCE_S: Final = 10.0
 """The shortest stall timeout. Clients commit every 5 s by default."""
 MOST_PATIENCE_S: Final = 600.0
-_USUAL_PAUSES: Final = 3.0
+_PAUSE_FACTOR: Final = 3.0
 SESSION_S: Final = 45.0
 """Kafka's default session timeout, which is assumed when a member's own is unknown."""
 _USUAL_PAUSE_S: Final = 5.0
-_NOTICED_S: Final = 1.0
+_DETECTION_DELAY_S: Final = 1.0
 
 
 class OffsetMove(NamedTuple):
@@ -185,14 +185,14 @@ class PartFacts:
         if pause is None:
             # One pause is not a pattern, but it shows that the group may take that long.
             one_pause = self.moves[-1].at - self.moves[0].at if self.moves else 0.0
-            reads_s = max(UNKNOWN_PATIENCE_S, _USUAL_PAUSES * one_pause)
+            reads_s = max(UNKNOWN_PATIENCE_S, _PAUSE_FACTOR * one_pause)
         else:
-            reads_s = max(LEAST_PATIENCE_S, _USUAL_PAUSES * pause)
+            reads_s = max(LEAST_PATIENCE_S, _PAUSE_FACTOR * pause)
         reads_s = min(MOST_PATIENCE_S, reads_s)
         if self.owner is None:
             return reads_s
         session_s = SESSION_S if self.owner.session_s is None else self.owner.session_s
-        return max(reads_s, session_s + (_USUAL_PAUSE_S if pause is None else pause) + _NOTICED_S)
+        return max(reads_s, session_s + (_USUAL_PAUSE_S if pause is None else pause) + _DETECTION_DELAY_S)
 
     @property
     def moved_at(self) -> float:
@@ -221,8 +221,8 @@ class PartFacts:
         if after == len(self.ends):
             return before.offset
         following = self.ends[after]
-        part = (at - before.at) / (following.at - before.at)
-        return before.offset + part * (following.offset - before.offset)
+        fraction = (at - before.at) / (following.at - before.at)
+        return before.offset + fraction * (following.offset - before.offset)
 
 
 @dataclass(frozen=True, eq=False)

@@ -27,7 +27,7 @@ class PartHistory:
         self.moves: list[OffsetMove] = []
         self.ends: list[OffsetMove] = []
         self.committed: int | None = None
-        self._was_asked = False
+        self._was_polled = False
 
     def take_past(self, commits: Iterable[OffsetMove]) -> None:
         """Add commits from the commit log, oldest first. The first may predate the complete part of the log."""
@@ -39,10 +39,10 @@ class PartHistory:
     def take_committed(self, at: float, offset: int | None) -> None:
         """Record the committed offset observed at time `at`, and drop expired commits."""
         if offset is not None:
-            if offset != self.committed and (self._was_asked or self.moves):
+            if offset != self.committed and (self._was_polled or self.moves):
                 self.moves.append(OffsetMove(at, offset))
             self.committed = offset
-        self._was_asked = True
+        self._was_polled = True
         old = bisect_left(self.moves, at - KEPT_S, key=attrgetter("at"))
         del self.moves[: max(0, min(old, len(self.moves) - HABIT))]
 
@@ -86,18 +86,18 @@ class MemberHistory:
 
     def with_sessions(self, seen: GroupDescription) -> GroupDescription:
         """Return the description with the members' session timeouts added, since coordinators do not report them."""
-        members = (replace(one, session_s=self._sessions.get(one.id)) for one in seen.members)
+        members = (replace(member, session_s=self._sessions.get(member.id)) for member in seen.members)
         return replace(seen, members=tuple(members))
 
     def take(self, at: float, seen: GroupDescription) -> None:
         """Record the members and rebalance state that the coordinator reported at time `at`."""
-        self._add(Roster(at, names(seen.members)))
+        self._add_roster(Roster(at, names(seen.members)))
         if seen.state not in MOVING_STATES:
             self.moving_since = None
         elif self.moving_since is None:
             self.moving_since = at
 
-    def _add(self, roster: Roster) -> None:
+    def _add_roster(self, roster: Roster) -> None:
         """Append the roster if the membership changed, and drop expired rosters."""
         if not self.rosters or self.rosters[-1].members.keys() != roster.members.keys():
             self.rosters.append(roster)

@@ -44,12 +44,12 @@ UNSEEN_S: Final = 20.0
 """The gap between polls after which the commit log is read again. Otherwise missed commits would appear new."""
 _MEMBERS: Final = "members"
 _OFFSETS: Final = "offsets"
-_THE_PAST: Final = "group history"
-_PAST: Final = ReadLimits(most_bytes=16 << 20, most_s=3.0)
+_HISTORY: Final = "group history"
+_HISTORY_LIMITS: Final = ReadLimits(most_bytes=16 << 20, most_s=3.0)
 
 
 @dataclass
-class _Look:
+class _PollState:
     """The data collected so far during one poll."""
 
     now: float
@@ -72,57 +72,57 @@ class Inspection:
         self._snapshot = snapshot
         self._timeout_s = timeout_s
         self._listed: GroupListed | None = None
-        self._began_at = self._looked_at = time.time()
+        self._began_at = self._polled_at = time.time()
         self._commits_from = self._began_at
         """The time from which all commits are known."""
         self._parts: dict[TopicPartition, PartHistory] = {}
         self._members = MemberHistory()
         self._unknown: dict[str, str] = {}
-        self._silent_since: dict[tuple[int | None, bool], float] = {}
+        self._unresponsive_since: dict[tuple[int | None, bool], float] = {}
         """The time when each broker stopped responding, keyed by its ID and whether it was queried as the
         coordinator.
         """
-        self._closer = PartitionInspector(pool, timeout_s=timeout_s)
+        self._inspector = PartitionInspector(pool, timeout_s=timeout_s)
 
     async def look(self) -> GroupFacts:
         """Poll the group and return its facts. Raises AdapterError if it does not exist or no broker lists it."""
-        look = _Look(time.time(), self._snapshot())
-        if self._listed is None or look.now - self._looked_at > UNSEEN_S:
-            self._listed = await self._find(look)
+        state = _PollState(time.time(), self._snapshot())
+        if self._listed is None or state.now - self._polled_at > UNSEEN_S:
+            self._listed = await self._find_group(state)
             if self._listed is not None:
-                await self._read_past(await self._ask_coordinator(look, self._listed))
-                look.now = time.time()
-        told = None if self._listed is None else await self._ask_coordinator(look, self._listed)
+                await self._load_history(await self._query_coordinator(state, self._listed))
+                state.now = time.time()
+        report = None if self._listed is None else await self._query_coordinator(state, self._listed)
         group = self._listed
-        if group is None or told is None:
+        if group is None or report is None:
             return GroupFacts(
                 self.group,
-                look.now,
-                watched_s=look.now - self._began_at,
-                troubles=tuple(look.troubles),
-                is_awaited=look.is_awaited,
+                state.now,
+                watched_s=state.now - self._began_at,
+                troubles=tuple(state.troubles),
+                is_awaited=state.is_awaited,
             )
-        keys = await in_steps(self._take(look, told))
-        await self._ask_leaders(look, keys)
-        await self._ask_again(look, group, told)
-        parts: Sequence[PartFacts] = await in_steps(self._made_parts(look, told, keys))
-        parts, unknown = await self._closer.look(look.snapshot, parts, self._members.changed_at)
-        seen, self._looked_at = told.seen, time.time()
+        keys = await in_steps(self._store_report(state, report))
+        await self._query_leaders(state, keys)
+        await self._recheck_lost_offsets(state, group, report)
+        parts: Sequence[PartFacts] = await in_steps(self._build_all_partition_facts(state, report, keys))
+        parts, unknown = await self._inspector.look(state.snapshot, parts, self._members.changed_at)
+        description, self._polled_at = report.seen, time.time()
         return GroupFacts(
             self.group,
-            look.now,
-            watched_s=look.now - self._began_at,
-            knows_past=_THE_PAST not in self._unknown,
-            state=None if seen is None else seen.state,
+            state.now,
+            watched_s=state.now - self._began_at,
+            knows_past=_HISTORY not in self._unknown,
+            state=None if description is None else description.state,
             moving_since=self._members.moving_since,
             commits_without_members=group.type is GroupType.CLASSIC and not group.protocol,
-            members=() if seen is None else seen.members,
+            members=() if description is None else description.members,
             rosters=tuple(self._members.rosters),
             parts=tuple(parts),
-            troubles=tuple(look.troubles),
-            is_awaited=look.is_awaited,
+            troubles=tuple(state.troubles),
+            is_awaited=state.is_awaited,
             unknown={**self._unknown, **unknown},
-            is_partial=told.is_partial,
+            is_partial=report.is_partial,
         )
 
     async def until_settled(
@@ -142,37 +142,37 @@ class Inspection:
 
     # The coordinator
 
-    async def _find(self, look: _Look) -> GroupListed | None:
+    async def _find_group(self, state: _PollState) -> GroupListed | None:
         """Return the group's listing, or None if its coordinator has failed. Raises RequestError if it does not
         exist.
         """
-        reader = GroupReader(self._pool, look.snapshot, timeout_s=self._timeout_s)
+        reader = GroupReader(self._pool, state.snapshot, timeout_s=self._timeout_s)
         found = (await reader.list_all()).get(self.group)
         if found is None:
-            trouble = coordinator_trouble(look.snapshot, self.group, reader.faults)
-            if trouble is None:
+            issue = coordinator_trouble(state.snapshot, self.group, reader.faults)
+            if issue is None:
                 raise no_such_group(self.group, reader.faults)
-            if trouble.part is not None or not self._may_be_busy(look, trouble.broker, is_coordinator=True):
-                look.troubles.append(trouble)
+            if issue.part is not None or not self._may_be_busy(state, issue.broker, is_coordinator=True):
+                state.troubles.append(issue)
         return found
 
-    async def _read_past(self, told: GroupTold | None) -> None:
+    async def _load_history(self, report: GroupTold | None) -> None:
         """Load the commits and members from before the first poll. If they cannot be read, only polls provide
         history.
 
         `report` holds the offsets from before the log was read. Those that are not in the log are older than
         it.
         """
-        past = await read_past(self._pool, self.group, limits=_PAST)
+        past = await read_past(self._pool, self.group, limits=_HISTORY_LIMITS)
         if past.whole_from is None:
-            self._unknown[_THE_PAST] = past.reason or "no history could be read"
+            self._unknown[_HISTORY] = past.reason or "no history could be read"
             return
-        self._unknown.pop(_THE_PAST, None)
+        self._unknown.pop(_HISTORY, None)
         self._commits_from = past.whole_from / 1000
         self._members.take_past(past_rosters(past), past_sessions(past))
-        await in_steps(self._take_past(past, {} if told is None else told.offsets or {}))
+        await in_steps(self._store_past_commits(past, {} if report is None else report.offsets or {}))
 
-    def _take_past(self, past: GroupPast, offsets: CommittedOffsets) -> Steps[None]:
+    def _store_past_commits(self, past: GroupPast, offsets: CommittedOffsets) -> Steps[None]:
         """Rebuild each partition's commit history from the commit log and the current offsets."""
         pace = StepPace()
         for key in past.commits.keys() | offsets.keys():
@@ -190,90 +190,94 @@ class Inspection:
                 yield
                 pace.restart()
 
-    async def _ask_coordinator(self, look: _Look, group: GroupListed) -> GroupTold | None:
+    async def _query_coordinator(self, state: _PollState, group: GroupListed) -> GroupTold | None:
         """Return the coordinator's report on the group, or None if the request fails.
 
         If it fails or the group has moved, the next poll looks up the coordinator again.
         """
         link = self._client.link(ApiKey.DESCRIBE_GROUPS, group.coordinator)
-        told = await self._asked(look, group.coordinator, read_groups(link, [group], look.snapshot.topics))
-        one = None if told is None else told.get(group.name)
-        if one is None or one.has_moved:
+        reports = await self._try_request(
+            state, group.coordinator, read_groups(link, [group], state.snapshot.topics)
+        )
+        report = None if reports is None else reports.get(group.name)
+        if report is None or report.has_moved:
             self._listed = None
-            look.is_awaited |= one is not None  # The next poll queries the new coordinator.
-        elif one.seen is not None:
-            return replace(one, seen=self._members.with_sessions(one.seen))
-        return one
+            state.is_awaited |= report is not None  # The next poll queries the new coordinator.
+        elif report.seen is not None:
+            return replace(report, seen=self._members.with_sessions(report.seen))
+        return report
 
-    def _take(self, look: _Look, told: GroupTold) -> Steps[set[TopicPartition]]:
+    def _store_report(self, state: _PollState, report: GroupTold) -> Steps[set[TopicPartition]]:
         """Add the coordinator's report to the history, and return the partitions that are committed or assigned."""
         for what in (_MEMBERS, _OFFSETS):
             self._unknown.pop(what, None)
-        if told.reason is not None:
-            self._unknown[_OFFSETS if told.is_partial else _MEMBERS] = told.reason
-        keys = set(told.offsets or ())
-        if told.seen is not None:
-            self._members.take(look.now, told.seen)
-            look.owners = told.seen.owners()
-            keys |= look.owners.keys()
-        if told.seen is not None and told.offsets is not None:
+        if report.reason is not None:
+            self._unknown[_OFFSETS if report.is_partial else _MEMBERS] = report.reason
+        keys = set(report.offsets or ())
+        if report.seen is not None:
+            self._members.take(state.now, report.seen)
+            state.owners = report.seen.owners()
+            keys |= state.owners.keys()
+        if report.seen is not None and report.offsets is not None:
             for gone in self._parts.keys() - keys:
                 del self._parts[gone]
         pace = StepPace()
         for key in keys:
-            committed = (told.offsets or {}).get(key)
-            seen_from = self._commits_from if committed is None else look.now
+            committed = (report.offsets or {}).get(key)
+            seen_from = self._commits_from if committed is None else state.now
             history = self._parts.setdefault(key, PartHistory(seen_from))
-            history.take_committed(look.now, None if committed is None else committed.offset)
+            history.take_committed(state.now, None if committed is None else committed.offset)
             if pace.is_over():
                 yield
                 pace.restart()
         return keys
 
-    async def _ask_again(self, look: _Look, group: GroupListed, told: GroupTold) -> None:
+    async def _recheck_lost_offsets(self, state: _PollState, group: GroupListed, report: GroupTold) -> None:
         """Fetch the committed offsets again if they appear to be before the log start, to rule out a false loss.
 
         A client that deletes what it has read, as Kafka Streams does, commits first and so only appears to lose
         records.
         """
-        offsets = told.offsets or {}
+        offsets = report.offsets or {}
         overtaken = [
-            key for key, bound in look.bounds.items() if key in offsets and offsets[key].offset < bound.start
+            key for key, bound in state.bounds.items() if key in offsets and offsets[key].offset < bound.start
         ]
-        again = await self._ask_coordinator(look, group) if overtaken else None
-        newer = {} if again is None else again.offsets or {}
+        new_report = await self._query_coordinator(state, group) if overtaken else None
+        newer = {} if new_report is None else new_report.offsets or {}
         for key in overtaken:
-            if key in newer and newer[key].offset >= look.bounds[key].start:
-                look.bounds[key] = look.bounds[key]._replace(start=offsets[key].offset)
+            if key in newer and newer[key].offset >= state.bounds[key].start:
+                state.bounds[key] = state.bounds[key]._replace(start=offsets[key].offset)
 
     # The leaders
 
-    async def _ask_leaders(self, look: _Look, keys: set[TopicPartition]) -> None:
+    async def _query_leaders(self, state: _PollState, keys: set[TopicPartition]) -> None:
         """Fetch the partitions' offsets from all their leaders, and record the partitions that have no leader."""
-        leaders = await by_leaders(look.snapshot.topics, keys)
-        await asyncio.gather(*(self._ask_leader(look, leader, parts) for leader, parts in leaders.items()))
-        look.troubles += leaderless(look.snapshot, keys)
+        leaders = await by_leaders(state.snapshot.topics, keys)
+        await asyncio.gather(*(self._query_leader(state, leader, parts) for leader, parts in leaders.items()))
+        state.troubles += leaderless(state.snapshot, keys)
 
-    async def _ask_leader(self, look: _Look, leader: int, parts: Parts) -> None:
+    async def _query_leader(self, state: _PollState, leader: int, parts: Parts) -> None:
         """Fetch the start, end and last stable offsets from one leader, and the past end offsets of new partitions."""
         link = self._client.link(ApiKey.LIST_OFFSETS, leader)
         keys = [(topic, index) for topic, indexes in parts.items() for index in indexes]
-        told = await self._asked(look, leader, bounds(link, parts), keys)
-        if told is None:
+        offsets = await self._try_request(state, leader, bounds(link, parts), keys)
+        if offsets is None:
             return
-        look.bounds |= told
+        state.bounds |= offsets
         now = time.time()
-        new = await in_steps(self._take_ends(now, told))
+        new = await in_steps(self._store_end_offsets(now, offsets))
         if new:
-            asked = {topic: [i for i in indexes if (topic, i) in new] for topic, indexes in parts.items()}
-            before = await self._asked(look, leader, past_ends(link, asked, now, told), keys)
+            new_parts = {topic: [i for i in indexes if (topic, i) in new] for topic, indexes in parts.items()}
+            before = await self._try_request(state, leader, past_ends(link, new_parts, now, offsets), keys)
             for key, moves in (before or {}).items():
                 self._parts[key].take_past_ends(moves)
 
-    def _take_ends(self, now: float, told: Mapping[TopicPartition, Bounds]) -> Steps[set[TopicPartition]]:
+    def _store_end_offsets(
+        self, now: float, offsets: Mapping[TopicPartition, Bounds]
+    ) -> Steps[set[TopicPartition]]:
         """Add the end offsets to the history, and return the partitions that had none before."""
         new, pace = set(), StepPace()
-        for key, bound in told.items():
+        for key, bound in offsets.items():
             history = self._parts[key]
             if not history.ends:
                 new.add(key)
@@ -283,77 +287,83 @@ class Inspection:
                 pace.restart()
         return new
 
-    async def _asked(
-        self, look: _Look, broker: int, question: Awaitable[T], parts: list[TopicPartition] | None = None
+    async def _try_request(
+        self, state: _PollState, broker: int, request: Awaitable[T], parts: list[TopicPartition] | None = None
     ) -> T | None:
         """Await a request and return its result, or record the failure and return None.
 
         A lasting lack of response is recorded as an issue of `parts`, or of the whole group if `parts` is None.
         """
         try:
-            answer = await question
-            self._silent_since.pop((broker, parts is None), None)
+            result = await request
+            self._unresponsive_since.pop((broker, parts is None), None)
             self._unknown.pop(f"offsets from broker {broker}", None)
-            return answer
+            return result
         except (NotSupported, RequestError) as error:
             self._unknown[f"offsets from broker {broker}"] = str(error)
             return None
         except AdapterError as error:
-            if self._may_be_busy(look, broker, is_coordinator=parts is None):
+            if self._may_be_busy(state, broker, is_coordinator=parts is None):
                 return None
-            since = next((one.since for one in look.snapshot.brokers if one.id == broker), None)
-            of: Sequence[TopicPartition | None] = parts or [None]
-            look.troubles += [BrokerTrouble(broker, str(error), since, part) for part in of]
+            since = next(
+                (candidate.since for candidate in state.snapshot.brokers if candidate.id == broker), None
+            )
+            affected: Sequence[TopicPartition | None] = parts or [None]
+            state.troubles += [BrokerTrouble(broker, str(error), since, part) for part in affected]
             return None
 
-    def _may_be_busy(self, look: _Look, broker: int | None, *, is_coordinator: bool) -> bool:
+    def _may_be_busy(self, state: _PollState, broker: int | None, *, is_coordinator: bool) -> bool:
         """Note that a broker did not respond, and return whether it is too early to count that as a failure.
 
         One missed response is not enough.
         """
         now = time.time()
-        is_young = now - self._silent_since.setdefault((broker, is_coordinator), now) < SILENT_S
-        look.is_awaited |= is_young
-        return is_young
+        is_recent = now - self._unresponsive_since.setdefault((broker, is_coordinator), now) < SILENT_S
+        state.is_awaited |= is_recent
+        return is_recent
 
-    def _made_parts(self, look: _Look, told: GroupTold, keys: set[TopicPartition]) -> Steps[list[PartFacts]]:
+    def _build_all_partition_facts(
+        self, state: _PollState, report: GroupTold, keys: set[TopicPartition]
+    ) -> Steps[list[PartFacts]]:
         """Build the facts of these partitions incrementally, sorted by topic and index."""
         parts, pace = [], StepPace()
         for key in sorted(keys):
-            parts.append(self._part(look, told, key))
+            parts.append(self._build_partition_facts(state, report, key))
             if pace.is_over():
                 yield
                 pace.restart()
         return parts
 
-    def _part(self, look: _Look, told: GroupTold, key: TopicPartition) -> PartFacts:
+    def _build_partition_facts(self, state: _PollState, report: GroupTold, key: TopicPartition) -> PartFacts:
         """Build one partition's facts from the current poll and its history."""
-        committed, history = (told.offsets or {}).get(key), self._parts[key]
-        start, end, stable = look.bounds.get(key, (None, None, None))
+        committed, history = (report.offsets or {}).get(key), self._parts[key]
+        start, end, stable = state.bounds.get(key, (None, None, None))
         return PartFacts(
             *key,
             None if committed is None else committed.offset,
             start,
             end,
             stable,
-            look.owners.get(key),
+            state.owners.get(key),
             moves=tuple(history.moves),
             seen_from=history.seen_from,
             ends=tuple(history.ends),
-            watched_s=look.now - max(self._began_at, history.watched_from),
+            watched_s=state.now - max(self._began_at, history.watched_from),
         )
 
 
 # Conversion of commit log entries to the types that polling produces
 def past_moves(commits: Commits) -> Iterator[OffsetMove]:
     """Convert logged commits to `OffsetMove` values, oldest first, skipping deletions."""
-    return (OffsetMove(one.at_ms / 1000, one.offset) for one in commits if one.offset is not None)
+    return (OffsetMove(commit.at_ms / 1000, commit.offset) for commit in commits if commit.offset is not None)
 
 
 def past_rosters(past: GroupPast) -> list[Roster]:
     """Return a roster for each generation whose members are known."""
     return [
-        Roster(one.at_ms / 1000, names(one.members)) for one in past.generations if one.members is not None
+        Roster(generation.at_ms / 1000, names(generation.members))
+        for generation in past.generations
+        if generation.members is not None
     ]
 
 
@@ -361,8 +371,8 @@ def past_sessions(past: GroupPast) -> dict[str, float]:
     """Return each past member's session timeout in seconds, by member ID."""
     return {
         member.id: member.session_s
-        for one in past.generations
-        for member in one.members or ()
+        for generation in past.generations
+        for member in generation.members or ()
         if member.session_s is not None
     }
 
@@ -370,17 +380,17 @@ def past_sessions(past: GroupPast) -> dict[str, float]:
 # Unavailable brokers that a group needs, according to the cluster metadata
 def leaderless(snapshot: ClusterSnapshot, keys: Collection[TopicPartition]) -> Iterator[BrokerTrouble]:
     """Yield an issue for each of these partitions that has no leader, naming its unavailable replica."""
-    for name, some in groupby(sorted(keys), itemgetter(0)):
+    for name, topic_keys in groupby(sorted(keys), itemgetter(0)):
         topic = snapshot.topics.get(name)
         if topic is None:
             continue
         leaders = column(topic.table, Column.LEADER)
-        for _, index in some:
+        for _, index in topic_keys:
             if index < len(leaders) and leaders[index] < 0:
-                yield _without_leader(snapshot, topic, index)
+                yield _leaderless_issue(snapshot, topic, index)
 
 
-def _without_leader(snapshot: ClusterSnapshot, topic: Topic, index: int) -> BrokerTrouble:
+def _leaderless_issue(snapshot: ClusterSnapshot, topic: Topic, index: int) -> BrokerTrouble:
     """Build the issue for a leaderless partition, blaming the replica that went down last, if any."""
     key = topic.name, index
     replicas = partition_at(topic.table, index).replicas
@@ -406,7 +416,7 @@ def coordinator_trouble(
     index = partition_of(group, topic.partition_count)
     leader = column(topic.table, Column.LEADER)[index]
     if leader < 0:
-        return _without_leader(snapshot, topic, index)
+        return _leaderless_issue(snapshot, topic, index)
     reason = next((fault.reason for fault in faults if fault.where == f"broker {leader}"), None)
     since = next((broker.since for broker in snapshot.brokers if broker.id == leader), None)
     return None if reason is None else BrokerTrouble(leader, reason, since)

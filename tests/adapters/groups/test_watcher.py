@@ -280,7 +280,7 @@ async def test_records_are_read_of_the_groups_with_the_most_lag_alone(
 async def test_a_broker_that_is_back_has_no_fault_for_what_it_is_not_asked_any_more() -> None:
     async with watching(Coordinator(names(0, 1)), Coordinator([])) as watch:
         for kind in (JobKind.GROUPS, JobKind.ENDS, JobKind.RECORDS, JobKind.READERS):
-            watch._failed(CoordinatorJob(kind, 2), "connection refused")
+            watch._handle_job_failed(CoordinatorJob(kind, 2), "connection refused")
         assert len(watch.view.faults) == 4
         watch.look_at(Wanted(has_list=True, groups=frozenset(names(0, 1))))
         await until(lambda: watch.view.is_listed)
