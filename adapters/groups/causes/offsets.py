@@ -1,4 +1,4 @@
-"""Where partitions begin and end, now and at some moments before, asked of one leader."""
+"""Fetches the current and past offsets of partitions from one leader."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.ends import Parts
 
 BACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
-"""The moments, in seconds before now."""
+"""The times at which past end offsets are looked up, in seconds before now."""
 _NONE_SINCE: Final = -1
 
 
 class Bounds(NamedTuple):
-    """Offsets of one partition."""
+    """The start, end and last stable offsets of one partition."""
 
     start: int
     end: int
@@ -25,9 +25,10 @@ class Bounds(NamedTuple):
 
 
 async def bounds(link: Link, parts: Parts) -> dict[TopicPartition, Bounds]:
-    """Partitions with an error are absent. AdapterError.
+    """Fetch the start, end and last stable offsets, omitting partitions with an error. Raises AdapterError.
 
-    The end is asked for before the last stable offset: what is written between them would look like a transaction.
+    The end offset is fetched before the last stable offset. Otherwise, records written in between would look
+    like an open transaction.
     """
     starts = await known_offsets(link, parts, OffsetSpec.EARLIEST)
     ends = await known_offsets(link, parts, OffsetSpec.LATEST)
@@ -42,9 +43,9 @@ async def bounds(link: Link, parts: Parts) -> dict[TopicPartition, Bounds]:
 async def past_ends(
     link: Link, parts: Parts, now: float, known: Mapping[TopicPartition, Bounds]
 ) -> dict[TopicPartition, list[OffsetMove]]:
-    """Where each ended at the moments, by the times of its records. AdapterError.
+    """Fetch each partition's end offsets at the `LOOKBACK_S` times, using record timestamps. Raises AdapterError.
 
-    Nothing is told of moments that may be older than what retention has kept.
+    Times that may precede the oldest retained record are omitted.
     """
     found: dict[TopicPartition, list[OffsetMove]] = {}
     for back_s in BACK_S:

@@ -1,7 +1,7 @@
-"""How fast the partitions of a member are written and read, told by its commits. Pure.
+"""Estimates from a member's commits how fast its partitions are produced and consumed. Does no I/O.
 
-The lag goes up and down between two commits, so it is compared right after commits only. A member may take its
-partitions one after the other, so it is judged by all of them together.
+Lag rises and falls between commits, so it is compared only right after commits. A member may process its
+partitions one after the other, so they are evaluated together.
 """
 
 from __future__ import annotations
@@ -16,27 +16,27 @@ from ktui.adapters.groups.causes.facts import LEAST_MOVES, PartFacts
 
 WINDOW_S: Final = 300.0
 LEAST_S: Final = 6.0
-"""Commits within a shorter time tell no pace."""
+"""The shortest span of commits from which rates are computed."""
 BEHIND_S: Final = 10.0
-"""Less may be what a client reads at once."""
+"""The time lag that counts as being behind. A smaller one may be a single batch."""
 _LITTLE_S: Final = 4.0
 _POINTS: Final = 4
 _MOST_POINTS: Final = 20
 _AT_ONCE_S: Final = 0.2
-"""Commits of several partitions within this time were made together."""
+"""Commits for several partitions within this time count as one commit."""
 
 
 class Pace(NamedTuple):
-    """Records a second, of a member that falls further and further behind."""
+    """The produce and consume rates, in records per second, of a member that keeps falling behind."""
 
     written: float
     read: float
     since: float | None
-    """When it had read nearly all for the last time; None: before all that is known."""
+    """The last time when the member had almost no lag, or None if that precedes the known history."""
 
 
 def falling_behind(parts: Sequence[PartFacts], now: float) -> Pace | None:
-    """None: the member keeps up, catches up, or that cannot be told."""
+    """Return a member's rates if its lag keeps growing, or None if it keeps up, catches up or cannot be evaluated."""
     moments = commit_moments(parts, now)
     if not has_pace(moments):
         return None
@@ -57,18 +57,18 @@ def falling_behind(parts: Sequence[PartFacts], now: float) -> Pace | None:
 
 
 def has_pace(moments: Sequence[float]) -> bool:
-    """Whether there are enough commits to tell one."""
+    """Return whether these commit times are numerous enough, and span enough time, to compute rates."""
     return len(moments) >= LEAST_MOVES and moments[-1] - moments[0] >= LEAST_S
 
 
 def may_fall_behind(parts: Sequence[PartFacts], moments: Sequence[float]) -> bool:
-    """Whether the last commit left more than the first one, and more than is written within a few seconds."""
+    """Return whether the lag after the last commit exceeds both that after the first and a few seconds of writes."""
     left = _lag_at(parts, moments[-1])
     return left > max(_lag_at(parts, moments[0]), _LITTLE_S * sum(map(written_per_s, parts)))
 
 
 def commit_moments(parts: Sequence[PartFacts], now: float) -> list[float]:
-    """When the member committed, as far back as it is known where the partitions ended."""
+    """Return the times of a member's recent commits, as far back as the partitions' end offsets are known."""
     first = max([now - WINDOW_S, *(part.ends[0].at for part in parts if part.ends)])
     found: list[float] = []
     for at in sorted(move.at for part in parts for move in part.moves if move.at >= first):
@@ -80,7 +80,7 @@ def commit_moments(parts: Sequence[PartFacts], now: float) -> list[float]:
 
 
 def behind_s(part: PartFacts, now: float) -> float:
-    """How long ago the partition ended where the group is now; 0 where that is not known."""
+    """Return how long ago the partition's end offset was at the group's current position, or 0 if unknown."""
     position = part.position
     if position is None or not part.lag or not part.ends or part.ends[-1].offset <= position:
         return 0.0
@@ -92,7 +92,7 @@ def behind_s(part: PartFacts, now: float) -> float:
 
 
 def written_per_s(part: PartFacts) -> float:
-    """Over the time that is known."""
+    """Return the partition's average produce rate over the known history, in records per second."""
     if len(part.ends) < 2:
         return 0.0
     first, last = part.ends[0], part.ends[-1]
@@ -100,7 +100,7 @@ def written_per_s(part: PartFacts) -> float:
 
 
 def _spread(moments: Sequence[float], most: int = _POINTS) -> list[float]:
-    """The first, the last, and some between them, at about even distances."""
+    """Return the first and last timestamp, and some roughly evenly spaced ones in between."""
     points = min(most, len(moments))
     passed = moments[-1] - moments[0]
     wanted = (moments[0] + passed * number / (points - 1) for number in range(points))
@@ -108,17 +108,18 @@ def _spread(moments: Sequence[float], most: int = _POINTS) -> list[float]:
 
 
 def _lag_at(parts: Sequence[PartFacts], at: float) -> float:
+    """Return the total lag of the partitions at a given time."""
     ends = sum(part.end_at(at) or 0 for part in parts if part.ends)
     return ends - _read_by(parts, at)
 
 
 def _read_by(parts: Sequence[PartFacts], at: float) -> int:
-    """The committed offsets of that moment together."""
+    """Return the sum of the partitions' committed offsets at a given time."""
     return sum(_committed_at(part, at) for part in parts if part.ends)
 
 
 def _committed_at(part: PartFacts, at: float) -> int:
-    """Before the first commit that is known it was about that."""
+    """Return the committed offset at a given time. Earlier times are approximated by the first known commit."""
     after = bisect_right(part.moves, at, key=lambda move: move.at)
     if part.moves:
         return part.moves[max(0, after - 1)].offset

@@ -1,7 +1,7 @@
-"""The rule for a group that reads and still falls further and further behind. Pure.
+"""Diagnoses a group that consumes but keeps falling behind. Does no I/O.
 
-One partition that gets far more than the others: hot. Members with several partitions each: more members would help.
-Otherwise each is too slow for what is written.
+A partition that receives far more than the others is hot. If members have several partitions each, more members
+would help. Otherwise the members are too slow for the produce rate.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from ktui.adapters.groups.causes.restless import restless
 from ktui.adapters.groups.causes.standing import held_together, is_left, stuck
 
 _HOT: Final = 3.0
-"""A hot partition gets this many times as much as the others do on average…"""
+"""A hot partition receives at least this multiple of the other partitions' average produce rate."""
 _HOT_SHARE_OF_LAG: Final = 0.6
-"""…and has this part of the topic's lag."""
+"""A hot partition also has at least this fraction of the topic's lag."""
 _HOT_KEY: Final = 0.5
-"""A key is told when it has this part of the records."""
+"""A key is reported if at least this fraction of the records have it."""
 
 
 class TopicPace(NamedTuple):
-    """A topic's partitions together, as far as the group reads them."""
+    """The partition count, produce rate and lag of a topic, over the partitions that the group consumes."""
 
     partitions: int
     written: float
@@ -35,17 +35,18 @@ class TopicPace(NamedTuple):
 
 
 class Slow(NamedTuple):
-    """A member that falls behind, with those of its partitions that are written to."""
+    """A member that is falling behind, with those of its partitions that receive writes."""
 
     parts: Sequence[PartFacts]
     pace: Pace
 
     def late(self, now: float) -> list[PartFacts]:
+        """Return the member's partitions with a time lag of at least `BEHIND_S`."""
         return [part for part in self.parts if behind_s(part, now) >= BEHIND_S]
 
 
 def falls_behind(facts: GroupFacts) -> Iterator[Finding]:
-    """Each hot partition; of the members that are late with most of what they read, one cause."""
+    """Yield a finding for each hot partition, and one for all the members that lag on most of their partitions."""
     for member in _slow_members(facts):
         for part in member.late(facts.now):
             if _is_hot(facts, part):
@@ -56,6 +57,7 @@ def falls_behind(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def _only(cause: LagCause) -> Callable[[GroupFacts], Iterator[Finding]]:
+    """Return a rule that yields only the throughput findings with this cause."""
     return lambda facts: (finding for finding in falls_behind(facts) if finding.cause is cause)
 
 
@@ -65,27 +67,30 @@ too_slow = _only(LagCause.TOO_SLOW)
 
 
 def is_undecided(facts: GroupFacts) -> bool:
-    """Whether a member falls behind, and with too few of its partitions yet to tell why."""
+    """Return whether a member is falling behind, but on too few partitions to identify the cause yet."""
     return bool(_slow_members(facts)) and not any(True for _ in falls_behind(facts))
 
 
 @lru_cache(maxsize=1)
 def _slow_members(facts: GroupFacts) -> list[Slow]:
-    """Without what stands still for another reason; who comes and goes reads little for that."""
+    """Return the members that are falling behind, except those that are stalled for another reason.
+
+    None are returned while members keep leaving and rejoining, because that also reduces throughput.
+    """
     if restless(facts.rosters, facts.now):
         return []
     found, standing = [], stuck(facts)
     for parts in held_together(facts) if facts.members else ():
         read = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
         if any(part in standing for part in parts) or all(is_left(part, facts.now) for part in read):
-            continue  # What it read before it stopped is not its pace.
+            continue  # The rate before it stopped is not its real throughput.
         if (pace := falling_behind(read, facts.now)) is not None:
             found.append(Slow(read, pace))
     return found
 
 
 def _evenly_slow(facts: GroupFacts) -> list[Slow]:
-    """Those that are late with most of what they read, and not for one hot partition."""
+    """Return the slow members that lag on most of their partitions, and not because of a hot partition."""
     return [
         member
         for member in _slow_members(facts)
@@ -96,6 +101,7 @@ def _evenly_slow(facts: GroupFacts) -> list[Slow]:
 
 @lru_cache(maxsize=1)
 def _topics(facts: GroupFacts) -> Mapping[str, TopicPace]:
+    """Return the partition count, produce rate and lag of each of the group's topics."""
     by_topic: defaultdict[str, list[PartFacts]] = defaultdict(list)
     for part in facts.parts:
         by_topic[part.topic].append(part)
@@ -106,6 +112,7 @@ def _topics(facts: GroupFacts) -> Mapping[str, TopicPace]:
 
 
 def _is_hot(facts: GroupFacts, part: PartFacts) -> bool:
+    """Return whether the partition has a disproportionate share of its topic's writes and lag."""
     whole, written = _topics(facts)[part.topic], written_per_s(part)
     if whole.partitions < 2:
         return False
@@ -114,6 +121,7 @@ def _is_hot(facts: GroupFacts, part: PartFacts) -> bool:
 
 
 def _hot(facts: GroupFacts, part: PartFacts, pace: Pace) -> Finding:
+    """Build the finding for a hot partition, including its dominant key if it has one."""
     whole = _topics(facts)[part.topic]
     busy = part.busy_key if part.busy_key is not None and part.busy_key.share >= _HOT_KEY else None
     evidence = FallsBehind(
@@ -129,17 +137,19 @@ def _hot(facts: GroupFacts, part: PartFacts, pace: Pace) -> Finding:
 
 
 def _would_more_help(facts: GroupFacts, behind: Sequence[Slow]) -> bool:
-    """Whether most of the group is late, and has partitions to give away."""
+    """Return whether most of the group is lagging and has partitions that new members could take over."""
     busy = _busy(facts)
     late = sum(len(member.parts) for member in behind)
     return len(facts.members) < len(busy) <= 2 * late and any(len(member.parts) > 1 for member in behind)
 
 
 def _busy(facts: GroupFacts) -> list[PartFacts]:
+    """Return the group's partitions that receive writes."""
     return [part for part in facts.parts if written_per_s(part) > 0]
 
 
 def _slow(facts: GroupFacts, behind: Sequence[Slow], cause: LagCause) -> Finding:
+    """Build a `too-slow` or `too-few-members` finding from the combined rates of the slow members."""
     written = sum(member.pace.written for member in behind)
     read = sum(member.pace.read for member in behind)
     members, partitions = len(facts.members), len(_busy(facts))

@@ -1,4 +1,4 @@
-"""Members that leave and come back, told by who was in the group at each moment. Pure."""
+"""Detects members that repeatedly leave and rejoin, from a group's membership history. Does no I/O."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ from ktui.adapters.groups.causes.facts import Roster
 
 WINDOW_S: Final = 600.0
 _LEAST: Final = 3
-"""Whoever is deployed anew leaves once, and once more if that is taken back."""
+"""The number of departures that counts as churn. A deployment causes one, and a rollback another."""
 _LATELY_S: Final = 60.0
 _BACK_S: Final = 20.0
-"""How long we wait for a member that came back before and has left again."""
+"""The time to wait for a member that rejoined before and has left again."""
 _GONE_S: Final = 60.0
 _LONGER: Final = 3.0
-"""Whoever starts a client that ends waits longer each time: mostly twice as long."""
+"""The allowed growth of a member's absence. Supervisors wait longer before each restart, usually twice as long."""
 
 
 def restless(rosters: Sequence[Roster], now: float) -> Mapping[str, Sequence[float]]:
-    """When each of those left that leave again and again, by who they are. Who stays away does so no more.
+    """Return the departure times of each client that repeatedly leaves the group, except those that stay away.
 
-    Clients of one name on one host are told apart by their number only: each may leave once when all are deployed anew.
+    Clients with the same ID on the same host can only be counted, and each may leave once during a deployment.
     """
     known = _recent(rosters, now)
     at_once: Counter[str] = Counter()
@@ -38,7 +38,7 @@ def restless(rosters: Sequence[Roster], now: float) -> Mapping[str, Sequence[flo
 
 
 def may_be_restless(rosters: Sequence[Roster], now: float) -> bool:
-    """Whether somebody left of late and is back, or may be soon: one sees before long whether that goes on."""
+    """Return whether a member left recently and is back or may be soon, so that churn would show shortly."""
     members = set(rosters[-1].members.values()) if rosters else set()
     return any(
         now - times[-1] < (_LATELY_S if who in members else _BACK_S) and (who in members or len(times) > 1)
@@ -47,7 +47,7 @@ def may_be_restless(rosters: Sequence[Roster], now: float) -> bool:
 
 
 def _is_gone(rosters: Sequence[Roster], who: str, now: float) -> bool:
-    """Whether it has been away for far longer than it ever was before."""
+    """Return whether the client has been absent for far longer than ever before."""
     away, left_at = 0.0, None
     for before, after in pairwise(rosters):
         was_there, is_there = (who in one.members.values() for one in (before, after))
@@ -59,12 +59,13 @@ def _is_gone(rosters: Sequence[Roster], who: str, now: float) -> bool:
 
 
 def _recent(rosters: Sequence[Roster], now: float) -> Sequence[Roster]:
-    """Those of the window, and the one that was in force when it began."""
+    """Return the rosters within the window, and the one that was current when the window began."""
     count = sum(roster.at >= now - WINDOW_S for roster in rosters)
     return rosters[-count - 1 :]
 
 
 def _departures(rosters: Sequence[Roster]) -> Mapping[str, list[float]]:
+    """Return the times at which each client left the group, by client identity."""
     left: defaultdict[str, list[float]] = defaultdict(list)
     for before, after in pairwise(rosters):
         for member in before.members.keys() - after.members.keys():

@@ -1,4 +1,4 @@
-"""Pure functions, one for a cause or for a few that exclude each other: what it finds in the facts, or nothing."""
+"""The lag diagnosis rules: pure functions that each yield findings for one cause, or a few mutually exclusive ones."""
 
 from __future__ import annotations
 
@@ -25,24 +25,25 @@ from ktui.adapters.groups.causes.restless import may_be_restless, restless
 from ktui.adapters.groups.causes.standing import is_left, left_at, reads_alone, stands_still, stuck
 
 REBALANCE_S: Final = 12.0
-"""Members that take part end one sooner."""
+"""The duration from which a rebalance is reported. Responsive members finish one sooner."""
 TRANSACTION_S: Final = 10.0
-"""Producers that are well end theirs sooner, or the group is late by that much."""
+"""The age from which an open transaction is reported. It delays the group by this much, and healthy ones end sooner.
+"""
 _HELD_S: Final = 5.0
-"""It must be seen to go on for this long: the clock of the brokers may differ from ours."""
+"""The time for which a transaction must be observed to stay open, because broker clocks may be skewed."""
 WARNED_SHARE: Final = 0.8
-"""Records are about to be lost when the first unread one has reached this part of the retention time, or its log of
-the size."""
+"""The fraction of the retention time or size at which unread records are about to be lost."""
 _LATE_S: Final = 10.0
-"""Who is less behind than that loses nothing, however little is kept."""
+"""A group with less time lag than this loses nothing, however short the retention."""
 
 
 def judge(facts: GroupFacts) -> tuple[Finding, ...]:
-    """What is wrong, the most pressing first."""
+    """Apply all rules to the facts and return the findings, most urgent first."""
     return tuple(finding for rule in RULES for finding in rule(facts))
 
 
 def broker_trouble(facts: GroupFacts) -> Iterator[Finding]:
+    """Yield a finding for each broker failure that affects the group."""
     for trouble in facts.troubles:
         topic, partition = trouble.part or (None, None)
         evidence = BrokerFails(trouble.broker, trouble.reason)
@@ -50,6 +51,7 @@ def broker_trouble(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def records_lost(facts: GroupFacts) -> Iterator[Finding]:
+    """Yield a finding for each partition where retention has deleted unread records or is about to."""
     for part in facts.parts:
         if part.committed is None or part.start is None:
             continue
@@ -62,7 +64,7 @@ def records_lost(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def _about_to_go(part: PartFacts, written_at: float | None, now: float) -> Lost | None:
-    """The first unread record, by its age or by the size of its partition."""
+    """Return evidence if the first unread record will soon be deleted by age or by size, and otherwise None."""
     if written_at is None or now - written_at < _LATE_S:
         return None
     if part.retention_s is not None and now - written_at >= WARNED_SHARE * part.retention_s:
@@ -71,6 +73,7 @@ def _about_to_go(part: PartFacts, written_at: float | None, now: float) -> Lost 
 
 
 def beyond_end(facts: GroupFacts) -> Iterator[Finding]:
+    """Yield a finding for each partition whose committed offset is beyond its end offset."""
     for part in facts.parts:
         if part.committed is not None and part.end is not None and part.committed > part.end:
             evidence = Beyond(part.committed, part.end)
@@ -78,6 +81,7 @@ def beyond_end(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def open_transaction(facts: GroupFacts) -> Iterator[Finding]:
+    """Yield a finding for each partition that a long-running open transaction blocks."""
     for part in facts.parts:
         held_by = part.transaction
         if held_by is None or held_by.since is None or may_end_soon(part, facts.now):
@@ -94,13 +98,17 @@ def open_transaction(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def may_end_soon(part: PartFacts, now: float) -> bool:
-    """Whether its transaction may be that of a producer that is well."""
+    """Return whether the partition's open transaction is recent enough to belong to a healthy producer."""
     since = None if part.transaction is None else part.transaction.since
     return since is not None and (now - since < TRANSACTION_S or part.held_s < _HELD_S)
 
 
 def members_come_and_go(facts: GroupFacts) -> Iterator[Finding]:
-    """Where all that is unread is on one partition, which has stood still meanwhile, its record may be why."""
+    """Yield a finding for each client that repeatedly leaves and rejoins the group.
+
+    If all unread records are in one partition that has been stalled throughout, its next record is named as a
+    possible cause.
+    """
     for who, times in restless(facts.rosters, facts.now).items():
         unread = [part for part in facts.parts if part.stands_since(facts.now) is not None]
         stands = [part for part in unread if (part.stands_since(facts.now) or 0) <= times[0]]
@@ -116,6 +124,7 @@ def members_come_and_go(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def rebalancing(facts: GroupFacts) -> Iterator[Finding]:
+    """Yield a finding if a rebalance has lasted too long and member churn does not explain it."""
     if facts.moving_since is None or restless(facts.rosters, facts.now):
         return
     lasted_s = facts.now - facts.moving_since
@@ -126,7 +135,10 @@ def rebalancing(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def no_members(facts: GroupFacts) -> Iterator[Finding]:
-    """Readers that choose their partitions by themselves are not members: they are there as long as they commit."""
+    """Yield a finding if the group has unread records but no members.
+
+    Consumers that assign partitions manually are not members, and count as present as long as they commit.
+    """
     left = [part for part in facts.parts if part.stands_since(facts.now) is not None]
     is_restless = restless(facts.rosters, facts.now) or may_be_restless(facts.rosters, facts.now)
     if not facts.is_empty or not left or is_restless:
@@ -140,7 +152,10 @@ def no_members(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def left_out(facts: GroupFacts) -> Iterator[Finding]:
-    """Topics that the members of the group do not read: no more, or it is another application that is down."""
+    """Yield a finding for each topic with stalled partitions that no current member is assigned.
+
+    Either the group no longer consumes the topic, or another application that shares the group is down.
+    """
     is_settled = facts.moving_since is None and not may_be_restless(facts.rosters, facts.now)
     if not facts.members or not is_settled or any(member.assigned is None for member in facts.members):
         return
@@ -156,6 +171,7 @@ def left_out(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
+    """Yield a finding for each partition in which a member is stuck on a record."""
     for part, waiting in stuck(facts).items():
         assert part.unread is not None
         client = None if part.owner is None else part.owner.client_id
@@ -181,6 +197,7 @@ def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
 def _at(
     part: PartFacts, cause: LagCause, evidence: Lost | Beyond, *, offset: int, since: float | None = None
 ) -> Finding:
+    """Build a finding that is located at an offset of the partition."""
     return Finding(cause, evidence, part.topic, part.index, offset, since=since)
 
 

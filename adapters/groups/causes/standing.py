@@ -1,4 +1,4 @@
-"""Partitions that a group leaves although there are records, and whether their member is at work elsewhere. Pure."""
+"""Detects stalled partitions, and whether their member is busy with other partitions. Does no I/O."""
 
 from __future__ import annotations
 
@@ -12,44 +12,45 @@ from ktui.adapters.groups.causes.restless import restless
 from ktui.adapters.groups.off_by_one import LEAST_PARTITIONS, was_at_end
 
 MOST_WATCHED_S: Final = 30.0
-"""Whoever commits less often is not waited for."""
+"""The longest time to wait for a commit, even if the group commits less often."""
 USUAL_PAUSE_S: Final = 6.0
-"""Clients commit every 5 s unless told otherwise."""
+"""The default bound on the pause between commits. Clients commit every 5 s by default."""
 _USUALLY: Final = 1.5
-"""A pause is longer than usual when it is this many times as long as most."""
+"""The multiple of the usual commit interval from which a pause counts as long."""
 _AT_ONCE_S: Final = 1.0
-"""Commits within this time were made together."""
+"""Commits within this time count as one commit."""
 
 
 def stands_still(part: PartFacts, now: float) -> bool:
-    """For longer than a member takes for what it has read at once; it was seen not to commit when it usually does."""
+    """Return whether the partition has exceeded its stall timeout and was observed long enough to miss a commit."""
     return is_left(part, now) and part.watched_s >= min(MOST_WATCHED_S, _long_pause_s(part))
 
 
 def is_left(part: PartFacts, now: float) -> bool:
-    """The same by the times of its commits alone."""
+    """Return whether the partition has exceeded its stall timeout, going by commit times alone."""
     since = part.stands_since(now)
     return since is not None and now - since >= part.patience_s
 
 
 def has_paused(part: PartFacts, now: float) -> bool:
-    """For longer than usual, which says nothing yet."""
+    """Return whether the partition has gone without a commit for longer than usual, which is not yet a stall."""
     since = part.moved_at if part.is_dated_ahead(now) else part.stands_since(now)
     return since is not None and now - since > _long_pause_s(part)
 
 
 def _long_pause_s(part: PartFacts) -> float:
+    """Return the time without a commit that is unusually long for this partition."""
     return max(USUAL_PAUSE_S, _USUALLY * (part.usual_pause_s or 0))
 
 
 def left_at(facts: GroupFacts) -> float | None:
-    """When the last member left; None: it has members, or never had any that is known."""
+    """Return when the last member left, or None if the group has members or none are known."""
     last = facts.rosters[-1] if len(facts.rosters) > 1 else None
     return None if last is None or last.members else last.at
 
 
 def reads_alone(facts: GroupFacts) -> bool:
-    """Whether somebody commits for the group who is not a member of it, and chooses the partitions by himself."""
+    """Return whether a consumer commits for the group without joining it, and so assigns partitions manually."""
     gone_at = left_at(facts)
     read_at = max(
         (part.moved_at for part in facts.parts if part.moves and part.stands_since(facts.now) is not None),
@@ -61,7 +62,9 @@ def reads_alone(facts: GroupFacts) -> bool:
 
 
 def held_together(facts: GroupFacts) -> Iterable[list[PartFacts]]:
-    """The partitions of each member; those that nobody is told to have count as one member's."""
+    """Return one list of partitions for each member. If assignments are unknown, unowned partitions form one
+    more list.
+    """
     by_owner: dict[str, list[PartFacts]] = {}
     is_told = all(member.assigned is not None for member in facts.members)
     for part in facts.parts:
@@ -71,7 +74,10 @@ def held_together(facts: GroupFacts) -> Iterable[list[PartFacts]]:
 
 
 def works_elsewhere(parts: Sequence[PartFacts], standing: Sequence[PartFacts], now: float) -> bool:
-    """Whether their member is busy with another partition: it takes one after the other, and is late with all."""
+    """Return whether the member of the stalled partitions (`standing`) is working through lag in another one.
+
+    Such a member processes its partitions one after the other and lags on all of them.
+    """
     return any(
         has_paused(part, now) or behind_s(part, now) >= BEHIND_S
         for part in _read_meanwhile(parts, standing, now)
@@ -95,14 +101,15 @@ def is_off_by_one(facts: GroupFacts) -> bool:
 
 
 def _is_on_last_record(part: PartFacts) -> bool:
+    """Return whether the committed offset points at the partition's last record."""
     return part.lag == 1 and part.unread is not None and part.unread.offset == part.committed
 
 
 @lru_cache(maxsize=1)
 def stuck(facts: GroupFacts) -> dict[PartFacts, tuple[PartFacts, ...]]:
-    """The partitions that a member does not get on with, each with others that wait behind it.
+    """Map each partition on which a member is stuck to the member's other partitions that wait behind it.
 
-    Of a member that stands still as a whole it is the one where it was when it was heard of last.
+    If a member has stalled entirely, the partition that it was last working on is blamed.
     """
     if not facts.members or facts.moving_since is not None or restless(facts.rosters, facts.now):
         return {}
@@ -119,7 +126,10 @@ def stuck(facts: GroupFacts) -> dict[PartFacts, tuple[PartFacts, ...]]:
 
 
 def _read_last(parts: Sequence[PartFacts], standing: Sequence[PartFacts]) -> Sequence[PartFacts]:
-    """The one that moved last of those that had more to read; where none had, the one that got a record first."""
+    """Return the stalled partitions that the member was most likely working on when it stopped.
+
+    These committed last among those with records waiting. If none had any, it is the first to receive a record.
+    """
     heard_at = max((part.moved_at for part in parts if part.moves), default=0.0)
     there = [part for part in standing if _unread_since(part) <= heard_at]
     if not there:
@@ -130,10 +140,11 @@ def _read_last(parts: Sequence[PartFacts], standing: Sequence[PartFacts]) -> Seq
 
 
 def _unread_since(part: PartFacts) -> float:
+    """Return the timestamp of the partition's first unread record, or 0 if unknown."""
     return 0.0 if part.unread is None or part.unread.at is None else part.unread.at
 
 
 def _read_meanwhile(parts: Sequence[PartFacts], standing: Sequence[PartFacts], now: float) -> list[PartFacts]:
-    """The partitions that moved after the others had begun to stand still."""
+    """Return the member's other partitions that were committed after the stalled ones stopped."""
     since, left = max(part.stands_since(now) or now for part in standing), set(standing)
     return [part for part in parts if part.moves and part.moved_at > since and part not in left]

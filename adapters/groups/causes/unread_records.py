@@ -1,4 +1,4 @@
-"""The first record that a group gets next from a partition, and what the ones behind it have for keys."""
+"""Reads the next record that a group will consume from a partition, and samples the keys that follow it."""
 
 from __future__ import annotations
 
@@ -14,18 +14,20 @@ from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
 
 _BYTES: Final = 1 << 15
 _MOST_FETCHES: Final = 5
-"""This many answers may hold nothing but the ends of transactions, or records that were aborted."""
+"""The maximum number of responses that may hold only transaction markers or aborted records."""
 _SAMPLE: Final = 500
 _LEAST_SAMPLE: Final = 20
-"""Fewer keys tell nothing."""
+"""The minimum number of records for a meaningful key distribution."""
 
 
 class Next(NamedTuple):
+    """The result of searching a partition for the next record to consume."""
+
     record: Unread | None
-    """None if there is nothing to consume, or if `unknown` is set."""
+    """The record, or None if there is nothing to consume or `unknown` is set."""
     busy_key: BusyKey | None = None
     unknown: str | None = None
-    """Why the search ended before it found a record or the end of the partition."""
+    """The reason why the search ended before it found a record or the end of the partition."""
 
 
 async def read_next(reader: PartitionReader, partition: int, offset: int) -> Next:
@@ -49,6 +51,7 @@ async def read_next_since(reader: PartitionReader, partition: int, since: float)
 
 
 def _busiest(keys: Sequence[bytes | None]) -> BusyKey | None:
+    """Return the most frequent key and its share, or None if the sample is too small or has no keys."""
     known = Counter(key for key in keys if key is not None)
     if len(keys) < _LEAST_SAMPLE or not known:
         return None

@@ -1,4 +1,4 @@
-"""Whether watching longer would tell more. Pure."""
+"""Decides whether observing a group for longer could improve the diagnosis. Does no I/O."""
 
 from __future__ import annotations
 
@@ -30,15 +30,15 @@ from ktui.adapters.groups.causes.standing import (
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 
 LONGEST_S: Final = 55.0
-"""Watching longer than this decides nothing more: the sessions of dead members are over by then."""
+"""The longest useful observation. The sessions of dead members have expired by then."""
 _PACE_S: Final = 35.0
-"""The commits of this period tell whether a member falls behind."""
+"""The span of commits that shows whether a member is falling behind."""
 _MEMBERS_S: Final = 8.0
-"""Members that come and go are seen to do so within this time, or seldom do."""
+"""The time within which frequent member churn becomes visible."""
 
 
 def with_watched(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
-    """A partition that the list of groups saw stuck at the same offset need not be watched once more."""
+    """Return the facts with partitions marked as fully observed if `watched` shows them stalled at the same offset."""
     seen = () if watched is None else watched.parts or ()
     stuck = {((part.topic, part.index), part.committed) for part in seen if part.status is LagStatus.STALLED}
     parts = (
@@ -48,7 +48,10 @@ def with_watched(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
 
 
 def is_unsettled(facts: GroupFacts) -> bool:
-    """A healthy group is told from a sick one at once where its past is known."""
+    """Return whether observing the group for longer could change the diagnosis.
+
+    If its history is known, a healthy group can be recognized immediately.
+    """
     if facts.watched_s >= LONGEST_S:
         return False
     if facts.is_awaited:
@@ -70,7 +73,9 @@ def is_unsettled(facts: GroupFacts) -> bool:
 
 
 def _may_stand_still(facts: GroupFacts, parts: Sequence[PartFacts]) -> bool:
-    """One of a member's partitions that it does not leave for another."""
+    """Return whether one of a member's partitions has paused without a confirmed stall, and the member is not
+    busy elsewhere.
+    """
     now = facts.now
     paused = [
         part
@@ -83,7 +88,7 @@ def _may_stand_still(facts: GroupFacts, parts: Sequence[PartFacts]) -> bool:
 
 
 def _may_fall_behind(parts: Sequence[PartFacts], now: float) -> bool:
-    """It reads, is late, and too few commits were seen to tell whether it stays so."""
+    """Return whether a member is consuming with lag, but has too few commits to show whether the lag keeps growing."""
     moments = commit_moments(parts, now)
     if not moments or now - moments[-1] >= BEHIND_S or moments[-1] - moments[0] >= _PACE_S:
         return False

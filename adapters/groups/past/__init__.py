@@ -1,7 +1,7 @@
-"""What happened to a group before anybody looked, read from its partition of `__consumer_offsets`.
+"""Reconstructs a group's history from its partition of `__consumer_offsets`.
 
-Coordinators write each commit and each rebalance there, with its time. `log_reading.py` reads the partition from
-its end back to its beginning, within a limit of bytes and time. The topic is compacted: offsets are missing where
-records were removed, and from the last gap on everything is there. `commits.py` keeps the
-commits, `folding.py` makes generations of the other records.
+Coordinators write each commit and rebalance there with a timestamp. Start with `log_reader.py`, which reads the
+partition backwards within byte and time limits. The topic is compacted, so the history is complete only after
+the last gap in its offsets. `commits.py` stores the commits, `generations.py` turns the other records into
+generations, and `lag.py` computes the past lag.
 """

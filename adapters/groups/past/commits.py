@@ -1,4 +1,4 @@
-"""Commits by the hundred thousand, in 32 bytes each: a large group makes that many in an hour."""
+"""Decodes offset commits and stores them in 32 bytes each, since a large group makes 100,000 in an hour."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS, re
 
 _DELETED: Final = -1
 _PLAIN: Final = struct.Struct(">hqh")
-"""Version, offset and the length of the metadata in versions 0 to 2; version 3 has a leader epoch between."""
+"""The version, offset and metadata length in versions 0 to 2. Version 3 adds a leader epoch before the length."""
 _WITH_EPOCH: Final = struct.Struct(">hqih")
 _FIRST_WITH_EPOCH: Final = 3
 _LAST_PLAIN: Final = 3
@@ -25,19 +25,21 @@ class Commit(NamedTuple):
     """One committed offset of one partition."""
 
     at_ms: int
-    """Milliseconds since the epoch; of a commit in a transaction when the transaction was committed."""
+    """The commit time in milliseconds since the epoch. For a transactional commit, the time when the
+    transaction committed.
+    """
     offset: int | None
-    """None: the offset was deleted, or expired."""
+    """The offset, or None if it was deleted or expired."""
 
 
 class Commits(Sequence[Commit]):
-    """Those of one partition in the order of the log; unchanging."""
+    """An immutable sequence of one partition's commits, in log order."""
 
     __slots__ = ("_offsets", "times")
 
     def __init__(self, times: array[int], offsets: array[int]) -> None:
         self.times = times
-        """Never going back, for a search."""
+        """The commit times, made non-decreasing to allow a binary search."""
         self._offsets = offsets
 
     def __len__(self) -> int:
@@ -65,7 +67,7 @@ class Commits(Sequence[Commit]):
 
 
 class CommitColumns:
-    """The same while the log is read: newest first."""
+    """A builder that collects one partition's commits, newest first, while the log is read backwards."""
 
     __slots__ = ("_log", "_offsets", "_times", "_written")
 
@@ -73,14 +75,14 @@ class CommitColumns:
         self._log, self._written, self._times, self._offsets = (array("q") for _ in range(4))
 
     def add(self, log_offset: int, at_ms: int, offset: int | None, written: int | None = None) -> None:
-        """`log_offset`: where it came into force; `written`: where it stands, if that is another place."""
+        """Add a commit that took effect at `log_offset`. `written` is the offset of its record, if that differs."""
         self._log.append(log_offset)
         self._written.append(log_offset if written is None else written)
         self._times.append(at_ms)
         self._offsets.append(_DELETED if offset is None else offset)
 
     def commits(self, whole_offset: int) -> Commits:
-        """From this offset of the log on, and the one that was in force there."""
+        """Return the commits from log offset `whole_offset` on, preceded by the one that was in effect there."""
         columns = [column[::-1] for column in (self._log, self._times, self._offsets)]
         log, times, offsets = columns
         if self._written != self._log:
@@ -90,7 +92,10 @@ class CommitColumns:
         return Commits(array("q", accumulate(times[first:], max)), offsets[first:])
 
     def _in_force(self) -> list[int]:
-        """By when each came into force. Of two commits that stands which was written later, whenever it did."""
+        """Return the indexes of the commits in the order in which they took effect, omitting superseded ones.
+
+        Of two commits, the one written later wins, regardless of when it took effect.
+        """
         log, written = self._log[::-1], self._written[::-1]
         order, newest = [], -1
         for place in sorted(range(len(log)), key=log.__getitem__):
@@ -101,14 +106,14 @@ class CommitColumns:
 
 
 def part_of(key: bytes) -> TopicPartition:
-    """What a commit is about; ProtocolError."""
+    """Return the topic and partition in the key of a commit record. Raises ProtocolError."""
     told = read_key(CONSUMER_OFFSETS, key)
     assert told is not None
     return told.fields["topic"], told.fields["partition"]
 
 
 def read_commit(key: bytes, value: bytes) -> tuple[int, int]:
-    """Offset and time of a value; ProtocolError."""
+    """Return the offset and timestamp in the value of a commit record. Raises ProtocolError."""
     version = int.from_bytes(value[:2], "big")
     if version <= _LAST_PLAIN:
         head = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN
@@ -116,7 +121,7 @@ def read_commit(key: bytes, value: bytes) -> tuple[int, int]:
             _, offset, *_, length = head.unpack_from(value)
             return offset, _TIME.unpack_from(value, head.size + max(0, length))[0]
         except struct.error:
-            pass  # The slow way says what is wrong.
+            pass  # Fall back to the full decoder, which reports the error.
     told = read_key(CONSUMER_OFFSETS, key)
     assert told is not None
     fields = read_value(told.kind, value)

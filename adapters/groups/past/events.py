@@ -1,4 +1,4 @@
-"""What happened to a group, in order: rebalances with who came and who left, and when it was behind. Pure."""
+"""Builds a group's event timeline: rebalances, membership changes and periods of lag. Does no I/O."""
 
 from __future__ import annotations
 
@@ -12,34 +12,36 @@ from ktui.adapters.groups.past.model import Generation
 
 
 class PastKind(StrEnum):
+    """The kind of an event in a group's history."""
+
     CREATED = "created"
     REBALANCED = "rebalanced"
     RESTARTED = "restarted"
-    """A static member, which has again what it had: no rebalance."""
+    """A static member rejoined with its previous assignment, without a rebalance."""
     CHANGED_TYPE = "changed-type"
-    """Its members speak another protocol; its offsets stay."""
+    """The group switched to another protocol and kept its offsets."""
     DELETED = "deleted"
     FELL_BEHIND = "fell-behind"
     CAUGHT_UP = "caught-up"
 
 
 class PastEvent(NamedTuple):
-    """One of them; what does not apply or is not known is None, or empty."""
+    """An event in a group's history. Fields that do not apply or are unknown are None or empty."""
 
     at_ms: int
     kind: PastKind
     generation: int | None = None
     members: int | None = None
-    """How many there were afterwards."""
+    """The number of members after the event."""
     joined: tuple[Member, ...] = ()
     left: tuple[Member, ...] = ()
     lag: int | None = None
-    """The highest of the time behind."""
+    """The peak lag of the period in which the group was behind."""
     new_type: GroupType | None = None
 
 
 def events_of(history: GroupHistory) -> tuple[PastEvent, ...]:
-    """Oldest first."""
+    """Return the group's rebalances and the starts and ends of its periods of lag, oldest first."""
     found = [event for event in _rebalances(history.past.generations) if event.at_ms >= history.since_ms]
     for behind in history.behind:
         found.append(PastEvent(behind.began_ms, PastKind.FELL_BEHIND, lag=behind.peak.lag))
@@ -49,6 +51,7 @@ def events_of(history: GroupHistory) -> tuple[PastEvent, ...]:
 
 
 def _rebalances(generations: Sequence[Generation]) -> Iterator[PastEvent]:
+    """Yield an event for each generation, with the members that joined and left."""
     last: Generation | None = None
     for generation in generations:
         kind = _kind(generation, last)
@@ -70,6 +73,7 @@ def _rebalances(generations: Sequence[Generation]) -> Iterator[PastEvent]:
 
 
 def _kind(generation: Generation, last: Generation | None) -> PastKind:
+    """Classify a generation by comparing it with the previous one."""
     if generation.is_deleted:
         return PastKind.DELETED
     if generation.new_type is not None:
@@ -85,6 +89,6 @@ def _ids(members: Sequence[Member] | None) -> frozenset[str]:
 
 
 def members_at(generations: Sequence[Generation], at_ms: int) -> int | None:
-    """How many members there were; None: not known."""
+    """Return the number of members at a given time, or None if unknown."""
     latest = next((one for one in reversed(generations) if one.at_ms <= at_ms), None)
     return None if latest is None or latest.members is None else len(latest.members)

@@ -1,4 +1,4 @@
-"""From a group's records, oldest first, to its generations. Pure."""
+"""Reconstructs a group's generations from its metadata records, oldest first. Does no I/O."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ _CLASSIC: Final = 2
 _CONSUMER: Final = "consumer"
 _SHARE: Final = 11
 _EPOCHS: Final = {3: GroupType.CONSUMER, _SHARE: GroupType.SHARE, 17: GroupType.STREAMS}
-"""Numbers of records of the newer protocols: of consumer, share and streams groups."""
+"""The record types that hold the epoch of consumer, share and streams groups."""
 _MEMBERS: Final = frozenset({5, 10, 19})
 _TARGETS: Final = frozenset({7, 13})
 _TARGETS_DONE: Final = frozenset({6, 12})
 
 
 class OwnRecord(NamedTuple):
-    """A record of the group that is not a commit."""
+    """A record in `__consumer_offsets` that belongs to the group and is not a commit."""
 
     offset: int
     at_ms: int
@@ -32,19 +32,20 @@ class OwnRecord(NamedTuple):
 
 
 class Folded(NamedTuple):
-    """What the records tell."""
+    """The generations reconstructed from a group's metadata records."""
 
     generations: tuple[Generation, ...]
     is_share: bool
-    """It is a share group, whose offsets are kept elsewhere."""
+    """Whether this is a share group, whose offsets are stored elsewhere."""
 
 
 def fold(
     records: Iterable[OwnRecord], whole_offset: int, topics: Mapping[bytes, str], *, is_complete: bool
 ) -> Steps[Folded]:
-    """Of what is older than `whole_offset` only what was in force there. A large group has large records.
+    """Replay a group's metadata records into generations, incrementally because the records can be large.
 
-    `is_complete`: the log was read from its beginning, so that all members of the newer protocols are known.
+    Of the generations before `whole_offset`, only the last is kept. `is_complete` says that the log was read
+    from its start, so that all members are known for the newer protocols.
     """
     rebalances, pace = _Rebalances(topics, is_complete=is_complete), StepPace()
     for record in records:
@@ -60,6 +61,8 @@ def fold(
 
 
 class _Rebalances:
+    """A builder that turns a group's metadata records into a list of generations."""
+
     def __init__(self, topics: Mapping[bytes, str], *, is_complete: bool) -> None:
         self._topics = topics
         self._is_complete = is_complete
@@ -76,7 +79,7 @@ class _Rebalances:
         *,
         is_whole: bool,
     ) -> None:
-        """One record that is not a commit."""
+        """Apply one decoded metadata record, whose record type is `number`."""
         if number == _CLASSIC:
             self._add(_classic(value, at_ms, self.generations), GroupType.CLASSIC, is_whole=is_whole)
         elif number in _MEMBERS:
@@ -93,12 +96,17 @@ class _Rebalances:
 
     @property
     def _last_number(self) -> int:
+        """Return the number of the latest generation, or 0 if there is none."""
         return self.generations[-1].number if self.generations else 0
 
     def _add(self, generation: Generation, kind: GroupType, *, is_whole: bool) -> None:
+        """Append a generation, treating a deletion and recreation at the same time as a protocol change.
+
+        If `is_whole` is false, the log is incomplete at this point and earlier generations are discarded.
+        """
         last = self.generations[-1] if self.generations else None
         if last is not None and last.is_deleted and last.at_ms == generation.at_ms:
-            # Coordinators remove a group and make it anew in one write when its members change their protocol.
+            # When the protocol changes, the coordinator deletes and recreates the group in one write.
             self.generations.pop()
             generation = generation._replace(new_type=kind)
         if not is_whole:
@@ -106,9 +114,11 @@ class _Rebalances:
         self.generations.append(generation)
 
     def _known(self) -> tuple[Member, ...] | None:
+        """Return the current members, or None if the log was not read completely."""
         return tuple(self._members.values()) if self._is_complete else None
 
     def _take_member(self, name: str, value: Mapping[str, Any] | None) -> None:
+        """Add or update a member from its metadata record, or remove it for a tombstone."""
         if value is None:
             self._members.pop(name, None)
             return
@@ -126,6 +136,7 @@ class _Rebalances:
         )
 
     def _assign(self, name: str, value: Mapping[str, Any] | None) -> None:
+        """Set a member's partitions from its target assignment record."""
         member = self._members.get(name)
         if member is None or value is None:
             return
@@ -137,6 +148,7 @@ class _Rebalances:
 
 
 def _classic(value: Mapping[str, Any] | None, at_ms: int, before: Sequence[Generation]) -> Generation:
+    """Build a generation from a classic group's metadata record. A tombstone means that the group was deleted."""
     if value is None:
         return Generation(at_ms, before[-1].number if before else 0, (), is_deleted=True)
     is_consumer = value["protocolType"] == _CONSUMER

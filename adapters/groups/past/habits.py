@@ -1,5 +1,7 @@
-"""How often a group committed before anybody watched it, and when it did last: so a group is known not to be stuck
-that commits every five minutes."""
+"""Reads how often a group committed before monitoring began, and when it last did.
+
+This prevents a group that commits every five minutes from being reported as stuck.
+"""
 
 from __future__ import annotations
 
@@ -19,49 +21,49 @@ from ktui.adapters.groups.past.commits import Commit, Commits
 from ktui.adapters.groups.past.model import GroupPast
 
 HABITS_S: Final = 1.0
-"""Between two logs that are read: all groups may stand still at once."""
+"""The interval between commit log reads. It limits the load when all groups stall at once."""
 AGAIN_S: Final = 30.0
-"""After this time we retry a log that could not be read: its broker may have been gone just then."""
+"""The delay before a failed log read is retried. Its broker may have been briefly unavailable."""
 MOST_STOPPED: Final = 50
-"""Logs are read for this many stopped groups, only to date them: a cluster may have thousands."""
+"""The maximum number of stopped groups whose logs are read only to date them. A cluster may have thousands."""
 _MOST_BYTES: Final = 2 << 20
 _MOST_S: Final = 3.0
 _NEWEST: Final = 20
-"""Commits that tell how a group commits."""
+"""The number of recent commits from which the pattern is derived."""
 _LONGEST_S: Final = 300.0
-"""Nobody knows whether there was anything to read in a longer pause."""
+"""The cap on a measured pause. During a longer one there may have been nothing to read."""
 _LONG_S: Final = 150.0
-"""A group that pauses for this long gets more time than one that we know nothing about."""
+"""A group that pauses for this long gets a longer stall timeout than one with an unknown pattern."""
 
 
 class Habit(NamedTuple):
-    """Of one partition."""
+    """The latest commit and the commit interval of one partition."""
 
     offset: int
-    """The newest one that was committed."""
+    """The latest committed offset."""
     moved_at: float
-    """When it was committed first, in seconds since the epoch."""
+    """The time when this offset was first committed, in seconds since the epoch."""
     paused_s: float | None
-    """The longest pause between two commits of late; None: too few are known."""
+    """The longest recent pause between commits, or None if too few are known."""
 
 
 class Habits(NamedTuple):
-    """Of a group; empty where its log may not be read."""
+    """A group's commit patterns by partition, in `of`, which is empty if its commit log may not be read."""
 
     of: Mapping[TopicPartition, Habit]
     behind_since: float | None = None
-    """In seconds since the epoch; None: it keeps up, or nobody knows."""
+    """The time when the group fell behind, in seconds since the epoch, or None if it keeps up or this is unknown."""
     has_failed: bool = False
-    """Whether its log could not be read now, although it may be."""
+    """Whether reading the log failed for a reason other than permissions."""
     last_active: LastActive | None = None
-    """Its last commit or change of members; None: the log has neither."""
+    """The last commit or membership change, or None if the log has neither."""
 
 
 ReadHabits = Callable[[str], Awaitable[Habits]]
 
 
 class HabitReader:
-    """Reads the newest part of a coordinator's log. Never an AdapterError."""
+    """A callable that reads a group's commit patterns from the newest part of its log. It never raises AdapterError."""
 
     def __init__(self, pool: BrokerPool, snapshot: Callable[[], ClusterSnapshot]) -> None:
         self._pool = pool
@@ -69,7 +71,7 @@ class HabitReader:
         self._denied_until = 0.0
 
     async def __call__(self, group: str) -> Habits:
-        # What reads records takes long to load, and is needed only where a group is late.
+        # Imported lazily: the record readers are slow to load and are only needed for lagging groups.
         from ktui.adapters.groups.past.history import behind_since
         from ktui.adapters.groups.past.log_reading import ReadLimits, read_past
 
@@ -99,24 +101,25 @@ def last_active(past: GroupPast) -> LastActive | None:
 
 
 def habits(past: GroupPast) -> Mapping[TopicPartition, Habit]:
-    """Of the partitions that the log tells of."""
+    """Return the commit pattern of each partition that has commits in the log."""
     found = {key: _habit(commits, past.whole_from) for key, commits in past.commits.items()}
     return {key: habit for key, habit in found.items() if habit is not None}
 
 
 def _habit(commits: Commits, whole_from: int | None) -> Habit | None:
+    """Derive one partition's commit pattern, or return None if it has no current offset or the log is unusable."""
     moves = list(_moves(commits))
     if whole_from is None or not moves or moves[-1].offset is None:
         return None
     known = [move.at_ms for move in moves[-_NEWEST:] if move.at_ms >= whole_from]
     pauses = [(after - before) / 1000 for before, after in pairwise(known)]
-    # The first one may have begun before what was read: alone it tells no more than that pauses are as long at least.
+    # The first pause may have begun before the part that was read, so on its own it is only a lower bound.
     is_known = len(pauses) > 1 or max(pauses, default=0.0) >= _LONG_S
     return Habit(moves[-1].offset, moves[-1].at_ms / 1000, min(_LONGEST_S, max(pauses)) if is_known else None)
 
 
 def _moves(commits: Commits) -> Iterator[Commit]:
-    """Those of another offset than before: who is stuck may commit the same one again and again."""
+    """Yield the commits that changed the offset. A stuck consumer may commit the same offset repeatedly."""
     before = None
     for commit in commits:
         if commit.offset != before:
@@ -125,18 +128,19 @@ def _moves(commits: Commits) -> Iterator[Commit]:
 
 
 class HabitTurns:
-    """Whose log is read next: that of a group which stands still, and once more when it is far behind."""
+    """A queue of the groups whose commit log should be read: once when they stall, and again when far behind."""
 
     def __init__(self) -> None:
         self._waiting: dict[str, bool] = {}
         self._had: dict[str, bool] = {}
-        """Whether each was far behind then; forgotten when it is well."""
+        """Whether each group was far behind when it was read. An entry is removed when the group recovers."""
         self._failed: dict[str, float] = {}
-        """Those whose log could not be read, and when it may be tried again."""
+        """The groups whose log could not be read, and when to retry each."""
         self._stopped: dict[str, bool] = {}
-        """Groups that stopped before they were watched, and whether each still waits for its turn."""
+        """The groups that stopped before monitoring began, and whether each is still queued."""
 
     def offer(self, details: Iterable[GroupDetail]) -> None:
+        """Queue the groups whose commit log is needed, and drop those that have recovered."""
         for detail in details:
             name, is_late = detail.name, is_far_behind(detail)
             if not has_stopped_unseen(detail):
@@ -152,13 +156,15 @@ class HabitTurns:
                 self._waiting[name] = is_late
 
     def keep_only(self, names: Container[str]) -> None:
-        """Free the places of stopped groups that were deleted."""
+        """Release the slots of stopped groups that are not in `names` because they were deleted."""
         self._stopped = {name: waits for name, waits in self._stopped.items() if name in names}
 
     def _is_open(self, name: str) -> bool:
+        """Return whether the group's log has not been read yet, or a failed read is due for a retry."""
         return name not in self._had or time.monotonic() >= self._failed.get(name, inf)
 
     def next(self) -> str | None:
+        """Dequeue the next group, preferring stalled groups to stopped ones, or return None if the queue is empty."""
         name = next(iter(self._waiting), None)
         if name is not None:
             self._had[name] = self._waiting.pop(name)
@@ -168,7 +174,7 @@ class HabitTurns:
         return name
 
     async def read(self, name: str, read: ReadHabits) -> Habits:
-        """Nothing where its log could not be read: it has another turn later."""
+        """Read a group's commit patterns with `read`. If that fails, return an empty result and allow a later retry."""
         found = await read(name)
         if found.has_failed:
             self._failed[name] = time.monotonic() + AGAIN_S

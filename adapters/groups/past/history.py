@@ -1,4 +1,4 @@
-"""How far a group was behind in the past, and since when."""
+"""Computes a group's past lag and the periods in which it was behind."""
 
 from __future__ import annotations
 
@@ -28,69 +28,70 @@ from ktui.frozen import frozen
 MOST_POINTS: Final = 60
 _LEAST_POINTS: Final = 3
 MOST_LOOKUPS: Final = 12_000
-"""Partitions times moments for the points. A group with more partitions is looked at three times all the same."""
+"""The budget of offset lookups (partitions times timestamps) for the points. Every group gets at least three points.
+"""
 MOST_SEARCHED: Final = 12_000
-"""The same for the moments between them."""
+"""The budget of offset lookups for searching between the points."""
 GRACE_MS: Final = 60_000
-"""A group is behind if it has not committed records of this age; longer where commits are rare."""
+"""A group is behind if records of this age are uncommitted. The limit is extended if commits are rare."""
 _COMMITS_MISSED: Final = 3
 _FIRST_STEP_MS: Final = 300_000
-"""So far back one looks first, then twice as far, and so on."""
+"""The first step of the backward search. Each further step is twice as long."""
 _HALVINGS: Final = 6
-"""The moment when it began is looked for between two points, in this many steps."""
+"""The number of bisection steps for locating a transition between two points."""
 _MOST_SEARCHED: Final = 3
 MOST_ENDINGS: Final = 20
-"""More transactions than that seldom end one after the other: a longer lag has records."""
+"""The most transaction markers that are expected in a row. A larger lag is assumed to include records."""
 _MOST_PLACES: Final = 500
 _ANSWER_S: Final = 5.0
 
 
 class LagPoint(NamedTuple):
-    """The lag at one moment."""
+    """A group's lag at one point in time."""
 
     at_ms: int
     lags: Mapping[TopicPartition, int]
-    """Partitions of which it is not known, or nothing was committed, are absent."""
+    """The lag by partition, omitting partitions with unknown lag or without a commit."""
     is_behind: bool
 
     @property
     def lag(self) -> int | None:
-        """Of all partitions; None: not known."""
+        """Return the total lag of all partitions, or None if unknown."""
         return sum(self.lags.values()) if self.lags else None
 
 
 class Behind(NamedTuple):
-    """A time in which the group did not keep up."""
+    """A period in which the group did not keep up."""
 
     began_ms: int
-    """When the first record was written that was not read in time."""
+    """The write time of the first record that was not consumed in time."""
     ended_ms: int | None
-    """None: it is behind still."""
+    """The time when the group caught up, or None if it is still behind."""
     peak: LagPoint
     was_so_before: bool
-    """It began before what can be seen."""
+    """Whether the period began before the available history."""
 
 
 @frozen(eq=False)
 class GroupHistory:
-    """The past of a group, with its lag."""
+    """A group's logged commits and generations, with the lag computed from them."""
 
     past: GroupPast
     since_ms: int
-    """From here on; not before the log is whole."""
+    """The start of the history, which is never earlier than the complete part of the log."""
     points: tuple[LagPoint, ...] = ()
-    """From the first commit on, at about even distances, the last one now."""
+    """Roughly evenly spaced lag samples from the first commit until now."""
     behind: tuple[Behind, ...] = ()
     errors: tuple[str, ...] = ()
-    """Why the lag of some partitions is not known."""
+    """The reasons why the lag of some partitions is unknown."""
     doubts: tuple[str, ...] = ()
-    """Why an empty `behind` does not prove that the group keeps up."""
+    """The reasons why an empty `behind` does not prove that the group keeps up."""
 
 
 async def read_history(
     pool: BrokerPool, topics: TopicMap, group: str, since_ms: int, *, grace_ms: int = GRACE_MS
 ) -> GroupHistory:
-    """From a moment on, or from where the log of the coordinator is whole."""
+    """Read a group's history and lag from `since_ms` on, or from where its commit log is complete if that is later."""
     names = {topic.id: topic.name for topic in topics if topic.id is not None}
     return await history_of(pool, topics, await read_past(pool, group, names), since_ms, grace_ms=grace_ms)
 
@@ -98,7 +99,7 @@ async def read_history(
 async def history_of(
     pool: BrokerPool, topics: TopicMap, past: GroupPast, since_ms: int, *, grace_ms: int = GRACE_MS
 ) -> GroupHistory:
-    """The lag of a past that was read before."""
+    """Compute the lag history for commits that have already been read."""
     since_ms = max(since_ms, past.whole_from or 0)
     if past.whole_from is None or not past.commits:
         return GroupHistory(past, since_ms)
@@ -118,7 +119,10 @@ async def history_of(
 
 
 async def _check_newest(lags: _Lags, past: GroupPast, point: LagPoint) -> tuple[LagPoint, list[str]]:
-    """Compare the newest point with the real log offsets. Return it corrected, and what a lookup by time misses."""
+    """Check the newest point against the real log offsets.
+
+    Return the corrected point, and caveats about what a lookup by timestamp may have missed.
+    """
     ends = lags.ends
     committed = {key: offset for key, some in past.commits.items() if (offset := some[-1].offset) is not None}
     last = {key: end for key in committed if (end := ends.last(key)) is not None}
@@ -141,8 +145,11 @@ async def _check_newest(lags: _Lags, past: GroupPast, point: LagPoint) -> tuple[
 
 
 async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> float | None:
-    """When what a group is behind by now began, in seconds since the epoch: the same moment as in its history, for few
-    questions. None: it keeps up, or was behind before all that is known."""
+    """Return when the group's current period of lag began, in seconds since the epoch.
+
+    This gives the same time as the full history, with fewer requests. Returns None if the group keeps up or
+    fell behind before the known history.
+    """
     if past.whole_from is None or not past.commits:
         return None
     lags = _Lags(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
@@ -159,7 +166,10 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> f
 
 
 def _unseen(past: GroupPast, topics: TopicMap) -> list[str]:
-    """Offsets on a topic that is deleted are deleted too: where one is left, the topic is there."""
+    """Return an error message for each topic that has committed offsets but is missing from the metadata.
+
+    Deleting a topic deletes its offsets, so such a topic exists and is hidden by ACLs.
+    """
     read = {name for (name, _), commits in past.commits.items() if commits[-1].offset is not None}
     return [
         f"the lag on {name} is unknown: needs Describe on topic {name}"
@@ -169,7 +179,10 @@ def _unseen(past: GroupPast, topics: TopicMap) -> list[str]:
 
 
 def _moments(first: int, past: GroupPast) -> list[int]:
-    """At even distances; each goes back to the last commit before it, where the lag does not depend on the pace."""
+    """Return roughly evenly spaced times at which to compute the lag.
+
+    Each is moved back to the preceding commit, where the lag does not depend on the commit interval.
+    """
     count = max(_LEAST_POINTS, min(MOST_POINTS, MOST_LOOKUPS // (2 * len(past.commits))))
     even = [first + (past.read_at - first) * number // (count - 1) for number in range(count)]
     snapped = {even[0], even[-1]}
@@ -181,7 +194,7 @@ def _moments(first: int, past: GroupPast) -> list[int]:
 
 
 class _Lags:
-    """The lag at any moment: what was committed by then, and where the partitions ended."""
+    """A calculator of a group's lag at any past time, from its commits and the partitions' end offsets."""
 
     def __init__(self, past: GroupPast, ends: PastEnds, following: NextRecords, grace_ms: int) -> None:
         self.ends = ends
@@ -192,6 +205,7 @@ class _Lags:
         self.most_asked = 0
 
     async def of(self, moments: Sequence[int]) -> tuple[LagPoint, ...]:
+        """Fetch the offsets needed for these times, and return the lag at each."""
         await self.ends.ask([at - early for at in moments for early in (0, self.grace_ms)])
         places: list[PartitionOffset] = []
         for at_ms in moments:
@@ -205,7 +219,7 @@ class _Lags:
         return tuple(points)
 
     def late_at(self, at_ms: int) -> Collection[TopicPartition]:
-        """The partitions that were behind at a moment of which the lag was asked for."""
+        """Return the partitions that were behind at a time for which the offsets have already been fetched."""
         before = self.ends.at(at_ms - self.grace_ms)
         return {
             key
@@ -214,13 +228,15 @@ class _Lags:
         }
 
     def has_committed(self, at_ms: int, keys: Collection[TopicPartition]) -> bool:
-        """Whether it is known of all of these partitions how far they were read."""
+        """Return whether all of these partitions have a known commit at or before the given time."""
         return all(self._commits[key][0].at_ms <= at_ms for key in keys)
 
     async def is_behind(
         self, at_ms: int, keys: Collection[TopicPartition], grace_ms: int | None = None
     ) -> bool:
-        """Whether one of these partitions was."""
+        """Return whether any of these partitions had uncommitted records older than the grace period at the
+        given time.
+        """
         early = at_ms - (self.grace_ms if grace_ms is None else grace_ms)
         await self.ends.ask([early], keys)
         before = self.ends.at(early)
@@ -233,6 +249,7 @@ class _Lags:
         )
 
     def _point(self, at_ms: int) -> LagPoint:
+        """Build the `LagPoint` for a time whose offsets have already been fetched."""
         ends, before = self.ends.at(at_ms), self.ends.at(at_ms - self.grace_ms)
         positions = self._positions(at_ms)
         unread = {
@@ -248,7 +265,10 @@ class _Lags:
         )
 
     def _positions(self, at_ms: int) -> Mapping[TopicPartition, int]:
-        """Where the group went on reading. What is deleted by now is not lag now; when it was deleted nobody tells."""
+        """Return the group's position in each partition at the given time.
+
+        Deleted records are excluded from the current lag only, because the time of their deletion is unknown.
+        """
         committed = {key: self._committed(key, at_ms) for key in self.ends.at(at_ms)}
         is_now = at_ms == self._now_ms
         return {
@@ -258,20 +278,21 @@ class _Lags:
         }
 
     def _committed(self, key: TopicPartition, at_ms: int) -> int | None:
+        """Return the partition's committed offset at the given time, or None if it had none."""
         commits = self._commits[key]
         place = bisect_right(commits.times, at_ms)
         return commits[place - 1].offset if place else None
 
 
 def usual_pause(commits: Iterable[Commits]) -> int:
-    """Milliseconds between two commits of the partition that has most of them; 0: not known."""
+    """Return the median milliseconds between commits of the partition with the most commits, or 0 if unknown."""
     most = max(commits, key=len).times
     pauses = [after - before for before, after in pairwise(most)]
     return round(median(pauses)) if pauses else 0
 
 
 async def _stretches(lags: _Lags, points: Sequence[LagPoint]) -> tuple[Behind, ...]:
-    """The times behind; of the newest ones the ends are looked for between the points."""
+    """Return the periods in which the group was behind, refining the boundaries of the newest ones by bisection."""
     found: list[tuple[int, int]] = []
     for number, point in enumerate(points):
         if point.is_behind:
@@ -304,7 +325,7 @@ async def _stretches(lags: _Lags, points: Sequence[LagPoint]) -> tuple[Behind, .
 def _doubtful(
     positions: Mapping[TopicPartition, int], ends: Mapping[TopicPartition, int]
 ) -> list[PartitionOffset]:
-    """Where there may be nothing more than ends of transactions."""
+    """Return the positions whose lag is small enough to consist only of transaction markers."""
     return [
         PartitionOffset(*key, offset)
         for key, offset in positions.items()
@@ -313,7 +334,7 @@ def _doubtful(
 
 
 async def _turn(lags: _Lags, late: Collection[TopicPartition], before: int, after: int, steps: int) -> int:
-    """When these partitions came to be as they were `after`, and were not `before`."""
+    """Bisect between the times `before` and `after` to find when the partitions fell behind or caught up."""
     wanted = await lags.is_behind(after, late)
     for _ in range(steps):
         if lags.ends.asked + len(late) > lags.most_asked:
@@ -326,9 +347,12 @@ async def _turn(lags: _Lags, late: Collection[TopicPartition], before: int, afte
     return after
 
 
-# What a group had before it at offsets that it committed: the end of a transaction takes an offset, and is not lag.
+# A transaction marker occupies an offset but is not lag, so the next real record is looked up.
 class NextRecords:
-    """Each place is read once. Where that fails every offset counts as a record."""
+    """A cache of the offset of the first real record at or after given positions.
+
+    Each position is fetched once. If that fails, every offset counts as a record.
+    """
 
     def __init__(self, pool: BrokerPool, topics: TopicMap) -> None:
         self._pool = pool
@@ -336,7 +360,7 @@ class NextRecords:
         self._found: dict[PartitionOffset, int | None] = {}
 
     async def ask(self, places: Iterable[PartitionOffset]) -> None:
-        """Have the first records from these places on."""
+        """Fetch and cache the first record at or after each new position, up to a total limit."""
         new = sorted({*places} - self._found.keys())[: _MOST_PLACES - len(self._found)]
         self._found |= dict.fromkeys(new)
         by_part: defaultdict[TopicPartition, list[PartitionOffset]] = defaultdict(list)
@@ -351,6 +375,7 @@ class NextRecords:
         )
 
     async def _read(self, places: Iterable[PartitionOffset]) -> None:
+        """Fetch and cache the first records at one leader's positions, ignoring errors."""
         try:
             found = await read_first_records(
                 KafkaClient(self._pool, timeout_s=_ANSWER_S), self._topics, places
@@ -360,5 +385,7 @@ class NextRecords:
         self._found |= {place: record.offset for place, record in found.items()}
 
     def after(self, place: PartitionOffset) -> int:
-        """The offset of the first record from there on, as far as it was asked for."""
+        """Return the offset of the first record at or after the position, or the position's own offset if not
+        fetched.
+        """
         return self._found.get(place) or place.offset
