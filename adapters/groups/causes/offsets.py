@@ -13,7 +13,7 @@ from ktui.adapters.groups.ends import Parts
 
 BACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
 """The times at which past end offsets are looked up, in seconds before now."""
-_NONE_SINCE: Final = -1
+_NO_LATER_RECORD: Final = -1
 
 
 class Bounds(NamedTuple):
@@ -52,6 +52,8 @@ async def past_ends(
         at = now - back_s
         for key, offset in (await known_offsets(link, parts, round(at * 1000))).items():
             start, end, _ = known[key]
-            if offset == _NONE_SINCE or offset > start or not start:
-                found.setdefault(key, []).append(OffsetMove(at, end if offset == _NONE_SINCE else offset))
+            if offset == _NO_LATER_RECORD or offset > start or not start:
+                found.setdefault(key, []).append(
+                    OffsetMove(at, end if offset == _NO_LATER_RECORD else offset)
+                )
     return found

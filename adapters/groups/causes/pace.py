@@ -19,10 +19,10 @@ LEAST_S: Final = 6.0
 """The shortest span of commits from which rates are computed."""
 BEHIND_S: Final = 10.0
 """The time lag that counts as being behind. A smaller one may be a single batch."""
-_LITTLE_S: Final = 4.0
+_NEGLIGIBLE_LAG_S: Final = 4.0
 _POINTS: Final = 4
-_MOST_POINTS: Final = 20
-_AT_ONCE_S: Final = 0.2
+_MAX_POINTS: Final = 20
+_SAME_COMMIT_S: Final = 0.2
 """Commits for several partitions within this time count as one commit."""
 
 
@@ -37,22 +37,25 @@ class Pace(NamedTuple):
 
 def falling_behind(parts: Sequence[PartFacts], now: float) -> Pace | None:
     """Return a member's rates if its lag keeps growing, or None if it keeps up, catches up or cannot be evaluated."""
-    moments = commit_moments(parts, now)
-    if not has_pace(moments):
+    timestamps = commit_moments(parts, now)
+    if not has_pace(timestamps):
         return None
-    pauses = [after - before for before, after in pairwise(moments)]
+    pauses = [after - before for before, after in pairwise(timestamps)]
     if max(behind_s(part, now) for part in parts) < max(BEHIND_S, 2 * median(pauses)):
         return None
-    lags = [_lag_at(parts, at) for at in _spread(moments)]
+    lags = [_lag_at(parts, at) for at in _evenly_spaced(timestamps)]
     if any(after <= before for before, after in pairwise(lags)):
         return None
-    first, last = moments[0], moments[-1]
-    read = (_read_by(parts, last) - _read_by(parts, first)) / (last - first)
+    first, last = timestamps[0], timestamps[-1]
+    read = (_total_committed_at(parts, last) - _total_committed_at(parts, first)) / (last - first)
     written = read + (lags[-1] - lags[0]) / (last - first)
     if lags[-1] - lags[0] <= written * max(pauses):
         return None
-    little = written * LEAST_S
-    since = max((at for at in _spread(moments, _MOST_POINTS) if _lag_at(parts, at) <= little), default=None)
+    negligible_lag = written * LEAST_S
+    since = max(
+        (at for at in _evenly_spaced(timestamps, _MAX_POINTS) if _lag_at(parts, at) <= negligible_lag),
+        default=None,
+    )
     return Pace(written, read, since)
 
 
@@ -63,8 +66,8 @@ def has_pace(moments: Sequence[float]) -> bool:
 
 def may_fall_behind(parts: Sequence[PartFacts], moments: Sequence[float]) -> bool:
     """Return whether the lag after the last commit exceeds both that after the first and a few seconds of writes."""
-    left = _lag_at(parts, moments[-1])
-    return left > max(_lag_at(parts, moments[0]), _LITTLE_S * sum(map(written_per_s, parts)))
+    lag = _lag_at(parts, moments[-1])
+    return lag > max(_lag_at(parts, moments[0]), _NEGLIGIBLE_LAG_S * sum(map(written_per_s, parts)))
 
 
 def commit_moments(parts: Sequence[PartFacts], now: float) -> list[float]:
@@ -72,7 +75,7 @@ def commit_moments(parts: Sequence[PartFacts], now: float) -> list[float]:
     first = max([now - WINDOW_S, *(part.ends[0].at for part in parts if part.ends)])
     found: list[float] = []
     for at in sorted(move.at for part in parts for move in part.moves if move.at >= first):
-        if found and at - found[-1] < _AT_ONCE_S:
+        if found and at - found[-1] < _SAME_COMMIT_S:
             found[-1] = at
         else:
             found.append(at)
@@ -99,21 +102,23 @@ def written_per_s(part: PartFacts) -> float:
     return max(0.0, last.offset - first.offset) / max(1e-3, last.at - first.at)
 
 
-def _spread(moments: Sequence[float], most: int = _POINTS) -> list[float]:
+def _evenly_spaced(timestamps: Sequence[float], max_points: int = _POINTS) -> list[float]:
     """Return the first and last timestamp, and some roughly evenly spaced ones in between."""
-    points = min(most, len(moments))
-    passed = moments[-1] - moments[0]
-    wanted = (moments[0] + passed * number / (points - 1) for number in range(points))
-    return sorted({moments[0], moments[-1], *(moments[bisect_right(moments, at) - 1] for at in wanted)})
+    points = min(max_points, len(timestamps))
+    span_s = timestamps[-1] - timestamps[0]
+    wanted = (timestamps[0] + span_s * number / (points - 1) for number in range(points))
+    return sorted(
+        {timestamps[0], timestamps[-1], *(timestamps[bisect_right(timestamps, at) - 1] for at in wanted)}
+    )
 
 
 def _lag_at(parts: Sequence[PartFacts], at: float) -> float:
     """Return the total lag of the partitions at a given time."""
     ends = sum(part.end_at(at) or 0 for part in parts if part.ends)
-    return ends - _read_by(parts, at)
+    return ends - _total_committed_at(parts, at)
 
 
-def _read_by(parts: Sequence[PartFacts], at: float) -> int:
+def _total_committed_at(parts: Sequence[PartFacts], at: float) -> int:
     """Return the sum of the partitions' committed offsets at a given time."""
     return sum(_committed_at(part, at) for part in parts if part.ends)
 

@@ -18,11 +18,11 @@ from ktui.adapters.groups.causes.pace import BEHIND_S, Pace, behind_s, falling_b
 from ktui.adapters.groups.causes.restless import restless
 from ktui.adapters.groups.causes.standing import held_together, is_left, stuck
 
-_HOT: Final = 3.0
+_HOT_RATE_FACTOR: Final = 3.0
 """A hot partition receives at least this multiple of the other partitions' average produce rate."""
 _HOT_SHARE_OF_LAG: Final = 0.6
 """A hot partition also has at least this fraction of the topic's lag."""
-_HOT_KEY: Final = 0.5
+_HOT_KEY_SHARE: Final = 0.5
 """A key is reported if at least this fraction of the records have it."""
 
 
@@ -50,20 +50,22 @@ def falls_behind(facts: GroupFacts) -> Iterator[Finding]:
     for member in _slow_members(facts):
         for part in member.late(facts.now):
             if _is_hot(facts, part):
-                yield _hot(facts, part, member.pace)
-    if behind := _evenly_slow(facts):
-        would_help = _would_more_help(facts, behind)
-        yield _slow(facts, behind, LagCause.TOO_FEW_MEMBERS if would_help else LagCause.TOO_SLOW)
+                yield _hot_partition_finding(facts, part, member.pace)
+    if behind := _uniformly_slow_members(facts):
+        would_help = _would_more_members_help(facts, behind)
+        yield _slow_members_finding(
+            facts, behind, LagCause.TOO_FEW_MEMBERS if would_help else LagCause.TOO_SLOW
+        )
 
 
-def _only(cause: LagCause) -> Callable[[GroupFacts], Iterator[Finding]]:
+def _rule_for_cause(cause: LagCause) -> Callable[[GroupFacts], Iterator[Finding]]:
     """Return a rule that yields only the throughput findings with this cause."""
     return lambda facts: (finding for finding in falls_behind(facts) if finding.cause is cause)
 
 
-hot_partition = _only(LagCause.HOT_PARTITION)
-too_few_members = _only(LagCause.TOO_FEW_MEMBERS)
-too_slow = _only(LagCause.TOO_SLOW)
+hot_partition = _rule_for_cause(LagCause.HOT_PARTITION)
+too_few_members = _rule_for_cause(LagCause.TOO_FEW_MEMBERS)
+too_slow = _rule_for_cause(LagCause.TOO_SLOW)
 
 
 def is_undecided(facts: GroupFacts) -> bool:
@@ -79,28 +81,28 @@ def _slow_members(facts: GroupFacts) -> list[Slow]:
     """
     if restless(facts.rosters, facts.now):
         return []
-    found, standing = [], stuck(facts)
+    found, stuck_parts = [], stuck(facts)
     for parts in held_together(facts) if facts.members else ():
-        read = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
-        if any(part in standing for part in parts) or all(is_left(part, facts.now) for part in read):
+        active = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
+        if any(part in stuck_parts for part in parts) or all(is_left(part, facts.now) for part in active):
             continue  # The rate before it stopped is not its real throughput.
-        if (pace := falling_behind(read, facts.now)) is not None:
-            found.append(Slow(read, pace))
+        if (pace := falling_behind(active, facts.now)) is not None:
+            found.append(Slow(active, pace))
     return found
 
 
-def _evenly_slow(facts: GroupFacts) -> list[Slow]:
+def _uniformly_slow_members(facts: GroupFacts) -> list[Slow]:
     """Return the slow members that lag on most of their partitions, and not because of a hot partition."""
     return [
         member
         for member in _slow_members(facts)
-        if 2 * len(late := member.late(facts.now)) > len(member.parts)
-        and not any(_is_hot(facts, part) for part in late)
+        if 2 * len(lagging := member.late(facts.now)) > len(member.parts)
+        and not any(_is_hot(facts, part) for part in lagging)
     ]
 
 
 @lru_cache(maxsize=1)
-def _topics(facts: GroupFacts) -> Mapping[str, TopicPace]:
+def _load_by_topic(facts: GroupFacts) -> Mapping[str, TopicPace]:
     """Return the partition count, produce rate and lag of each of the group's topics."""
     by_topic: defaultdict[str, list[PartFacts]] = defaultdict(list)
     for part in facts.parts:
@@ -113,57 +115,57 @@ def _topics(facts: GroupFacts) -> Mapping[str, TopicPace]:
 
 def _is_hot(facts: GroupFacts, part: PartFacts) -> bool:
     """Return whether the partition has a disproportionate share of its topic's writes and lag."""
-    whole, written = _topics(facts)[part.topic], written_per_s(part)
-    if whole.partitions < 2:
+    load, written = _load_by_topic(facts)[part.topic], written_per_s(part)
+    if load.partitions < 2:
         return False
-    others = (whole.written - written) / (whole.partitions - 1)
-    return written >= _HOT * others and part.lag >= _HOT_SHARE_OF_LAG * whole.lag
+    others = (load.written - written) / (load.partitions - 1)
+    return written >= _HOT_RATE_FACTOR * others and part.lag >= _HOT_SHARE_OF_LAG * load.lag
 
 
-def _hot(facts: GroupFacts, part: PartFacts, pace: Pace) -> Finding:
+def _hot_partition_finding(facts: GroupFacts, part: PartFacts, pace: Pace) -> Finding:
     """Build the finding for a hot partition, including its dominant key if it has one."""
-    whole = _topics(facts)[part.topic]
-    busy = part.busy_key if part.busy_key is not None and part.busy_key.share >= _HOT_KEY else None
+    load = _load_by_topic(facts)[part.topic]
+    hot_key = part.busy_key if part.busy_key is not None and part.busy_key.share >= _HOT_KEY_SHARE else None
     evidence = FallsBehind(
         pace.written,
         pace.read,
         len(facts.members),
-        whole.partitions,
-        share=written_per_s(part) / whole.written,
-        key_share=None if busy is None else busy.share,
+        load.partitions,
+        share=written_per_s(part) / load.written,
+        key_share=None if hot_key is None else hot_key.share,
     )
-    key = None if busy is None else busy.key
+    key = None if hot_key is None else hot_key.key
     return Finding(LagCause.HOT_PARTITION, evidence, part.topic, part.index, key=key, since=pace.since)
 
 
-def _would_more_help(facts: GroupFacts, behind: Sequence[Slow]) -> bool:
+def _would_more_members_help(facts: GroupFacts, behind: Sequence[Slow]) -> bool:
     """Return whether most of the group is lagging and has partitions that new members could take over."""
-    busy = _busy(facts)
-    late = sum(len(member.parts) for member in behind)
-    return len(facts.members) < len(busy) <= 2 * late and any(len(member.parts) > 1 for member in behind)
+    busy = _active_partitions(facts)
+    lagging = sum(len(member.parts) for member in behind)
+    return len(facts.members) < len(busy) <= 2 * lagging and any(len(member.parts) > 1 for member in behind)
 
 
-def _busy(facts: GroupFacts) -> list[PartFacts]:
+def _active_partitions(facts: GroupFacts) -> list[PartFacts]:
     """Return the group's partitions that receive writes."""
     return [part for part in facts.parts if written_per_s(part) > 0]
 
 
-def _slow(facts: GroupFacts, behind: Sequence[Slow], cause: LagCause) -> Finding:
+def _slow_members_finding(facts: GroupFacts, behind: Sequence[Slow], cause: LagCause) -> Finding:
     """Build a `too-slow` or `too-few-members` finding from the combined rates of the slow members."""
     written = sum(member.pace.written for member in behind)
     read = sum(member.pace.read for member in behind)
-    members, partitions = len(facts.members), len(_busy(facts))
+    members, partitions = len(facts.members), len(_active_partitions(facts))
     needed = None
     if cause is LagCause.TOO_FEW_MEMBERS and read > 0:
         needed = min(partitions, max(members + 1, math.ceil(members * written / read)))
-    late = [part.key for member in behind for part in member.late(facts.now)]
-    topics = {topic for topic, _ in late}
+    lagging = [part.key for member in behind for part in member.late(facts.now)]
+    topics = {topic for topic, _ in lagging}
     starts = [member.pace.since for member in behind]
     known = [since for since in starts if since is not None]
     return Finding(
         cause,
         FallsBehind(written, read, members, partitions, needed),
         next(iter(topics)) if len(topics) == 1 else None,
-        late[0][1] if len(late) == 1 else None,
+        lagging[0][1] if len(lagging) == 1 else None,
         since=min(known) if len(known) == len(starts) else None,
     )

@@ -10,13 +10,13 @@ from typing import Final
 from ktui.adapters.groups.causes.facts import Roster
 
 WINDOW_S: Final = 600.0
-_LEAST: Final = 3
+_MIN_DEPARTURES: Final = 3
 """The number of departures that counts as churn. A deployment causes one, and a rollback another."""
-_LATELY_S: Final = 60.0
-_BACK_S: Final = 20.0
+_RECENT_S: Final = 60.0
+_REJOIN_WAIT_S: Final = 20.0
 """The time to wait for a member that rejoined before and has left again."""
 _GONE_S: Final = 60.0
-_LONGER: Final = 3.0
+_BACKOFF_FACTOR: Final = 3.0
 """The allowed growth of a member's absence. Supervisors wait longer before each restart, usually twice as long."""
 
 
@@ -25,15 +25,16 @@ def restless(rosters: Sequence[Roster], now: float) -> Mapping[str, Sequence[flo
 
     Clients with the same ID on the same host can only be counted, and each may leave once during a deployment.
     """
-    known = _recent(rosters, now)
-    at_once: Counter[str] = Counter()
+    known = _recent_rosters(rosters, now)
+    max_concurrent: Counter[str] = Counter()
     for roster in known:
-        at_once |= Counter(roster.members.values())
-    left = _departures(known)
+        max_concurrent |= Counter(roster.members.values())
+    departures = _departures(known)
     return {
-        who: times
-        for who, times in left.items()
-        if len(times) >= max(_LEAST, at_once[who] + 2) and not _is_gone(known, who, now)
+        identity: times
+        for identity, times in departures.items()
+        if len(times) >= max(_MIN_DEPARTURES, max_concurrent[identity] + 2)
+        and not _has_left_permanently(known, identity, now)
     }
 
 
@@ -41,24 +42,25 @@ def may_be_restless(rosters: Sequence[Roster], now: float) -> bool:
     """Return whether a member left recently and is back or may be soon, so that churn would show shortly."""
     members = set(rosters[-1].members.values()) if rosters else set()
     return any(
-        now - times[-1] < (_LATELY_S if who in members else _BACK_S) and (who in members or len(times) > 1)
-        for who, times in _departures(_recent(rosters, now)).items()
+        now - times[-1] < (_RECENT_S if identity in members else _REJOIN_WAIT_S)
+        and (identity in members or len(times) > 1)
+        for identity, times in _departures(_recent_rosters(rosters, now)).items()
     )
 
 
-def _is_gone(rosters: Sequence[Roster], who: str, now: float) -> bool:
+def _has_left_permanently(rosters: Sequence[Roster], identity: str, now: float) -> bool:
     """Return whether the client has been absent for far longer than ever before."""
-    away, left_at = 0.0, None
+    longest_absence_s, left_at = 0.0, None
     for before, after in pairwise(rosters):
-        was_there, is_there = (who in one.members.values() for one in (before, after))
+        was_there, is_there = (identity in roster.members.values() for roster in (before, after))
         if was_there and not is_there:
             left_at = after.at
         elif is_there and left_at is not None:
-            away, left_at = max(away, after.at - left_at), None
-    return left_at is not None and now - left_at > max(_GONE_S, _LONGER * away)
+            longest_absence_s, left_at = max(longest_absence_s, after.at - left_at), None
+    return left_at is not None and now - left_at > max(_GONE_S, _BACKOFF_FACTOR * longest_absence_s)
 
 
-def _recent(rosters: Sequence[Roster], now: float) -> Sequence[Roster]:
+def _recent_rosters(rosters: Sequence[Roster], now: float) -> Sequence[Roster]:
     """Return the rosters within the window, and the one that was current when the window began."""
     count = sum(roster.at >= now - WINDOW_S for roster in rosters)
     return rosters[-count - 1 :]
@@ -66,8 +68,8 @@ def _recent(rosters: Sequence[Roster], now: float) -> Sequence[Roster]:
 
 def _departures(rosters: Sequence[Roster]) -> Mapping[str, list[float]]:
     """Return the times at which each client left the group, by client identity."""
-    left: defaultdict[str, list[float]] = defaultdict(list)
+    departures: defaultdict[str, list[float]] = defaultdict(list)
     for before, after in pairwise(rosters):
         for member in before.members.keys() - after.members.keys():
-            left[before.members[member]].append(after.at)
-    return left
+            departures[before.members[member]].append(after.at)
+    return departures

@@ -29,11 +29,11 @@ REBALANCE_S: Final = 12.0
 TRANSACTION_S: Final = 10.0
 """The age from which an open transaction is reported. It delays the group by this much, and healthy ones end sooner.
 """
-_HELD_S: Final = 5.0
+_MIN_OBSERVED_OPEN_S: Final = 5.0
 """The time for which a transaction must be observed to stay open, because broker clocks may be skewed."""
 WARNED_SHARE: Final = 0.8
 """The fraction of the retention time or size at which unread records are about to be lost."""
-_LATE_S: Final = 10.0
+_MIN_LOSS_LAG_S: Final = 10.0
 """A group with less time lag than this loses nothing, however short the retention."""
 
 
@@ -44,10 +44,10 @@ def judge(facts: GroupFacts) -> tuple[Finding, ...]:
 
 def broker_trouble(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each broker failure that affects the group."""
-    for trouble in facts.troubles:
-        topic, partition = trouble.part or (None, None)
-        evidence = BrokerFails(trouble.broker, trouble.reason)
-        yield Finding(LagCause.BROKER_TROUBLE, evidence, topic, partition, since=trouble.since)
+    for issue in facts.troubles:
+        topic, partition = issue.part or (None, None)
+        evidence = BrokerFails(issue.broker, issue.reason)
+        yield Finding(LagCause.BROKER_TROUBLE, evidence, topic, partition, since=issue.since)
 
 
 def records_lost(facts: GroupFacts) -> Iterator[Finding]:
@@ -58,14 +58,14 @@ def records_lost(facts: GroupFacts) -> Iterator[Finding]:
         count, unread = max(0, part.start - part.committed), part.unread
         if count:
             lost = Lost(count, older_than=None if unread is None else unread.at)
-            yield _at(part, LagCause.RECORDS_LOST, lost, offset=part.committed)
-        elif unread is not None and (soon := _about_to_go(part, unread.at, facts.now)) is not None:
-            yield _at(part, LagCause.RECORDS_LOST, soon, offset=unread.offset, since=unread.at)
+            yield _partition_finding(part, LagCause.RECORDS_LOST, lost, offset=part.committed)
+        elif unread is not None and (soon := _imminent_loss(part, unread.at, facts.now)) is not None:
+            yield _partition_finding(part, LagCause.RECORDS_LOST, soon, offset=unread.offset, since=unread.at)
 
 
-def _about_to_go(part: PartFacts, written_at: float | None, now: float) -> Lost | None:
+def _imminent_loss(part: PartFacts, written_at: float | None, now: float) -> Lost | None:
     """Return evidence if the first unread record will soon be deleted by age or by size, and otherwise None."""
-    if written_at is None or now - written_at < _LATE_S:
+    if written_at is None or now - written_at < _MIN_LOSS_LAG_S:
         return None
     if part.retention_s is not None and now - written_at >= WARNED_SHARE * part.retention_s:
         return Lost(0, written_at + part.retention_s)
@@ -77,30 +77,30 @@ def beyond_end(facts: GroupFacts) -> Iterator[Finding]:
     for part in facts.parts:
         if part.committed is not None and part.end is not None and part.committed > part.end:
             evidence = Beyond(part.committed, part.end)
-            yield _at(part, LagCause.BEYOND_END, evidence, offset=part.committed)
+            yield _partition_finding(part, LagCause.BEYOND_END, evidence, offset=part.committed)
 
 
 def open_transaction(facts: GroupFacts) -> Iterator[Finding]:
     """Yield a finding for each partition that a long-running open transaction blocks."""
     for part in facts.parts:
-        held_by = part.transaction
-        if held_by is None or held_by.since is None or may_end_soon(part, facts.now):
+        transaction = part.transaction
+        if transaction is None or transaction.since is None or may_end_soon(part, facts.now):
             continue
         yield Finding(
             LagCause.OPEN_TRANSACTION,
-            HeldUp(held_by, max(0, (part.end or 0) - held_by.offset)),
+            HeldUp(transaction, max(0, (part.end or 0) - transaction.offset)),
             part.topic,
             part.index,
-            held_by.offset,
-            producer_id=held_by.producer_id,
-            since=held_by.since,
+            transaction.offset,
+            producer_id=transaction.producer_id,
+            since=transaction.since,
         )
 
 
 def may_end_soon(part: PartFacts, now: float) -> bool:
     """Return whether the partition's open transaction is recent enough to belong to a healthy producer."""
     since = None if part.transaction is None else part.transaction.since
-    return since is not None and (now - since < TRANSACTION_S or part.held_s < _HELD_S)
+    return since is not None and (now - since < TRANSACTION_S or part.held_s < _MIN_OBSERVED_OPEN_S)
 
 
 def members_come_and_go(facts: GroupFacts) -> Iterator[Finding]:
@@ -109,13 +109,13 @@ def members_come_and_go(facts: GroupFacts) -> Iterator[Finding]:
     If all unread records are in one partition that has been stalled throughout, its next record is named as a
     possible cause.
     """
-    for who, times in restless(facts.rosters, facts.now).items():
+    for identity, times in restless(facts.rosters, facts.now).items():
         unread = [part for part in facts.parts if part.stands_since(facts.now) is not None]
-        stands = [part for part in unread if (part.stands_since(facts.now) or 0) <= times[0]]
-        evidence = Left(who, len(times), facts.now - times[0], len(unread) == len(stands) == 1)
+        stalled = [part for part in unread if (part.stands_since(facts.now) or 0) <= times[0]]
+        evidence = Left(identity, len(times), facts.now - times[0], len(unread) == len(stalled) == 1)
         finding = Finding(LagCause.MEMBERS_COME_AND_GO, evidence, since=times[0])
         if evidence.is_at_one_record:
-            part, record = stands[0], stands[0].unread
+            part, record = stalled[0], stalled[0].unread
             assert record is not None
             finding = replace(
                 finding, topic=part.topic, partition=part.index, offset=record.offset, key=record.key
@@ -139,16 +139,16 @@ def no_members(facts: GroupFacts) -> Iterator[Finding]:
 
     Consumers that assign partitions manually are not members, and count as present as long as they commit.
     """
-    left = [part for part in facts.parts if part.stands_since(facts.now) is not None]
-    is_restless = restless(facts.rosters, facts.now) or may_be_restless(facts.rosters, facts.now)
-    if not facts.is_empty or not left or is_restless:
+    unread = [part for part in facts.parts if part.stands_since(facts.now) is not None]
+    is_flapping = restless(facts.rosters, facts.now) or may_be_restless(facts.rosters, facts.now)
+    if not facts.is_empty or not unread or is_flapping:
         return
-    is_alone, gone_at = reads_alone(facts), left_at(facts)
-    if is_alone and not all(stands_still(part, facts.now) for part in left):
+    is_manual, gone_at = reads_alone(facts), left_at(facts)
+    if is_manual and not all(stands_still(part, facts.now) for part in unread):
         return
-    read_at = max((part.moves[-1].at for part in left if part.moves), default=None)
-    since = read_at if is_alone or gone_at is None else gone_at
-    yield Finding(LagCause.NO_MEMBERS, Nobody(sum(part.lag for part in left)), since=since)
+    read_at = max((part.moves[-1].at for part in unread if part.moves), default=None)
+    since = read_at if is_manual or gone_at is None else gone_at
+    yield Finding(LagCause.NO_MEMBERS, Nobody(sum(part.lag for part in unread)), since=since)
 
 
 def left_out(facts: GroupFacts) -> Iterator[Finding]:
@@ -164,10 +164,10 @@ def left_out(facts: GroupFacts) -> Iterator[Finding]:
         if part.owner is None and is_left(part, facts.now):
             by_topic[part.topic].append(part)
     for topic, parts in by_topic.items():
-        nobody = Nobody(sum(part.lag for part in parts), has_others=True)
+        evidence = Nobody(sum(part.lag for part in parts), has_others=True)
         read_at = max((part.moves[-1].at for part in parts if part.moves), default=None)
         partition = parts[0].index if len(parts) == 1 else None
-        yield Finding(LagCause.NO_MEMBERS, nobody, topic, partition, since=read_at)
+        yield Finding(LagCause.NO_MEMBERS, evidence, topic, partition, since=read_at)
 
 
 def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
@@ -180,7 +180,7 @@ def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
             StandsStill(
                 part.lag,
                 client,
-                tuple(sorted(one.key for one in waiting)),
+                tuple(sorted(other.key for other in waiting)),
                 part.usual_step,
                 has_begun=part.committed is not None,
                 is_pause_known=part.usual_pause_s is not None,
@@ -194,7 +194,7 @@ def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
         )
 
 
-def _at(
+def _partition_finding(
     part: PartFacts, cause: LagCause, evidence: Lost | Beyond, *, offset: int, since: float | None = None
 ) -> Finding:
     """Build a finding that is located at an offset of the partition."""

@@ -15,9 +15,9 @@ MOST_WATCHED_S: Final = 30.0
 """The longest time to wait for a commit, even if the group commits less often."""
 USUAL_PAUSE_S: Final = 6.0
 """The default bound on the pause between commits. Clients commit every 5 s by default."""
-_USUALLY: Final = 1.5
+_LONG_PAUSE_FACTOR: Final = 1.5
 """The multiple of the usual commit interval from which a pause counts as long."""
-_AT_ONCE_S: Final = 1.0
+_SAME_COMMIT_S: Final = 1.0
 """Commits within this time count as one commit."""
 
 
@@ -40,7 +40,7 @@ def has_paused(part: PartFacts, now: float) -> bool:
 
 def _long_pause_s(part: PartFacts) -> float:
     """Return the time without a commit that is unusually long for this partition."""
-    return max(USUAL_PAUSE_S, _USUALLY * (part.usual_pause_s or 0))
+    return max(USUAL_PAUSE_S, _LONG_PAUSE_FACTOR * (part.usual_pause_s or 0))
 
 
 def left_at(facts: GroupFacts) -> float | None:
@@ -57,7 +57,7 @@ def reads_alone(facts: GroupFacts) -> bool:
         default=None,
     )
     return facts.commits_without_members or (
-        gone_at is not None and read_at is not None and read_at > gone_at + _AT_ONCE_S
+        gone_at is not None and read_at is not None and read_at > gone_at + _SAME_COMMIT_S
     )
 
 
@@ -66,9 +66,9 @@ def held_together(facts: GroupFacts) -> Iterable[list[PartFacts]]:
     more list.
     """
     by_owner: dict[str, list[PartFacts]] = {}
-    is_told = all(member.assigned is not None for member in facts.members)
+    has_assignments = all(member.assigned is not None for member in facts.members)
     for part in facts.parts:
-        if part.owner is not None or not is_told:
+        if part.owner is not None or not has_assignments:
             by_owner.setdefault("" if part.owner is None else part.owner.id, []).append(part)
     return by_owner.values()
 
@@ -80,7 +80,7 @@ def works_elsewhere(parts: Sequence[PartFacts], standing: Sequence[PartFacts], n
     """
     return any(
         has_paused(part, now) or behind_s(part, now) >= BEHIND_S
-        for part in _read_meanwhile(parts, standing, now)
+        for part in _advanced_since_stall(parts, standing, now)
     )
 
 
@@ -114,28 +114,32 @@ def stuck(facts: GroupFacts) -> dict[PartFacts, tuple[PartFacts, ...]]:
     if not facts.members or facts.moving_since is not None or restless(facts.rosters, facts.now):
         return {}
     found: dict[PartFacts, tuple[PartFacts, ...]] = {}
-    is_short = is_off_by_one(facts)
+    off_by_one = is_off_by_one(facts)
     for parts in held_together(facts):
-        unread = (part for part in parts if not (is_short and _is_on_last_record(part)))
-        standing = [part for part in unread if stands_still(part, facts.now)]
-        if standing and not works_elsewhere(parts, standing, facts.now):
-            blamed = standing if _read_meanwhile(parts, standing, facts.now) else _read_last(parts, standing)
-            waiting = tuple(set(standing) - set(blamed))
+        unread = (part for part in parts if not (off_by_one and _is_on_last_record(part)))
+        stalled = [part for part in unread if stands_still(part, facts.now)]
+        if stalled and not works_elsewhere(parts, stalled, facts.now):
+            blamed = (
+                stalled
+                if _advanced_since_stall(parts, stalled, facts.now)
+                else _last_active_partitions(parts, stalled)
+            )
+            waiting = tuple(set(stalled) - set(blamed))
             found |= dict.fromkeys(blamed, waiting)
     return found
 
 
-def _read_last(parts: Sequence[PartFacts], standing: Sequence[PartFacts]) -> Sequence[PartFacts]:
+def _last_active_partitions(parts: Sequence[PartFacts], stalled: Sequence[PartFacts]) -> Sequence[PartFacts]:
     """Return the stalled partitions that the member was most likely working on when it stopped.
 
     These committed last among those with records waiting. If none had any, it is the first to receive a record.
     """
-    heard_at = max((part.moved_at for part in parts if part.moves), default=0.0)
-    there = [part for part in standing if _unread_since(part) <= heard_at]
-    if not there:
-        return [min(standing, key=_unread_since)]
-    latest = max(part.moved_at for part in there)
-    last = [part for part in there if latest - part.moved_at < _AT_ONCE_S]
+    last_commit_at = max((part.moved_at for part in parts if part.moves), default=0.0)
+    pending = [part for part in stalled if _unread_since(part) <= last_commit_at]
+    if not pending:
+        return [min(stalled, key=_unread_since)]
+    latest = max(part.moved_at for part in pending)
+    last = [part for part in pending if latest - part.moved_at < _SAME_COMMIT_S]
     return [part for part in last if (part.committed or 0) > (part.start or 0)] or last
 
 
@@ -144,7 +148,9 @@ def _unread_since(part: PartFacts) -> float:
     return 0.0 if part.unread is None or part.unread.at is None else part.unread.at
 
 
-def _read_meanwhile(parts: Sequence[PartFacts], standing: Sequence[PartFacts], now: float) -> list[PartFacts]:
+def _advanced_since_stall(
+    parts: Sequence[PartFacts], stalled: Sequence[PartFacts], now: float
+) -> list[PartFacts]:
     """Return the member's other partitions that were committed after the stalled ones stopped."""
-    since, left = max(part.stands_since(now) or now for part in standing), set(standing)
-    return [part for part in parts if part.moves and part.moved_at > since and part not in left]
+    since, excluded = max(part.stands_since(now) or now for part in stalled), set(stalled)
+    return [part for part in parts if part.moves and part.moved_at > since and part not in excluded]

@@ -12,11 +12,11 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.causes.facts import BusyKey, Unread
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
 
-_BYTES: Final = 1 << 15
-_MOST_FETCHES: Final = 5
+_FETCH_BYTES: Final = 1 << 15
+_MAX_FETCHES: Final = 5
 """The maximum number of responses that may hold only transaction markers or aborted records."""
-_SAMPLE: Final = 500
-_LEAST_SAMPLE: Final = 20
+_SAMPLE_SIZE: Final = 500
+_MIN_SAMPLE_SIZE: Final = 20
 """The minimum number of records for a meaningful key distribution."""
 
 
@@ -32,14 +32,14 @@ class Next(NamedTuple):
 
 async def read_next(reader: PartitionReader, partition: int, offset: int) -> Next:
     """Return the first record at or after an offset. Raises AdapterError."""
-    stream = RecordStream(reader, partition, range(offset, END_OF_LOG), fetch_bytes=_BYTES)
-    found = await stream.first(_SAMPLE, max_reads=_MOST_FETCHES)
+    stream = RecordStream(reader, partition, range(offset, END_OF_LOG), fetch_bytes=_FETCH_BYTES)
+    found = await stream.first(_SAMPLE_SIZE, max_reads=_MAX_FETCHES)
     if not found:
         reason = f"the search for the next record in partition {partition} stopped after many aborted records"
         return Next(None, unknown=None if stream.is_done else reason)
     at = found[0].timestamp
     first = Unread(found[0].offset, None if at < 0 else at / 1000, found[0].key)
-    return Next(first, _busiest([record.key for record in found]))
+    return Next(first, _most_frequent_key([record.key for record in found]))
 
 
 async def read_next_since(reader: PartitionReader, partition: int, since: float) -> Next:
@@ -50,10 +50,10 @@ async def read_next_since(reader: PartitionReader, partition: int, since: float)
     return Next(None) if offset < 0 else await read_next(reader, partition, offset)
 
 
-def _busiest(keys: Sequence[bytes | None]) -> BusyKey | None:
+def _most_frequent_key(keys: Sequence[bytes | None]) -> BusyKey | None:
     """Return the most frequent key and its share, or None if the sample is too small or has no keys."""
     known = Counter(key for key in keys if key is not None)
-    if len(keys) < _LEAST_SAMPLE or not known:
+    if len(keys) < _MIN_SAMPLE_SIZE or not known:
         return None
     ((key, count),) = known.most_common(1)
     return BusyKey(key, count / len(keys))

@@ -31,9 +31,9 @@ from ktui.adapters.groups.model import GroupDetail, LagStatus
 
 LONGEST_S: Final = 55.0
 """The longest useful observation. The sessions of dead members have expired by then."""
-_PACE_S: Final = 35.0
+_THROUGHPUT_WINDOW_S: Final = 35.0
 """The span of commits that shows whether a member is falling behind."""
-_MEMBERS_S: Final = 8.0
+_CHURN_WINDOW_S: Final = 8.0
 """The time within which frequent member churn becomes visible."""
 
 
@@ -59,20 +59,20 @@ def is_unsettled(facts: GroupFacts) -> bool:
     if may_be_restless(facts.rosters, facts.now) and not restless(facts.rosters, facts.now):
         return True
     if not facts.members:
-        return reads_alone(facts) and _may_stand_still(facts, facts.parts)
-    if not facts.knows_past and facts.watched_s < _MEMBERS_S:
+        return reads_alone(facts) and _may_be_stalled(facts, facts.parts)
+    if not facts.knows_past and facts.watched_s < _CHURN_WINDOW_S:
         return True
     if facts.moving_since is not None:
         return facts.now - facts.moving_since < REBALANCE_S
     return (
         any(may_end_soon(part, facts.now) for part in facts.parts)
-        or any(_may_stand_still(facts, parts) for parts in held_together(facts))
+        or any(_may_be_stalled(facts, parts) for parts in held_together(facts))
         or any(_may_fall_behind(parts, facts.now) for parts in held_together(facts))
         or is_undecided(facts)
     )
 
 
-def _may_stand_still(facts: GroupFacts, parts: Sequence[PartFacts]) -> bool:
+def _may_be_stalled(facts: GroupFacts, parts: Sequence[PartFacts]) -> bool:
     """Return whether one of a member's partitions has paused without a confirmed stall, and the member is not
     busy elsewhere.
     """
@@ -89,9 +89,13 @@ def _may_stand_still(facts: GroupFacts, parts: Sequence[PartFacts]) -> bool:
 
 def _may_fall_behind(parts: Sequence[PartFacts], now: float) -> bool:
     """Return whether a member is consuming with lag, but has too few commits to show whether the lag keeps growing."""
-    moments = commit_moments(parts, now)
-    if not moments or now - moments[-1] >= BEHIND_S or moments[-1] - moments[0] >= _PACE_S:
+    timestamps = commit_moments(parts, now)
+    if (
+        not timestamps
+        or now - timestamps[-1] >= BEHIND_S
+        or timestamps[-1] - timestamps[0] >= _THROUGHPUT_WINDOW_S
+    ):
         return False
-    if not has_pace(moments):
+    if not has_pace(timestamps):
         return any(behind_s(part, now) > USUAL_PAUSE_S for part in parts)
-    return may_fall_behind(parts, moments) and falling_behind(parts, now) is None
+    return may_fall_behind(parts, timestamps) and falling_behind(parts, now) is None

@@ -86,30 +86,30 @@ class CommitColumns:
         columns = [column[::-1] for column in (self._log, self._times, self._offsets)]
         log, times, offsets = columns
         if self._written != self._log:
-            order = self._in_force()
+            order = self._effective_order()
             log, times, offsets = (array("q", map(column.__getitem__, order)) for column in columns)
         first = max(0, bisect_left(log, whole_offset) - 1)
         return Commits(array("q", accumulate(times[first:], max)), offsets[first:])
 
-    def _in_force(self) -> list[int]:
+    def _effective_order(self) -> list[int]:
         """Return the indexes of the commits in the order in which they took effect, omitting superseded ones.
 
         Of two commits, the one written later wins, regardless of when it took effect.
         """
         log, written = self._log[::-1], self._written[::-1]
         order, newest = [], -1
-        for place in sorted(range(len(log)), key=log.__getitem__):
-            if written[place] >= newest:
-                order.append(place)
-                newest = written[place]
+        for index in sorted(range(len(log)), key=log.__getitem__):
+            if written[index] >= newest:
+                order.append(index)
+                newest = written[index]
         return order
 
 
 def part_of(key: bytes) -> TopicPartition:
     """Return the topic and partition in the key of a commit record. Raises ProtocolError."""
-    told = read_key(CONSUMER_OFFSETS, key)
-    assert told is not None
-    return told.fields["topic"], told.fields["partition"]
+    decoded = read_key(CONSUMER_OFFSETS, key)
+    assert decoded is not None
+    return decoded.fields["topic"], decoded.fields["partition"]
 
 
 def read_commit(key: bytes, value: bytes) -> tuple[int, int]:
@@ -122,7 +122,7 @@ def read_commit(key: bytes, value: bytes) -> tuple[int, int]:
             return offset, _TIME.unpack_from(value, head.size + max(0, length))[0]
         except struct.error:
             pass  # Fall back to the full decoder, which reports the error.
-    told = read_key(CONSUMER_OFFSETS, key)
-    assert told is not None
-    fields = read_value(told.kind, value)
+    decoded = read_key(CONSUMER_OFFSETS, key)
+    assert decoded is not None
+    fields = read_value(decoded.kind, value)
     return fields["offset"], fields["commitTimestamp"]

@@ -42,7 +42,9 @@ class PastEvent(NamedTuple):
 
 def events_of(history: GroupHistory) -> tuple[PastEvent, ...]:
     """Return the group's rebalances and the starts and ends of its periods of lag, oldest first."""
-    found = [event for event in _rebalances(history.past.generations) if event.at_ms >= history.since_ms]
+    found = [
+        event for event in _generation_events(history.past.generations) if event.at_ms >= history.since_ms
+    ]
     for behind in history.behind:
         found.append(PastEvent(behind.began_ms, PastKind.FELL_BEHIND, lag=behind.peak.lag))
         if behind.ended_ms is not None:
@@ -50,16 +52,16 @@ def events_of(history: GroupHistory) -> tuple[PastEvent, ...]:
     return tuple(sorted(found, key=lambda event: event.at_ms))
 
 
-def _rebalances(generations: Sequence[Generation]) -> Iterator[PastEvent]:
+def _generation_events(generations: Sequence[Generation]) -> Iterator[PastEvent]:
     """Yield an event for each generation, with the members that joined and left."""
     last: Generation | None = None
     for generation in generations:
-        kind = _kind(generation, last)
+        kind = _event_kind(generation, last)
         if kind in (PastKind.DELETED, PastKind.CREATED):
             yield PastEvent(generation.at_ms, kind)
         else:
             members, before = generation.members, None if last is None else last.members
-            known, now = _ids(before), _ids(members)
+            known, now = _member_ids(before), _member_ids(members)
             yield PastEvent(
                 generation.at_ms,
                 kind,
@@ -72,7 +74,7 @@ def _rebalances(generations: Sequence[Generation]) -> Iterator[PastEvent]:
         last = generation
 
 
-def _kind(generation: Generation, last: Generation | None) -> PastKind:
+def _event_kind(generation: Generation, last: Generation | None) -> PastKind:
     """Classify a generation by comparing it with the previous one."""
     if generation.is_deleted:
         return PastKind.DELETED
@@ -84,11 +86,11 @@ def _kind(generation: Generation, last: Generation | None) -> PastKind:
     return PastKind.RESTARTED if is_same else PastKind.REBALANCED
 
 
-def _ids(members: Sequence[Member] | None) -> frozenset[str]:
+def _member_ids(members: Sequence[Member] | None) -> frozenset[str]:
     return frozenset(member.id for member in members or ())
 
 
 def members_at(generations: Sequence[Generation], at_ms: int) -> int | None:
     """Return the number of members at a given time, or None if unknown."""
-    latest = next((one for one in reversed(generations) if one.at_ms <= at_ms), None)
+    latest = next((generation for generation in reversed(generations) if generation.at_ms <= at_ms), None)
     return None if latest is None or latest.members is None else len(latest.members)

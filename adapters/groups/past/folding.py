@@ -47,20 +47,20 @@ def fold(
     Of the generations before `whole_offset`, only the last is kept. `is_complete` says that the log was read
     from its start, so that all members are known for the newer protocols.
     """
-    rebalances, pace = _Rebalances(topics, is_complete=is_complete), StepPace()
+    builder, pace = _GenerationBuilder(topics, is_complete=is_complete), StepPace()
     for record in records:
-        told = read_key(CONSUMER_OFFSETS, record.key)
-        if told is not None:
-            value = None if record.value is None else read_value(told.kind, record.value)
+        key = read_key(CONSUMER_OFFSETS, record.key)
+        if key is not None:
+            value = None if record.value is None else read_value(key.kind, record.value)
             is_whole = record.offset >= whole_offset
-            rebalances.take(told.number, told.fields, value, record.at_ms, is_whole=is_whole)
+            builder.take(key.number, key.fields, value, record.at_ms, is_whole=is_whole)
         if pace.is_over():
             yield
             pace.restart()
-    return Folded(tuple(rebalances.generations), rebalances.is_share)
+    return Folded(tuple(builder.generations), builder.is_share)
 
 
-class _Rebalances:
+class _GenerationBuilder:
     """A builder that turns a group's metadata records into a list of generations."""
 
     def __init__(self, topics: Mapping[bytes, str], *, is_complete: bool) -> None:
@@ -81,25 +81,27 @@ class _Rebalances:
     ) -> None:
         """Apply one decoded metadata record, whose record type is `number`."""
         if number == _CLASSIC:
-            self._add(_classic(value, at_ms, self.generations), GroupType.CLASSIC, is_whole=is_whole)
+            self._add_generation(
+                _classic_generation(value, at_ms, self.generations), GroupType.CLASSIC, is_whole=is_whole
+            )
         elif number in _MEMBERS:
-            self._take_member(key["memberId"], value)
+            self._update_member(key["memberId"], value)
         elif number in _TARGETS:
-            self._assign(key["memberId"], value)
+            self._update_assignment(key["memberId"], value)
         elif number in _EPOCHS:
             self.is_share = number == _SHARE
             epoch = self._last_number if value is None else value["epoch"]
-            generation = Generation(at_ms, epoch, self._known(), value is None)
-            self._add(generation, _EPOCHS[number], is_whole=is_whole)
+            generation = Generation(at_ms, epoch, self._current_members(), value is None)
+            self._add_generation(generation, _EPOCHS[number], is_whole=is_whole)
         elif number in _TARGETS_DONE and value is not None and self.generations:
-            self.generations[-1] = self.generations[-1]._replace(members=self._known())
+            self.generations[-1] = self.generations[-1]._replace(members=self._current_members())
 
     @property
     def _last_number(self) -> int:
         """Return the number of the latest generation, or 0 if there is none."""
         return self.generations[-1].number if self.generations else 0
 
-    def _add(self, generation: Generation, kind: GroupType, *, is_whole: bool) -> None:
+    def _add_generation(self, generation: Generation, kind: GroupType, *, is_whole: bool) -> None:
         """Append a generation, treating a deletion and recreation at the same time as a protocol change.
 
         If `is_whole` is false, the log is incomplete at this point and earlier generations are discarded.
@@ -113,11 +115,11 @@ class _Rebalances:
             self.generations.clear()
         self.generations.append(generation)
 
-    def _known(self) -> tuple[Member, ...] | None:
+    def _current_members(self) -> tuple[Member, ...] | None:
         """Return the current members, or None if the log was not read completely."""
         return tuple(self._members.values()) if self._is_complete else None
 
-    def _take_member(self, name: str, value: Mapping[str, Any] | None) -> None:
+    def _update_member(self, name: str, value: Mapping[str, Any] | None) -> None:
         """Add or update a member from its metadata record, or remove it for a tombstone."""
         if value is None:
             self._members.pop(name, None)
@@ -135,7 +137,7 @@ class _Rebalances:
             session_s,
         )
 
-    def _assign(self, name: str, value: Mapping[str, Any] | None) -> None:
+    def _update_assignment(self, name: str, value: Mapping[str, Any] | None) -> None:
         """Set a member's partitions from its target assignment record."""
         member = self._members.get(name)
         if member is None or value is None:
@@ -147,7 +149,9 @@ class _Rebalances:
         self._members[name] = replace(member, assigned=assigned)
 
 
-def _classic(value: Mapping[str, Any] | None, at_ms: int, before: Sequence[Generation]) -> Generation:
+def _classic_generation(
+    value: Mapping[str, Any] | None, at_ms: int, before: Sequence[Generation]
+) -> Generation:
     """Build a generation from a classic group's metadata record. A tombstone means that the group was deleted."""
     if value is None:
         return Generation(at_ms, before[-1].number if before else 0, (), is_deleted=True)

@@ -26,13 +26,13 @@ AGAIN_S: Final = 30.0
 """The delay before a failed log read is retried. Its broker may have been briefly unavailable."""
 MOST_STOPPED: Final = 50
 """The maximum number of stopped groups whose logs are read only to date them. A cluster may have thousands."""
-_MOST_BYTES: Final = 2 << 20
-_MOST_S: Final = 3.0
-_NEWEST: Final = 20
+_MAX_BYTES: Final = 2 << 20
+_TIMEOUT_S: Final = 3.0
+_RECENT_COMMITS: Final = 20
 """The number of recent commits from which the pattern is derived."""
-_LONGEST_S: Final = 300.0
+_MAX_PAUSE_S: Final = 300.0
 """The cap on a measured pause. During a longer one there may have been nothing to read."""
-_LONG_S: Final = 150.0
+_LONG_PAUSE_S: Final = 150.0
 """A group that pauses for this long gets a longer stall timeout than one with an unknown pattern."""
 
 
@@ -77,7 +77,7 @@ class HabitReader:
 
         if time.monotonic() < self._denied_until:
             return Habits({})
-        past = await read_past(self._pool, group, limits=ReadLimits(_MOST_BYTES, _MOST_S))
+        past = await read_past(self._pool, group, limits=ReadLimits(_MAX_BYTES, _TIMEOUT_S))
         if past.is_denied:
             self._denied_until = time.monotonic() + DENIED_AGAIN_S
         elif past.whole_from is None and past.reason is not None:
@@ -92,7 +92,9 @@ def last_active(past: GroupPast) -> LastActive | None:
     Offsets on a topic that a job has dropped remain for days, and retention overtakes them.
     """
     committed_at = {
-        key: one[-1].at_ms / 1000 for key, one in past.commits.items() if one[-1].offset is not None
+        key: commits[-1].at_ms / 1000
+        for key, commits in past.commits.items()
+        if commits[-1].offset is not None
     }
     newest = max(committed_at.values(), default=0.0)
     topics = sorted({topic for (topic, _), at in committed_at.items() if newest - at < LEFT_S})
@@ -102,23 +104,25 @@ def last_active(past: GroupPast) -> LastActive | None:
 
 def habits(past: GroupPast) -> Mapping[TopicPartition, Habit]:
     """Return the commit pattern of each partition that has commits in the log."""
-    found = {key: _habit(commits, past.whole_from) for key, commits in past.commits.items()}
-    return {key: habit for key, habit in found.items() if habit is not None}
+    found = {key: _commit_pattern(commits, past.whole_from) for key, commits in past.commits.items()}
+    return {key: pattern for key, pattern in found.items() if pattern is not None}
 
 
-def _habit(commits: Commits, whole_from: int | None) -> Habit | None:
+def _commit_pattern(commits: Commits, whole_from: int | None) -> Habit | None:
     """Derive one partition's commit pattern, or return None if it has no current offset or the log is unusable."""
-    moves = list(_moves(commits))
+    moves = list(_offset_changes(commits))
     if whole_from is None or not moves or moves[-1].offset is None:
         return None
-    known = [move.at_ms for move in moves[-_NEWEST:] if move.at_ms >= whole_from]
+    known = [move.at_ms for move in moves[-_RECENT_COMMITS:] if move.at_ms >= whole_from]
     pauses = [(after - before) / 1000 for before, after in pairwise(known)]
     # The first pause may have begun before the part that was read, so on its own it is only a lower bound.
-    is_known = len(pauses) > 1 or max(pauses, default=0.0) >= _LONG_S
-    return Habit(moves[-1].offset, moves[-1].at_ms / 1000, min(_LONGEST_S, max(pauses)) if is_known else None)
+    is_known = len(pauses) > 1 or max(pauses, default=0.0) >= _LONG_PAUSE_S
+    return Habit(
+        moves[-1].offset, moves[-1].at_ms / 1000, min(_MAX_PAUSE_S, max(pauses)) if is_known else None
+    )
 
 
-def _moves(commits: Commits) -> Iterator[Commit]:
+def _offset_changes(commits: Commits) -> Iterator[Commit]:
     """Yield the commits that changed the offset. A stuck consumer may commit the same offset repeatedly."""
     before = None
     for commit in commits:
@@ -132,9 +136,9 @@ class HabitTurns:
 
     def __init__(self) -> None:
         self._waiting: dict[str, bool] = {}
-        self._had: dict[str, bool] = {}
+        self._already_read: dict[str, bool] = {}
         """Whether each group was far behind when it was read. An entry is removed when the group recovers."""
-        self._failed: dict[str, float] = {}
+        self._retry_at: dict[str, float] = {}
         """The groups whose log could not be read, and when to retry each."""
         self._stopped: dict[str, bool] = {}
         """The groups that stopped before monitoring began, and whether each is still queued."""
@@ -148,28 +152,30 @@ class HabitTurns:
             elif len(self._stopped) < MOST_STOPPED:
                 self._stopped.setdefault(name, True)
             if is_quiet(detail) and not is_late:
-                for notes in (self._had, self._waiting, self._failed):
-                    notes.pop(name, None)
-            elif is_late > self._had.get(name, False) or (
-                self._is_open(name) and (is_late or lacks_habit(detail))
+                for table in (self._already_read, self._waiting, self._retry_at):
+                    table.pop(name, None)
+            elif is_late > self._already_read.get(name, False) or (
+                self._needs_read(name) and (is_late or lacks_habit(detail))
             ):
                 self._waiting[name] = is_late
 
     def keep_only(self, names: Container[str]) -> None:
         """Release the slots of stopped groups that are not in `names` because they were deleted."""
-        self._stopped = {name: waits for name, waits in self._stopped.items() if name in names}
+        self._stopped = {name: is_queued for name, is_queued in self._stopped.items() if name in names}
 
-    def _is_open(self, name: str) -> bool:
+    def _needs_read(self, name: str) -> bool:
         """Return whether the group's log has not been read yet, or a failed read is due for a retry."""
-        return name not in self._had or time.monotonic() >= self._failed.get(name, inf)
+        return name not in self._already_read or time.monotonic() >= self._retry_at.get(name, inf)
 
     def next(self) -> str | None:
         """Dequeue the next group, preferring stalled groups to stopped ones, or return None if the queue is empty."""
         name = next(iter(self._waiting), None)
         if name is not None:
-            self._had[name] = self._waiting.pop(name)
-            self._failed.pop(name, None)
-        elif (name := next((one for one, waits in self._stopped.items() if waits), None)) is not None:
+            self._already_read[name] = self._waiting.pop(name)
+            self._retry_at.pop(name, None)
+        elif (
+            name := next((group for group, is_queued in self._stopped.items() if is_queued), None)
+        ) is not None:
             self._stopped[name] = False
         return name
 
@@ -177,5 +183,5 @@ class HabitTurns:
         """Read a group's commit patterns with `read`. If that fails, return an empty result and allow a later retry."""
         found = await read(name)
         if found.has_failed:
-            self._failed[name] = time.monotonic() + AGAIN_S
+            self._retry_at[name] = time.monotonic() + AGAIN_S
         return found

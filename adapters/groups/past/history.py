@@ -26,7 +26,7 @@ from ktui.adapters.groups.unread import read_first_records
 from ktui.frozen import frozen
 
 MOST_POINTS: Final = 60
-_LEAST_POINTS: Final = 3
+_MIN_POINTS: Final = 3
 MOST_LOOKUPS: Final = 12_000
 """The budget of offset lookups (partitions times timestamps) for the points. Every group gets at least three points.
 """
@@ -37,13 +37,13 @@ GRACE_MS: Final = 60_000
 _COMMITS_MISSED: Final = 3
 _FIRST_STEP_MS: Final = 300_000
 """The first step of the backward search. Each further step is twice as long."""
-_HALVINGS: Final = 6
+_BISECTION_STEPS: Final = 6
 """The number of bisection steps for locating a transition between two points."""
-_MOST_SEARCHED: Final = 3
+_MAX_REFINED_PERIODS: Final = 3
 MOST_ENDINGS: Final = 20
 """The most transaction markers that are expected in a row. A larger lag is assumed to include records."""
-_MOST_PLACES: Final = 500
-_ANSWER_S: Final = 5.0
+_MAX_RECORD_LOOKUPS: Final = 500
+_RESPONSE_TIMEOUT_S: Final = 5.0
 
 
 class LagPoint(NamedTuple):
@@ -104,27 +104,29 @@ async def history_of(
     if past.whole_from is None or not past.commits:
         return GroupHistory(past, since_ms)
     first = max(since_ms, min(commits[0].at_ms for commits in past.commits.values()))
-    lags = _Lags(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), grace_ms)
-    points = await lags.of(_moments(first, past))
+    lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), grace_ms)
+    points = await lags.of(_sample_times(first, past))
     lags.most_asked = lags.ends.asked + MOST_SEARCHED
-    behind = await _stretches(lags, points)
+    behind = await _find_lag_periods(lags, points)
     newest, doubts = await _check_newest(lags, past, points[-1])
     if past.read_at - first < grace_ms:
         seconds = max(0, past.read_at - first) // 1000
         doubts.append(
             f"only {seconds}s of history is available, and at least {grace_ms // 1000}s is required"
         )
-    errors = (*lags.ends.errors, *_unseen(past, topics))
+    errors = (*lags.ends.errors, *_hidden_topic_errors(past, topics))
     return GroupHistory(past, since_ms, (*points[:-1], newest), behind, errors, tuple(doubts))
 
 
-async def _check_newest(lags: _Lags, past: GroupPast, point: LagPoint) -> tuple[LagPoint, list[str]]:
+async def _check_newest(lags: _LagCalculator, past: GroupPast, point: LagPoint) -> tuple[LagPoint, list[str]]:
     """Check the newest point against the real log offsets.
 
     Return the corrected point, and caveats about what a lookup by timestamp may have missed.
     """
     ends = lags.ends
-    committed = {key: offset for key, some in past.commits.items() if (offset := some[-1].offset) is not None}
+    committed = {
+        key: offset for key, commits in past.commits.items() if (offset := commits[-1].offset) is not None
+    }
     last = {key: end for key in committed if (end := ends.last(key)) is not None}
     # A lookup by time stops at the first record that is dated in the future, and hides all that follow it.
     future_ms = max(past.read_at, round(1000 * time.time())) + round(1000 * CLOCK_SKEW_S)
@@ -152,20 +154,22 @@ async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> f
     """
     if past.whole_from is None or not past.commits:
         return None
-    lags = _Lags(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
+    lags = _LagCalculator(past, PastEnds(pool, topics, past.commits), NextRecords(pool, topics), GRACE_MS)
     await lags.of([past.read_at])
-    late, lags.most_asked = lags.late_at(past.read_at), MOST_SEARCHED
-    first = max((past.whole_from, *(past.commits[key][0].at_ms for key in late)))
+    lagging, lags.most_asked = lags.late_at(past.read_at), MOST_SEARCHED
+    first = max((past.whole_from, *(past.commits[key][0].at_ms for key in lagging)))
     after, step = past.read_at, _FIRST_STEP_MS
-    while late and after > first and lags.ends.asked < lags.most_asked:
+    while lagging and after > first and lags.ends.asked < lags.most_asked:
         before = max(first, after - step)
-        if not await lags.is_behind(before, late):
-            return (await _turn(lags, late, before, after, _HALVINGS) - lags.grace_ms) / 1000
+        if not await lags.is_behind(before, lagging):
+            return (
+                await _find_transition(lags, lagging, before, after, _BISECTION_STEPS) - lags.grace_ms
+            ) / 1000
         after, step = before, 2 * step
     return None
 
 
-def _unseen(past: GroupPast, topics: TopicMap) -> list[str]:
+def _hidden_topic_errors(past: GroupPast, topics: TopicMap) -> list[str]:
     """Return an error message for each topic that has committed offsets but is missing from the metadata.
 
     Deleting a topic deletes its offsets, so such a topic exists and is hidden by ACLs.
@@ -178,43 +182,43 @@ def _unseen(past: GroupPast, topics: TopicMap) -> list[str]:
     ]
 
 
-def _moments(first: int, past: GroupPast) -> list[int]:
+def _sample_times(first: int, past: GroupPast) -> list[int]:
     """Return roughly evenly spaced times at which to compute the lag.
 
     Each is moved back to the preceding commit, where the lag does not depend on the commit interval.
     """
-    count = max(_LEAST_POINTS, min(MOST_POINTS, MOST_LOOKUPS // (2 * len(past.commits))))
+    count = max(_MIN_POINTS, min(MOST_POINTS, MOST_LOOKUPS // (2 * len(past.commits))))
     even = [first + (past.read_at - first) * number // (count - 1) for number in range(count)]
     snapped = {even[0], even[-1]}
     for before, at_ms in pairwise(even[:-1]):
-        places = ((commits.times, bisect_right(commits.times, at_ms)) for commits in past.commits.values())
-        latest = max((times[place - 1] for times, place in places if place), default=before)
+        indexes = ((commits.times, bisect_right(commits.times, at_ms)) for commits in past.commits.values())
+        latest = max((times[index - 1] for times, index in indexes if index), default=before)
         snapped.add(latest if latest > before else at_ms)
     return sorted(snapped)
 
 
-class _Lags:
+class _LagCalculator:
     """A calculator of a group's lag at any past time, from its commits and the partitions' end offsets."""
 
-    def __init__(self, past: GroupPast, ends: PastEnds, following: NextRecords, grace_ms: int) -> None:
+    def __init__(self, past: GroupPast, ends: PastEnds, next_records: NextRecords, grace_ms: int) -> None:
         self.ends = ends
         self.grace_ms = max(grace_ms, _COMMITS_MISSED * usual_pause(past.commits.values()))
         self._commits = past.commits
         self._now_ms = past.read_at
-        self._following = following
+        self._next_records = next_records
         self.most_asked = 0
 
-    async def of(self, moments: Sequence[int]) -> tuple[LagPoint, ...]:
+    async def of(self, timestamps: Sequence[int]) -> tuple[LagPoint, ...]:
         """Fetch the offsets needed for these times, and return the lag at each."""
-        await self.ends.ask([at - early for at in moments for early in (0, self.grace_ms)])
-        places: list[PartitionOffset] = []
-        for at_ms in moments:
-            places += _doubtful(self._positions(at_ms), self.ends.at(at_ms))
+        await self.ends.ask([at - early for at in timestamps for early in (0, self.grace_ms)])
+        positions: list[PartitionOffset] = []
+        for at_ms in timestamps:
+            positions += _marker_candidates(self._positions_at(at_ms), self.ends.at(at_ms))
             await asyncio.sleep(0)
-        await self._following.ask(places)
+        await self._next_records.ask(positions)
         points = []
-        for at_ms in moments:
-            points.append(self._point(at_ms))
+        for at_ms in timestamps:
+            points.append(self._build_point(at_ms))
             await asyncio.sleep(0)
         return tuple(points)
 
@@ -223,8 +227,8 @@ class _Lags:
         before = self.ends.at(at_ms - self.grace_ms)
         return {
             key
-            for key, offset in self._positions(at_ms).items()
-            if self._following.after(PartitionOffset(*key, offset)) < before.get(key, 0)
+            for key, offset in self._positions_at(at_ms).items()
+            if self._next_records.after(PartitionOffset(*key, offset)) < before.get(key, 0)
         }
 
     def has_committed(self, at_ms: int, keys: Collection[TopicPartition]) -> bool:
@@ -240,20 +244,20 @@ class _Lags:
         early = at_ms - (self.grace_ms if grace_ms is None else grace_ms)
         await self.ends.ask([early], keys)
         before = self.ends.at(early)
-        known = {key: self._committed(key, at_ms) for key in before.keys() & keys}
+        known = {key: self._committed_at(key, at_ms) for key in before.keys() & keys}
         positions = {key: offset for key, offset in known.items() if offset is not None}
-        await self._following.ask(_doubtful(positions, before))
+        await self._next_records.ask(_marker_candidates(positions, before))
         return any(
-            self._following.after(PartitionOffset(*key, offset)) < before[key]
+            self._next_records.after(PartitionOffset(*key, offset)) < before[key]
             for key, offset in positions.items()
         )
 
-    def _point(self, at_ms: int) -> LagPoint:
+    def _build_point(self, at_ms: int) -> LagPoint:
         """Build the `LagPoint` for a time whose offsets have already been fetched."""
         ends, before = self.ends.at(at_ms), self.ends.at(at_ms - self.grace_ms)
-        positions = self._positions(at_ms)
+        positions = self._positions_at(at_ms)
         unread = {
-            key: self._following.after(PartitionOffset(*key, offset)) for key, offset in positions.items()
+            key: self._next_records.after(PartitionOffset(*key, offset)) for key, offset in positions.items()
         }
         return LagPoint(
             at_ms,
@@ -264,12 +268,12 @@ class _Lags:
             any(offset < before.get(key, 0) for key, offset in unread.items()),
         )
 
-    def _positions(self, at_ms: int) -> Mapping[TopicPartition, int]:
+    def _positions_at(self, at_ms: int) -> Mapping[TopicPartition, int]:
         """Return the group's position in each partition at the given time.
 
         Deleted records are excluded from the current lag only, because the time of their deletion is unknown.
         """
-        committed = {key: self._committed(key, at_ms) for key in self.ends.at(at_ms)}
+        committed = {key: self._committed_at(key, at_ms) for key in self.ends.at(at_ms)}
         is_now = at_ms == self._now_ms
         return {
             key: max(offset, self.ends.first(key)) if is_now else offset
@@ -277,41 +281,41 @@ class _Lags:
             if offset is not None
         }
 
-    def _committed(self, key: TopicPartition, at_ms: int) -> int | None:
+    def _committed_at(self, key: TopicPartition, at_ms: int) -> int | None:
         """Return the partition's committed offset at the given time, or None if it had none."""
         commits = self._commits[key]
-        place = bisect_right(commits.times, at_ms)
-        return commits[place - 1].offset if place else None
+        index = bisect_right(commits.times, at_ms)
+        return commits[index - 1].offset if index else None
 
 
 def usual_pause(commits: Iterable[Commits]) -> int:
     """Return the median milliseconds between commits of the partition with the most commits, or 0 if unknown."""
-    most = max(commits, key=len).times
-    pauses = [after - before for before, after in pairwise(most)]
+    times = max(commits, key=len).times
+    pauses = [after - before for before, after in pairwise(times)]
     return round(median(pauses)) if pauses else 0
 
 
-async def _stretches(lags: _Lags, points: Sequence[LagPoint]) -> tuple[Behind, ...]:
+async def _find_lag_periods(lags: _LagCalculator, points: Sequence[LagPoint]) -> tuple[Behind, ...]:
     """Return the periods in which the group was behind, refining the boundaries of the newest ones by bisection."""
     found: list[tuple[int, int]] = []
     for number, point in enumerate(points):
         if point.is_behind:
             first = found.pop()[0] if found and found[-1][1] == number - 1 else number
             found.append((first, number))
-    stretches = []
-    for place, (first, last) in enumerate(reversed(found)):
-        steps = _HALVINGS if place < _MOST_SEARCHED else 0
+    periods = []
+    for rank, (first, last) in enumerate(reversed(found)):
+        steps = _BISECTION_STEPS if rank < _MAX_REFINED_PERIODS else 0
         began = ended = None
         is_seen = False
         if first:
-            late = lags.late_at(points[first].at_ms)
-            is_seen = lags.has_committed(points[first - 1].at_ms, late)
-            began = await _turn(lags, late, points[first - 1].at_ms, points[first].at_ms, steps)
+            lagging = lags.late_at(points[first].at_ms)
+            is_seen = lags.has_committed(points[first - 1].at_ms, lagging)
+            began = await _find_transition(lags, lagging, points[first - 1].at_ms, points[first].at_ms, steps)
         if last + 1 < len(points):
-            late = lags.late_at(points[last].at_ms)
-            ended = await _turn(lags, late, points[last].at_ms, points[last + 1].at_ms, steps)
+            lagging = lags.late_at(points[last].at_ms)
+            ended = await _find_transition(lags, lagging, points[last].at_ms, points[last + 1].at_ms, steps)
         peak = max(points[first : last + 1], key=lambda point: point.lag or 0)
-        stretches.append(
+        periods.append(
             Behind(
                 (points[first].at_ms if began is None else began) - lags.grace_ms,
                 ended,
@@ -319,10 +323,10 @@ async def _stretches(lags: _Lags, points: Sequence[LagPoint]) -> tuple[Behind, .
                 was_so_before=not is_seen,
             )
         )
-    return tuple(reversed(stretches))
+    return tuple(reversed(periods))
 
 
-def _doubtful(
+def _marker_candidates(
     positions: Mapping[TopicPartition, int], ends: Mapping[TopicPartition, int]
 ) -> list[PartitionOffset]:
     """Return the positions whose lag is small enough to consist only of transaction markers."""
@@ -333,14 +337,16 @@ def _doubtful(
     ]
 
 
-async def _turn(lags: _Lags, late: Collection[TopicPartition], before: int, after: int, steps: int) -> int:
+async def _find_transition(
+    lags: _LagCalculator, lagging: Collection[TopicPartition], before: int, after: int, steps: int
+) -> int:
     """Bisect between the times `before` and `after` to find when the partitions fell behind or caught up."""
-    wanted = await lags.is_behind(after, late)
+    wanted = await lags.is_behind(after, lagging)
     for _ in range(steps):
-        if lags.ends.asked + len(late) > lags.most_asked:
+        if lags.ends.asked + len(lagging) > lags.most_asked:
             break
         middle = (before + after) // 2
-        if await lags.is_behind(middle, late) == wanted:
+        if await lags.is_behind(middle, lagging) == wanted:
             after = middle
         else:
             before = middle
@@ -361,28 +367,30 @@ class NextRecords:
 
     async def ask(self, places: Iterable[PartitionOffset]) -> None:
         """Fetch and cache the first record at or after each new position, up to a total limit."""
-        new = sorted({*places} - self._found.keys())[: _MOST_PLACES - len(self._found)]
+        new = sorted({*places} - self._found.keys())[: _MAX_RECORD_LOOKUPS - len(self._found)]
         self._found |= dict.fromkeys(new)
         by_part: defaultdict[TopicPartition, list[PartitionOffset]] = defaultdict(list)
-        for place in new:
-            by_part[place.topic, place.partition].append(place)
+        for position in new:
+            by_part[position.topic, position.partition].append(position)
         leaders = by_leader(self._topics, by_part)
         await asyncio.gather(
             *(
-                self._read([p for name, some in parts.items() for i in some for p in by_part[name, i]])
+                self._fetch_from_leader(
+                    [p for name, indexes in parts.items() for i in indexes for p in by_part[name, i]]
+                )
                 for parts in leaders.values()
             )
         )
 
-    async def _read(self, places: Iterable[PartitionOffset]) -> None:
+    async def _fetch_from_leader(self, positions: Iterable[PartitionOffset]) -> None:
         """Fetch and cache the first records at one leader's positions, ignoring errors."""
         try:
             found = await read_first_records(
-                KafkaClient(self._pool, timeout_s=_ANSWER_S), self._topics, places
+                KafkaClient(self._pool, timeout_s=_RESPONSE_TIMEOUT_S), self._topics, positions
             )
         except AdapterError:
             return
-        self._found |= {place: record.offset for place, record in found.items()}
+        self._found |= {position: record.offset for position, record in found.items()}
 
     def after(self, place: PartitionOffset) -> int:
         """Return the offset of the first record at or after the position, or the position's own offset if not
