@@ -1,1 +1,4 @@
-"""Open transactions: whether one is live, completing or hanging, and the evidence that this verdict needs."""
+"""Determines whether an open transaction is live, completing or hanging.
+
+Start with `verdict.py`, which holds the decision. `diagnosis.py` collects the evidence for it from the brokers.
+"""

@@ -1,4 +1,4 @@
-"""Collect the evidence for verdicts on open transactions. Only reads."""
+"""Collects the evidence for verdicts on open transactions, using only read requests."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ from ktui.adapters.transactions.verdict import (
 from ktui.frozen import frozen
 
 Key: TypeAlias = tuple[str, int, int]
-"""Topic, partition and producer ID."""
+"""A topic, partition and producer ID."""
 _TOO_OLD: Final = "the brokers do not support ListTransactions (Kafka 3.0 and later do)"
 _HIDDEN: Final = (
     "its transactional ID may be hidden from this principal (requires Describe on TransactionalId *)"
@@ -60,14 +60,14 @@ class PartitionProducer(NamedTuple):
 
 @frozen
 class Diagnosis:
-    """What the coordinators know about some producers."""
+    """The transactions of a set of producers, with a verdict on each open one and any broker errors."""
 
     transactions: Mapping[int, Transaction]
-    """By producer ID."""
+    """The transactions by producer ID."""
     verdicts: Mapping[Key, TransactionVerdict]
-    """For each open transaction, except those that turned out to have ended meanwhile."""
+    """The verdict on each open transaction, except those that turned out to have ended meanwhile."""
     errors: Mapping[int, AdapterError]
-    """By broker: why it did not report its transactions."""
+    """The error of each broker that did not report its transactions."""
 
 
 class _Leader(NamedTuple):
@@ -90,11 +90,11 @@ class _Listing(NamedTuple):
     transactions: Mapping[int, Transaction]
     errors: Mapping[int, AdapterError]
     coordinators: tuple[_Leader, ...] | str
-    """By partition of `__transaction_state`, or why one of them may be missing from the listing."""
+    """The leader of each `__transaction_state` partition, or the reason why one may be missing from the listing."""
 
 
 async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionProducer]) -> Diagnosis:
-    """Find the producers' transactions, and judge those that are open. An error makes a verdict unknown."""
+    """Find the producers' transactions and return a verdict on each open one. An error makes a verdict unknown."""
     if not producers:
         return Diagnosis({}, {}, {})
     ids = {one.producer.id for one in producers}
@@ -128,6 +128,7 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
 async def _list_transactions(
     brokers: Mapping[int, Link], producers: Collection[int], topics: Collection[str]
 ) -> _Listing:
+    """List the producers' transactions on all brokers, and check that every coordinator is covered."""
     results = await asyncio.gather(*(_report(link, producers, topics) for link in brokers.values()))
     by_broker = dict(zip(brokers, results, strict=True))
     reports = {broker: one for broker, one in by_broker.items() if isinstance(one, _Report)}
@@ -137,14 +138,15 @@ async def _list_transactions(
 
 
 def _judge(one: PartitionProducer, view: CoordinatorView, *, is_still_open: bool) -> TransactionVerdict:
+    """Return the verdict on one producer's open transaction on its partition."""
     return judge_transaction((one.topic, one.partition), one.producer, view, is_still_open=is_still_open)
 
 
 async def _report(link: Link, producers: Collection[int], topics: Collection[str]) -> _Report | AdapterError:
-    """List a broker's transactions; `topics` are those with an open transaction.
+    """List a broker's transactions, or return the error. `topics` are those with an open transaction.
 
-    A broker that does not know yet that it is a coordinator lists nothing, without an error. So its own metadata is
-    read before and after.
+    A broker that does not know yet that it is a coordinator lists nothing, without an error. Its own metadata
+    is therefore read before and after.
     """
     try:
         if not topics:
@@ -157,7 +159,7 @@ async def _report(link: Link, producers: Collection[int], topics: Collection[str
 
 
 async def _coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, ...] | AdapterError:
-    """Read the leaders of `__transaction_state`. Returns an error if the broker gave a response without them.
+    """Fetch the leaders of `__transaction_state`, or return an error if the broker's response lacks them.
 
     DescribeTransactions silently omits topics that the principal may not describe, so `topics` are checked too.
     """
@@ -200,6 +202,7 @@ def _agreed_coordinators(
 
 
 def _failure(broker: int, error: AdapterError) -> str:
+    """Return the message that explains why a broker did not report its transactions."""
     if isinstance(error, NotSupported):
         return _TOO_OLD
     return f"broker {broker} did not report its transactions: {error}"
@@ -225,10 +228,11 @@ def _probe_ids(partition_count: int) -> tuple[str, ...]:
 
 
 async def _probe(broker: int, link: Link, probe_ids: Sequence[str]) -> str | None:
-    """Return why this coordinator may omit an ID. Brokers can differ in their authorizer and their super users.
+    """Return why this coordinator may omit a transactional ID from its listing, or None if it omits none.
 
-    A KRaft broker reports itself as the leader before its coordinator takes over, and lists nothing until then. Only
-    DescribeTransactions fails for such a partition, so `probe_ids` has one ID for each that the broker leads.
+    Brokers can differ in their authorizer and their super users. A KRaft broker also reports itself as the
+    leader before its coordinator takes over, and lists nothing until then. Only DescribeTransactions fails for
+    such a partition, so `probe_ids` has one ID for each partition that the broker leads.
     """
     try:
         if not (
@@ -264,7 +268,7 @@ async def _acl_samples(link: Link) -> list[str]:
 
 
 async def _read_again(suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
-    """Return whether each transaction is still open. Those whose leader fails to report them are left out."""
+    """Return whether each transaction is still open, omitting those whose leader fails to report them."""
     by_leader: dict[Link, list[PartitionProducer]] = {}
     for one in suspects:
         by_leader.setdefault(one.leader, []).append(one)
@@ -273,6 +277,7 @@ async def _read_again(suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
 
 
 async def _read_at_leader(leader: Link, suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
+    """Return whether each transaction on one leader is still open with the same producer epoch and start offset."""
     indexes: dict[str, set[int]] = {}
     for one in suspects:
         indexes.setdefault(one.topic, set()).add(one.partition)

@@ -1,7 +1,8 @@
-"""Decide whether a transaction that is open on a partition is live, completing or hanging. Pure.
+"""Decides whether a transaction that is open on a partition is live, completing or hanging. Does no I/O.
 
-Only a hanging transaction may be aborted by writing a marker. Neither `kafka-transactions.sh abort` nor the broker
-consults the coordinator, so aborting any other one discards the records of one partition while the rest is committed.
+Only a hanging transaction may be aborted by writing a marker. Neither `kafka-transactions.sh abort` nor the
+broker consults the coordinator, so aborting any other one discards the records of one partition while the rest
+is committed.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ NOT_QUERIED: Final = "the transaction coordinators were not queried"
 
 
 class TransactionStatus(StrEnum):
-    """The values appear in JSON output."""
+    """The status of an open transaction. The values appear in JSON output."""
 
     LIVE = "live"
     """Its producer can still commit it, and its coordinator aborts it when it times out."""
@@ -41,7 +42,7 @@ class TransactionVerdict:
 
     status: TransactionStatus
     reason: str | None = None
-    """Why the status is unknown."""
+    """The reason why the status is unknown."""
 
 
 NO_VERDICT: Final = TransactionVerdict(TransactionStatus.UNKNOWN, NOT_QUERIED)
@@ -49,14 +50,19 @@ NO_VERDICT: Final = TransactionVerdict(TransactionStatus.UNKNOWN, NOT_QUERIED)
 
 @frozen
 class CoordinatorView:
-    """What the transaction coordinators report about some producers, and what may be missing from it."""
+    """The transactions that the coordinators report for some producers, and the reasons why some may be missing."""
 
     transactions: Mapping[int, Transaction] = field(default_factory=dict)
-    """By producer ID."""
+    """The transactions by producer ID."""
     incomplete_reason: str | None = NOT_QUERIED
-    """None only if the leader of every partition of `__transaction_state` responded without an error."""
+    """The reason why the report may be incomplete, or None if every leader of `__transaction_state` responded
+    without an error.
+    """
     hidden_reason: str | None = NOT_QUERIED
-    """None only if ListTransactions omitted no ID, as it silently does without the permission or during a failover."""
+    """The reason why ListTransactions may have omitted an ID, or None if it omitted none.
+
+    It silently omits IDs without the permission or during a failover.
+    """
 
 
 def judge_transaction(

@@ -1,4 +1,4 @@
-"""One partition of `__consumer_offsets`, from its end back to its beginning."""
+"""Reads a group's partition of `__consumer_offsets` backwards, from its end towards its start."""
 
 from __future__ import annotations
 
@@ -22,20 +22,20 @@ from ktui.adapters.groups.past.partition_of import partition_of
 from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS
 
 _PIECE: Final = 1 << 20
-"""Bytes that are asked for at once."""
+"""The maximum number of bytes per fetch."""
 _USUAL_BYTES: Final = 150.0
-"""Of a commit with its batch."""
+"""The typical size of a commit record, including its batch header."""
 _LEAST_BYTES: Final = 1 << 14
 _TOO_MUCH: Final = 2
 _MOST_GROWTH: Final = 16
-"""Where most was compacted away, stretches get this many times longer at once."""
+"""The largest factor by which the next offset range grows where most records were compacted away."""
 _ANSWER_S: Final = 5.0
 
 _OF_SHARE_GROUPS: Final = "only membership is shown, because share group offsets are not stored in this log"
 
 
 class ReadLimits(NamedTuple):
-    """What one look may cost."""
+    """The maximum bytes and seconds to spend on one read of the commit log."""
 
     most_bytes: int = 64 << 20
     most_s: float = 10.0
@@ -47,9 +47,10 @@ LIMITS: Final = ReadLimits()
 async def read_past(
     pool: BrokerPool, group: str, topics: Mapping[bytes, str] | None = None, *, limits: ReadLimits = LIMITS
 ) -> GroupPast:
-    """Commits and generations as far back as the log has all of them, or the limits allow; never an AdapterError.
+    """Read a group's commits and generations as far back as the log is complete and the limits allow.
 
-    `topics`: names by id, for what members of the newer protocols had assigned. Nothing is joined, committed or made.
+    `topics` maps topic IDs to names, for assignments under the newer protocols. Failures are reported in the
+    result rather than raised as AdapterError. Nothing is joined, committed or created.
     """
     try:
         place = await _find(pool, group)
@@ -62,6 +63,8 @@ async def read_past(
 
 
 class _Place(NamedTuple):
+    """A group's partition of `__consumer_offsets`, with its offset range and a reader."""
+
     reader: PartitionReader
     partition: int
     start: int
@@ -69,6 +72,7 @@ class _Place(NamedTuple):
 
 
 async def _find(pool: BrokerPool, group: str) -> _Place:
+    """Find the partition of `__consumer_offsets` that stores the group, and its offset range."""
     reader = await PartitionReader.open(
         KafkaClient(pool, timeout_s=_ANSWER_S), CONSUMER_OFFSETS, read_committed=False
     )
@@ -80,7 +84,7 @@ async def _find(pool: BrokerPool, group: str) -> _Place:
 
 
 class _Reading:
-    """Stretches of offsets, each as long as one answer holds about, the newest first."""
+    """A reader that scans a group's commit log backwards, in offset ranges that each fill about one response."""
 
     def __init__(self, group: str, place: _Place, limits: ReadLimits) -> None:
         self._group = group
@@ -88,12 +92,12 @@ class _Reading:
         self._limits = limits
         self._scan = LogScan(group, place.end)
         self._density = _USUAL_BYTES
-        """Bytes by offset, as far as was seen of late."""
+        """The recently observed number of bytes per offset."""
         self._bytes = 0
         self._reason: str | None = None
 
     async def run(self) -> None:
-        """Until the beginning of the log, or the limits."""
+        """Read backwards until the start of the log or a limit is reached."""
         until = time.monotonic() + self._limits.most_s
         scan, start = self._scan, self._place.start
         while scan.position > start:
@@ -124,7 +128,7 @@ class _Reading:
     async def _stretch(
         self, first: int, end: int, wanted: int
     ) -> list[tuple[bytes, Sequence[RecordBatch]]] | None:
-        """The answers that hold what lies between two offsets; None: that is far more than is wanted at once."""
+        """Fetch the batches between two offsets, or return None if the range holds far more than `wanted` bytes."""
         pieces = []
         while first < end:
             data, batches = await self._fetch(first, int((end - first) * self._density) + _LEAST_BYTES)
@@ -140,14 +144,15 @@ class _Reading:
         return pieces
 
     async def _fetch(self, first: int, most_bytes: int) -> tuple[bytes, Sequence[RecordBatch]]:
+        """Fetch the data and batches from offset `first` on, and count the bytes towards the limit."""
         fetched = await self._place.reader.fetch(self._place.partition, first, min(most_bytes, _PIECE))
         self._bytes += len(fetched.data)
         return fetched.data, fetched.batches
 
     async def told(self, topics: Mapping[bytes, str]) -> GroupPast:
-        """What was read."""
+        """Return the commits and generations that were read."""
         scan = self._scan
-        read_at = max(_now_ms(), scan.newest_ms)  # The clock here may be behind that of the brokers.
+        read_at = max(_now_ms(), scan.newest_ms)  # The local clock may be behind the brokers' clocks.
         whole_from = scan.whole_from
         if whole_from is None and scan.position < self._place.end:
             whole_from = read_at

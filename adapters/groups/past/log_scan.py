@@ -1,4 +1,4 @@
-"""A group's records among those of all others, taken from the newest batch to the oldest. Pure."""
+"""Extracts one group's records from batches of `__consumer_offsets`, newest first. Does no I/O."""
 
 from __future__ import annotations
 
@@ -14,44 +14,47 @@ from ktui.adapters.groups.past.commits import CommitColumns, Commits, part_of, r
 from ktui.adapters.groups.past.folding import OwnRecord
 
 _COMMIT: Final = 1
-"""The type in the key of a control record: the transaction was committed."""
+"""The control record type that marks a committed transaction."""
 _TYPE_AT: Final = 2
 _COMMIT_KEYS: Final = (b"\0\0", b"\0\1")
-"""How the keys of commits begin."""
+"""The key prefixes of offset commit records."""
 
 
 class LogScan:
-    """Batches come newest first, so the end of a transaction is known before what was written in it."""
+    """A scanner that collects one group's commits and metadata records from batches in reverse log order.
+
+    Because batches arrive newest first, a transaction's outcome is known before its records are seen.
+    """
 
     def __init__(self, group: str, end: int) -> None:
-        """`end`: the offset before which the newest batch ends."""
+        """Start a scan at `end`, the offset just after the newest batch."""
         self.whole_offset = end
-        """From here on every record is there."""
+        """The offset from which the log has no gaps."""
         self.whole_from: int | None = None
-        """Since when, in ms; None: something is missing at the very end."""
+        """The time in milliseconds from which the log has no gaps, or None if there is a gap at the very end."""
         self.newest_ms = 0
-        """The time of the newest record, by the clock of the brokers."""
+        """The timestamp of the newest record, by the brokers' clock."""
         self._records: list[OwnRecord] = []
-        """Newest first."""
+        """The group's metadata records, newest first."""
         self._commits: defaultdict[bytes, CommitColumns] = defaultdict(CommitColumns)
         self._next = end
         self._has_gap = False
         self._name = group.encode()
         self._marked = len(self._name).to_bytes(2, "big") + self._name
         self._endings: dict[int, tuple[bool, int, int]] = {}
-        """By producer: whether its next ending commits, with offset and time."""
+        """The next transaction marker of each producer: whether it commits, its offset and its timestamp."""
 
     @property
     def position(self) -> int:
-        """Everything from here on has been taken."""
+        """Return the lowest offset scanned so far."""
         return self._next
 
     def records(self) -> list[OwnRecord]:
-        """Those of the group that are not commits, in the order of the log."""
+        """Return the group's records other than commits, in log order."""
         return self._records[::-1]
 
     def commits(self) -> Steps[dict[TopicPartition, Commits]]:
-        """From where the log is whole, with those that were in force there."""
+        """Return each partition's commits from where the log is complete, including the one in effect at that point."""
         found, pace = {}, StepPace()
         for key, columns in self._commits.items():
             found[part_of(key)] = columns.commits(self.whole_offset)
@@ -61,7 +64,7 @@ class LogScan:
         return found
 
     def take(self, data: bytes, batches: Sequence[RecordBatch]) -> Steps[None]:
-        """Those below `position`; they are in the order of the log."""
+        """Scan the batches that are below `position`. `batches` must be in log order."""
         pace = StepPace()
         for batch in reversed(batches):
             if batch.base_offset >= self._next:
@@ -78,11 +81,12 @@ class LogScan:
                 pace.restart()
 
     def skip_to(self, offset: int) -> None:
-        """There is nothing more from this offset on."""
+        """Move the position back to `offset`, marking the skipped offsets as a gap."""
         if self._next > offset:
             self._next, self._has_gap = offset, True
 
     def _check_gap(self, batch: RecordBatch) -> None:
+        """Extend the complete part of the log to include this batch, or note that compaction has left a gap."""
         if self._has_gap:
             return
         count = 1 if batch.records == LEGACY and not batch.codec else batch.records
@@ -95,17 +99,19 @@ class LogScan:
             self.whole_from = batch.max_timestamp
 
     def _take_ending(self, data: bytes, batch: RecordBatch) -> None:
+        """Record whether a control batch commits or aborts its producer's transaction."""
         for raw in _records(data, batch, None):
             kind = int.from_bytes((raw.key or b"")[_TYPE_AT : _TYPE_AT + 2], "big")
             self._endings[batch.producer_id] = (kind == _COMMIT, raw.offset, batch.max_timestamp)
 
     def _take_own(self, data: bytes, batch: RecordBatch) -> None:
+        """Collect the group's commits and metadata records from a batch, unless its transaction is aborted or open."""
         body = body_of(data, batch) if batch.codec and batch.magic > 1 else None
         if body is not None and self._marked not in body:
             return
         is_committed, offset, at_ms = True, -1, -1
         if batch.is_transactional:
-            # Only what belongs to finished transactions is compacted, and the aborted part of it goes at once.
+            # Only finished transactions are compacted, and their aborted records are removed at once.
             is_committed, offset, at_ms = self._endings.get(
                 batch.producer_id, (self._has_gap, batch.last_offset, batch.max_timestamp)
             )
@@ -127,5 +133,6 @@ class LogScan:
 
 
 def _records(data: bytes, batch: RecordBatch, body: bytes | None) -> Iterator[Raw]:
+    """Iterate over the records of a batch. `body` is its decompressed body, if already available."""
     for chunk in chunks_of(data, batch, body):
         yield from chunk

@@ -1,4 +1,4 @@
-"""The past of one group. Frozen; unknown is None."""
+"""Immutable models of a group's logged history. Unknown values are None."""
 
 from __future__ import annotations
 
@@ -13,37 +13,37 @@ from ktui.frozen import frozen
 
 
 class Generation(NamedTuple):
-    """The members of a group from a rebalance to the next one."""
+    """The members of a group between one rebalance and the next."""
 
     at_ms: int
     number: int
-    """Of a group of the newer protocols its epoch."""
+    """The generation ID, or the group epoch under the newer protocols."""
     members: tuple[Member, ...] | None
-    """None: not known, as not all of the partition was read."""
+    """The members, or None if they are unknown because the partition was not read completely."""
     is_deleted: bool = False
-    """The group was removed."""
+    """Whether the group was deleted at this point."""
     new_type: GroupType | None = None
-    """What the group became then; None: it stayed what it was."""
+    """The group's new type, or None if the type did not change."""
 
 
 @frozen(eq=False)
 class GroupPast:
-    """What the log of its coordinator tells of a group."""
+    """The commits and generations of one group, as read from `__consumer_offsets`."""
 
     group: str
     commits: Mapping[TopicPartition, Commits] = field(default_factory=dict)
-    """In the order of the log. The first one may be older than `whole_from`: it was in force then."""
+    """Each partition's commits in log order. The first may predate `whole_from` if it was in effect then."""
     generations: tuple[Generation, ...] = ()
-    """The same."""
+    """The generations in log order. The first may predate `whole_from` if it was in effect then."""
     whole_from: int | None = None
-    """Milliseconds since the epoch: from then on nothing is missing; None: nothing could be read."""
+    """The time from which the log is complete, in milliseconds since the epoch, or None if nothing could be read."""
     read_at: int = 0
-    """Milliseconds since the epoch up to which it tells."""
+    """The time up to which the log was read, in milliseconds since the epoch."""
     reason: str | None = None
-    """Why it cannot be read, or not farther back, in one sentence."""
+    """One sentence that explains why the log could not be read, or not read further back."""
     partition: int | None = None
-    """Of `__consumer_offsets`."""
+    """The group's partition of `__consumer_offsets`."""
     read_bytes: int = 0
-    """What the answers had together."""
+    """The total number of bytes fetched."""
     is_denied: bool = False
     """Whether this principal may not read the log."""

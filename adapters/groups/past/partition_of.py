@@ -1,4 +1,4 @@
-"""Which partition of `__consumer_offsets` has a group."""
+"""Maps a group to its partition of `__consumer_offsets`."""
 
 from __future__ import annotations
 
@@ -10,5 +10,5 @@ OFFSETS: Final = "__consumer_offsets"
 
 
 def partition_of(group: str, partitions: int) -> int:
-    """Return the partition that stores the group."""
+    """Return the index of the `__consumer_offsets` partition that stores the group, given the partition count."""
     return coordinator_partition(group, partitions)

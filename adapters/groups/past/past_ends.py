@@ -1,4 +1,4 @@
-"""Where partitions ended at moments of the past: the offset of the first record that is as young."""
+"""Looks up the end offsets that partitions had in the past, as the offset of the first record at or after a time."""
 
 from __future__ import annotations
 
@@ -16,11 +16,15 @@ from ktui.adapters.common.errors import AdapterError, RequestError
 T = TypeVar("T")
 _ANSWER_S: Final = 5.0
 _NONE: Final = -1
-"""No record is as young."""
+"""The offset that ListOffsets returns if no record is at or after the timestamp."""
 
 
 class PastEnds:
-    """Each moment is one question to each leader, and none is asked twice. Leaders that fail know nothing."""
+    """A cache of the end offsets that partitions had at past times.
+
+    Each timestamp costs one request to each leader and is never requested twice. The offsets of failed leaders
+    stay unknown.
+    """
 
     def __init__(self, pool: BrokerPool, topics: TopicMap, keys: Iterable[TopicPartition]) -> None:
         self._client = KafkaClient(pool, timeout_s=_ANSWER_S)
@@ -32,27 +36,29 @@ class PastEnds:
         self._found: dict[int, dict[TopicPartition, int]] = {}
         self._errors: dict[int, str] = {}
         self.asked = 0
-        """Partitions times moments so far: each may have a broker read from its disk."""
+        """The number of lookups so far (partitions times timestamps). Each may make a broker read from disk."""
 
     @property
     def errors(self) -> Sequence[str]:
-        """Why leaders could not be asked."""
+        """Return an error message for each leader that could not be queried."""
         return tuple(f"broker {leader}: {reason}" for leader, reason in self._errors.items())
 
     def at(self, at_ms: int) -> Mapping[TopicPartition, int]:
-        """Of a moment that was asked for; partitions of which it is not known are absent."""
+        """Return the known end offsets at a time that has already been fetched."""
         return self._found[at_ms]
 
     def first(self, key: TopicPartition) -> int:
-        """Where a partition begins now, if its end is known of any moment."""
+        """Return the current start offset of a partition whose end offset is known for some time."""
         return self._first[key]
 
     def last(self, key: TopicPartition) -> int | None:
-        """Return the end offset now, whatever the timestamps of the records, or None if it is unknown."""
+        """Return the current end offset, regardless of record timestamps, or None if it is unknown."""
         return self._last.get(key) if key in self._first else None
 
     async def ask(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
-        """Have the ends of these moments, in ms since the epoch; `keys`: of these partitions alone."""
+        """Fetch and cache the end offsets at these times, in milliseconds since the epoch. `keys` limits the
+        partitions.
+        """
         wanted = [at_ms for at_ms in moments if at_ms not in self._found]
         for at_ms in wanted:
             self._found[at_ms] = {}
@@ -72,17 +78,18 @@ class PastEnds:
             partitions = list(found)
 
     def _known(self, results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
-        """Return the values, and note the errors of the leaders that failed."""
+        """Return the successful results, and record the errors of the leaders that failed."""
         for leader, error in self._leaders.first_errors(results).items():
             if not isinstance(error, RequestError):
                 self._errors[leader] = str(error)
         return known_values(results)
 
     def _take(self, at_ms: int, key: TopicPartition, offset: int) -> None:
+        """Cache a partition's end offset at a given time, unless retention has made the lookup unreliable."""
         first, last = self._first.get(key), self._last.get(key)
         if first is None or last is None:
             return
         end = last if offset == _NONE else offset
-        # What retention has deleted may have been younger than the moment.
+        # Records that retention has deleted may have been newer than the timestamp.
         if end > first or not first:
             self._found[at_ms][key] = end

@@ -1,4 +1,4 @@
-"""OffsetCommit (8) for a group without members: where its next member begins to read."""
+"""OffsetCommit (8) for a group without members, which sets where its next member starts to read."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 
 _LOWEST: Final = 5
-"""Before it a retention had to be given with each commit."""
+"""Earlier versions require a retention time with each commit."""
 _LAST_BY_NAME: Final = 9
-"""Version 10 names topics by their ids only."""
+"""The last version that accepts topic names. Version 10 uses topic IDs only."""
 _NO_GENERATION: Final = -1
 _NO_MEMBER: Final = ""
 
@@ -21,7 +21,7 @@ _NO_MEMBER: Final = ""
 async def commit_offsets(
     link: Link, group: str, offsets: Mapping[TopicPartition, int]
 ) -> dict[TopicPartition, ChangeResult]:
-    """What the coordinator says to each partition; nothing is raised for these."""
+    """Commit offsets for an empty group and return the result for each partition. Partition errors are not raised."""
     by_topic: dict[str, list[Mapping[str, object]]] = {}
     for (topic, index), offset in offsets.items():
         row = {"partition_index": index, "committed_offset": offset, "committed_metadata": ""}

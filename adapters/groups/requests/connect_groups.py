@@ -1,4 +1,4 @@
-"""DescribeGroups (15) of groups in which the workers of Kafka Connect divide their work."""
+"""DescribeGroups (15) for the groups that Kafka Connect workers use to distribute their work."""
 
 from __future__ import annotations
 
@@ -13,17 +13,23 @@ from ktui.adapters.common.errors import ProtocolError
 
 PROTOCOL: Final = "connect"
 _SETTLED: Final = frozenset({"Stable", "Empty"})
-"""In other states members tell nothing of themselves."""
+"""The states in which member metadata is reported."""
 
 
 async def connect_workers(link: Link, names: Sequence[str]) -> Mapping[str, frozenset[str] | None]:
-    """The members of each group as HOST:PORT, which is how connectors name their workers; None: not told now."""
+    """Return the workers of each Connect group as HOST:PORT, or None for a group that does not report them now.
+
+    Connectors identify their workers in the same format.
+    """
     asked = {"groups": list(names), "include_authorized_operations": False}
     answer = await exchange(link, ApiKey.DESCRIBE_GROUPS, asked)
     return {str(group.group_id): _workers(group) for group in answer.groups}
 
 
 def _workers(group: Any) -> frozenset[str] | None:
+    """Return the addresses of a described group's workers, or None if it has an error, is rebalancing or cannot
+    be decoded.
+    """
     if group.error_code or group.group_state not in _SETTLED:
         return None
     try:
@@ -33,7 +39,10 @@ def _workers(group: Any) -> frozenset[str] | None:
 
 
 def _worker(data: bytes) -> str:
-    """Source: ConnectProtocol.java. All versions begin with the address that other workers use."""
+    """Decode a worker's HOST:PORT from its member metadata.
+
+    Source: ConnectProtocol.java. All versions begin with the address that other workers use.
+    """
     wire = WireReader(data, is_flexible=False)
     with decoding("ConnectProtocol"):
         wire.int16()

@@ -1,4 +1,4 @@
-"""DeleteGroups (42) and OffsetDelete (47): a group without members forgotten, or some of its offsets."""
+"""DeleteGroups (42) and OffsetDelete (47), which delete an empty group or some of a group's offsets."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ktui.adapters.client.types import TopicPartition
 
 
 async def delete_group(link: Link, group: str) -> ChangeResult:
-    """Asked of its coordinator."""
+    """Delete a group and return the result. `link` must lead to its coordinator."""
     answer = await exchange(link, ApiKey.DELETE_GROUPS, {"groups_names": [group]})
     return ChangeResult.by(answer.results[0])
 
@@ -19,7 +19,10 @@ async def delete_group(link: Link, group: str) -> ChangeResult:
 async def delete_offsets(
     link: Link, group: str, parts: Collection[TopicPartition]
 ) -> dict[TopicPartition, ChangeResult]:
-    """What the coordinator says to each partition; a code for the whole group stands for all of them."""
+    """Delete a group's committed offsets and return the result for each partition.
+
+    A group-level error is returned for every partition.
+    """
     by_topic: dict[str, list[Mapping[str, object]]] = {}
     for topic, index in parts:
         by_topic.setdefault(topic, []).append({"partition_index": index})

@@ -1,4 +1,7 @@
-"""DescribeGroups (15), ConsumerGroupDescribe (69), ShareGroupDescribe (77), StreamsGroupDescribe (89): members."""
+"""Describes groups and their members.
+
+Uses DescribeGroups (15), ConsumerGroupDescribe (69), ShareGroupDescribe (77) or StreamsGroupDescribe (89).
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,10 @@ _APIS: Final = {
 
 
 async def describe_groups(link: Link, kind: GroupType, names: Sequence[str]) -> Described:
-    """Groups of one type, all of this coordinator. A group that is not there is refused, or "Dead" (classic)."""
+    """Describe groups of one type on their coordinator, returning a description or an error for each.
+
+    A group that does not exist gets an error, or the state "Dead" if it is a classic group.
+    """
     answer = await _ask(link, kind, names)
     if kind is GroupType.CLASSIC:
         return {str(group.group_id): _classic(group) for group in answer.groups}
@@ -37,18 +43,20 @@ async def describe_groups(link: Link, kind: GroupType, names: Sequence[str]) -> 
 
 
 async def group_operations(link: Link, kind: GroupType, name: str) -> frozenset[AclOperation] | None:
-    """What this principal may do with a group of this coordinator; None: not told (brokers before 2.3)."""
+    """Return the operations that this principal may perform on the group, or None if not reported (before Kafka 2.3)."""
     answer = await _ask(link, kind, [name], with_operations=True)
     group = answer.groups[0]
     return None if group.error_code else operations_of(getattr(group, "authorized_operations", NOT_TOLD))
 
 
 async def _ask(link: Link, kind: GroupType, names: Sequence[str], *, with_operations: bool = False) -> Any:
+    """Send the describe request that matches the group type, and return the decoded response."""
     api, key = _APIS[kind]
     return await exchange(link, api, {key: list(names), "include_authorized_operations": with_operations})
 
 
 def _refused(group: Any) -> RequestError | None:
+    """Return the error in one group's entry of a describe response, or None if it has none."""
     if not group.error_code:
         return None
     message = getattr(group, "error_message", None)
@@ -58,6 +66,7 @@ def _refused(group: Any) -> RequestError | None:
 
 
 def _classic(group: Any) -> GroupDescription | RequestError:
+    """Convert a DescribeGroups entry to a description or an error."""
     refused = _refused(group)
     if refused is not None:
         return refused
@@ -76,9 +85,10 @@ def _classic(group: Any) -> GroupDescription | RequestError:
 
 
 def read_assignment(data: bytes) -> Mapping[str, tuple[int, ...]] | None:
-    """ConsumerProtocolAssignment as members of classic groups get it; None for bytes that are none.
+    """Decode a classic member's ConsumerProtocolAssignment into partitions by topic, or return None if it is
+    malformed.
 
-    Source: ConsumerProtocolAssignment.json. All versions begin alike, and what newer ones add comes behind.
+    Source: ConsumerProtocolAssignment.json. All versions begin alike, and newer ones only append fields.
     """
     if not data:
         return {}
@@ -97,6 +107,7 @@ def read_assignment(data: bytes) -> Mapping[str, tuple[int, ...]] | None:
 
 
 def _described(group: Any, read: Any) -> GroupDescription | RequestError:
+    """Convert a consumer, share or streams group's entry to a description or an error, using `parse_member`."""
     refused = _refused(group)
     if refused is not None:
         return refused
@@ -107,6 +118,7 @@ def _described(group: Any, read: Any) -> GroupDescription | RequestError:
 
 
 def _member(member: Any) -> Member:
+    """Convert a member of a consumer or share group to a `Member`."""
     assigned = {
         str(topic.topic_name): tuple(topic.partitions) for topic in member.assignment.topic_partitions
     }
@@ -120,7 +132,10 @@ def _member(member: Any) -> Member:
 
 
 def _streams(group: Any) -> GroupDescription | RequestError:
-    """Members hold tasks; a task reads its partition of every topic that its part of the topology reads from."""
+    """Convert a StreamsGroupDescribe entry to a description or an error.
+
+    Members are assigned tasks, and a task reads its partition of every source topic of its subtopology.
+    """
     topology = group.topology
     sources = {
         part.subtopology_id: [
@@ -130,6 +145,7 @@ def _streams(group: Any) -> GroupDescription | RequestError:
     }  # fmt: skip
 
     def member(one: Any) -> Member:
+        """Convert a streams group member to a `Member`, deriving its partitions from its active tasks."""
         tasks = one.assignment.active_tasks
         held: dict[str, set[int]] = {}
         for task in tasks:

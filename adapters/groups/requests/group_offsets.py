@@ -1,10 +1,10 @@
-"""OffsetFetch (9) and DescribeShareGroupOffsets (90): how far groups have read.
+"""OffsetFetch (9) and DescribeShareGroupOffsets (90), which return the committed offsets of groups.
 
-Asked for all offsets of a group, brokers leave out those on topics that the principal may not describe. Asked for a
-topic by its name, they say so.
+In a request for all offsets of a group, brokers silently omit topics that the principal may not describe. In a
+request that names a topic, they return an error.
 
-The answer to OffsetFetch is read by hand, in steps: a hundred groups may have a million offsets. Source:
-OffsetFetchResponse.json of Kafka 4.4.
+The OffsetFetch response is decoded by hand and incrementally, because a hundred groups may have a million
+offsets. Source: OffsetFetchResponse.json of Kafka 4.4.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from ktui.adapters.common.steps import StepPace, Steps, in_steps
 from ktui.adapters.groups.model import Committed, GroupType
 
 CommittedOffsets = dict[TopicPartition, Committed]
-"""Partitions without one are absent."""
+"""A group's committed offsets by partition. Partitions without a commit are absent."""
 
 _FIRST_WITH_ALL: Final = 2
 _FIRST_WITH_THROTTLE: Final = 3
@@ -31,9 +31,9 @@ _FIRST_WITH_EPOCH: Final = 5
 _FIRST_FLEXIBLE: Final = 6
 _FIRST_BATCHED: Final = 8
 _LAST_BY_NAME: Final = 9
-"""Version 10 names topics by their ids only."""
+"""The last version that accepts topic names. Version 10 uses topic IDs only."""
 _PLAIN: Final = struct.Struct(">iq")
-"""Index and offset of a partition; from version 5 on with a leader epoch."""
+"""A partition's index and offset. From version 5 on, a leader epoch follows."""
 _WITH_EPOCH: Final = struct.Struct(">iqi")
 _UNKNOWN: Final = -1
 
@@ -43,7 +43,10 @@ _Topics = list[Mapping[str, object]]
 async def fetch_offsets(
     link: Link, groups: Sequence[str], parts: Mapping[str, Sequence[int]] | None = None
 ) -> dict[str, CommittedOffsets | RequestError]:
-    """Committed offsets by group, of these partitions or of all. One request from Kafka 3.0 on, before one a group."""
+    """Fetch each group's committed offsets or error, for the partitions in `parts` or for all.
+
+    This takes one request from Kafka 3.0 on, and one request per group before that.
+    """
     topics: _Topics | None = None
     if parts is not None:
         topics = [{"name": name, "partition_indexes": list(indexes)} for name, indexes in parts.items()]
@@ -58,6 +61,7 @@ async def fetch_offsets(
 async def _ask(
     link: Link, groups: Sequence[str], topics: _Topics | None
 ) -> dict[str, CommittedOffsets | RequestError]:
+    """Send one OffsetFetch request, and return each group's offsets or error."""
     api = ApiKey.OFFSET_FETCH
     version = await agreed_version(link, api, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME)
     codec = codec_of(api, version)
@@ -67,7 +71,7 @@ async def _ask(
 
 
 def _request(groups: Sequence[str], topics: _Topics | None) -> Mapping[str, object]:
-    """As all versions have it: older ones ask of one group."""
+    """Build an OffsetFetch request with the fields of all versions. Older versions use only the first group."""
     several = [{"group_id": group, "topics": topics} for group in groups]
     return {"groups": several, "group_id": groups[0], "topics": topics}
 
@@ -75,7 +79,7 @@ def _request(groups: Sequence[str], topics: _Topics | None) -> Mapping[str, obje
 def decode_offsets(
     data: bytes, version: int, group: str
 ) -> Steps[dict[str, CommittedOffsets | RequestError]]:
-    """Decode an answer of versions 2 to 9. `group`: whom it is about, where it does not say so."""
+    """Decode an OffsetFetch response of versions 2 to 9. `group` names the group in versions that omit it."""
     found: dict[str, CommittedOffsets | RequestError] = {}
     with decoding(ApiKey.OFFSET_FETCH.title):
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
@@ -94,6 +98,7 @@ def decode_offsets(
 
 
 def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOffsets | RequestError]:
+    """Decode one group's committed offsets, or its error, from an OffsetFetch response."""
     offsets: CommittedOffsets = {}
     head, pace = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN, StepPace()
     for _ in range(wire.array_length(item_bytes=2)):
@@ -115,7 +120,10 @@ def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOf
 
 
 async def hidden_topics(link: Link, kind: GroupType, group: str, topics: Collection[str]) -> frozenset[str]:
-    """Those that this principal may not describe, so that no offset on them is told. `group`: one that it may."""
+    """Return the topics whose offsets are hidden because this principal may not describe them.
+
+    `group` must be a group that the principal may describe.
+    """
     if kind is GroupType.SHARE:
         named = [{"topic_name": topic, "partitions": [0]} for topic in topics]
         request: Mapping[str, object] = {"groups": [{"group_id": group, "topics": named}]}
@@ -136,7 +144,10 @@ async def hidden_topics(link: Link, kind: GroupType, group: str, topics: Collect
 async def fetch_share_offsets(
     link: Link, groups: Sequence[str]
 ) -> dict[str, CommittedOffsets | RequestError]:
-    """Start offsets of share groups: everything before them has been acknowledged. With their lag from Kafka 4.2 on."""
+    """Fetch the start offsets of share groups, with their lag from Kafka 4.2 on.
+
+    Every record before a start offset has been acknowledged.
+    """
     request = {"groups": [{"group_id": group, "topics": None} for group in groups]}
     answer = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
     found: dict[str, CommittedOffsets | RequestError] = {}
@@ -155,5 +166,6 @@ async def fetch_share_offsets(
 
 
 def _lag(part: Any) -> int | None:
+    """Return the lag in a share group's partition entry, or None if the broker did not report it."""
     lag: int = getattr(part, "lag", _UNKNOWN)
     return None if lag == _UNKNOWN else lag

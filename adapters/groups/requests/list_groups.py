@@ -1,6 +1,7 @@
-"""ListGroups (16): the groups that one broker coordinates.
+"""ListGroups (16), which returns the groups that one broker coordinates.
 
-Read by hand, in steps: a broker may coordinate tens of thousands. Source: ListGroupsResponse.json of Kafka 4.4.
+The response is decoded by hand and incrementally, because a broker may coordinate tens of thousands of groups.
+Source: ListGroupsResponse.json of Kafka 4.4.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ _TYPES: Final = {kind.value: kind for kind in GroupType}
 
 
 class _Rest(NamedTuple):
-    """What stands behind a group's name: the same bytes for most groups, so they are read once."""
+    """The fields that follow a group's name in the response. Most groups have the same bytes, which are decoded once."""
 
     data: bytes
     protocol: str
@@ -32,7 +33,9 @@ class _Rest(NamedTuple):
 
 
 async def list_groups(link: Link, broker: int) -> tuple[GroupListed, ...]:
-    """Those that the principal may Describe. RequestError while the broker is still loading them."""
+    """Return the broker's groups that the principal may describe. Raises RequestError while the broker is
+    loading them.
+    """
     api = ApiKey.LIST_GROUPS
     version = await agreed_version(link, api, highest=_HIGHEST)
     codec = codec_of(api, version)
@@ -42,7 +45,7 @@ async def list_groups(link: Link, broker: int) -> tuple[GroupListed, ...]:
 
 
 def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupListed, ...]]:
-    """Decode an answer of versions 0 to 5."""
+    """Decode a ListGroups response of versions 0 to 5, incrementally."""
     found: list[GroupListed] = []
     with decoding(ApiKey.LIST_GROUPS.title):
         pace = StepPace()
@@ -68,6 +71,7 @@ def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupLi
 
 
 def _read_rest(wire: WireReader, version: int) -> _Rest:
+    """Decode the protocol, state and type that follow a group's name."""
     start = wire.position
     protocol = wire.string()
     state = wire.string() if version >= _FIRST_WITH_STATE else None
@@ -77,5 +81,5 @@ def _read_rest(wire: WireReader, version: int) -> _Rest:
 
 
 def type_of(word: str) -> GroupType | None:
-    """Brokers write it in small letters, some in capital ones."""
+    """Return the group type with this name, or None if it is not recognized. Case is ignored, since brokers differ."""
     return _TYPES.get(word.lower())
