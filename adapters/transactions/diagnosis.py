@@ -39,8 +39,8 @@ from ktui.frozen import frozen
 
 Key: TypeAlias = tuple[str, int, int]
 """A topic, partition and producer ID."""
-_TOO_OLD: Final = "the brokers do not support ListTransactions (Kafka 3.0 and later do)"
-_HIDDEN: Final = (
+_UNSUPPORTED_REASON: Final = "the brokers do not support ListTransactions (Kafka 3.0 and later do)"
+_HIDDEN_REASON: Final = (
     "its transactional ID may be hidden from this principal (requires Describe on TransactionalId *)"
 )
 
@@ -97,14 +97,14 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
     """Find the producers' transactions and return a verdict on each open one. An error makes a verdict unknown."""
     if not producers:
         return Diagnosis({}, {}, {})
-    ids = {one.producer.id for one in producers}
-    open_ones = [one for one in producers if one.producer.open_since_offset is not None]
-    topics = {one.topic for one in open_ones}
+    ids = {entry.producer.id for entry in producers}
+    open_entries = [entry for entry in producers if entry.producer.open_since_offset is not None]
+    topics = {entry.topic for entry in open_entries}
     listing = await _list_transactions(brokers, ids, topics)
     coordinators = listing.coordinators
     hidden_reason: str | None = NOT_QUERIED
     if isinstance(coordinators, tuple) and any(
-        one.producer.id not in listing.transactions for one in open_ones
+        entry.producer.id not in listing.transactions for entry in open_entries
     ):
         hidden_reason = await _hidden_reason(brokers, coordinators)
         if hidden_reason is None:
@@ -114,14 +114,14 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
                 hidden_reason = f"the leaders of {TRANSACTION_TOPIC} have just changed"
     incomplete_reason = listing.coordinators if isinstance(listing.coordinators, str) else None
     view = CoordinatorView(listing.transactions, incomplete_reason, hidden_reason)
-    verdicts = {one.key: _judge(one, view, is_still_open=True) for one in open_ones}
-    suspects = [one for one in open_ones if verdicts[one.key].status is TransactionStatus.HANGING]
-    still_open = await _read_again(suspects)
-    for one in suspects:
-        if one.key not in still_open:
-            verdicts[one.key] = _judge(one, view, is_still_open=False)
-        elif not still_open[one.key]:
-            del verdicts[one.key]
+    verdicts = {entry.key: _verdict_for(entry, view, is_still_open=True) for entry in open_entries}
+    suspects = [entry for entry in open_entries if verdicts[entry.key].status is TransactionStatus.HANGING]
+    still_open = await _recheck_open(suspects)
+    for entry in suspects:
+        if entry.key not in still_open:
+            verdicts[entry.key] = _verdict_for(entry, view, is_still_open=False)
+        elif not still_open[entry.key]:
+            del verdicts[entry.key]
     return Diagnosis(listing.transactions, verdicts, listing.errors)
 
 
@@ -129,20 +129,28 @@ async def _list_transactions(
     brokers: Mapping[int, Link], producers: Collection[int], topics: Collection[str]
 ) -> _Listing:
     """List the producers' transactions on all brokers, and check that every coordinator is covered."""
-    results = await asyncio.gather(*(_report(link, producers, topics) for link in brokers.values()))
+    results = await asyncio.gather(*(_query_broker(link, producers, topics) for link in brokers.values()))
     by_broker = dict(zip(brokers, results, strict=True))
-    reports = {broker: one for broker, one in by_broker.items() if isinstance(one, _Report)}
-    errors = {broker: one for broker, one in by_broker.items() if isinstance(one, AdapterError)}
-    found = {id_: one for report in reports.values() for id_, one in report.transactions.items()}
+    reports = {broker: result for broker, result in by_broker.items() if isinstance(result, _Report)}
+    errors = {broker: result for broker, result in by_broker.items() if isinstance(result, AdapterError)}
+    found = {
+        id_: transaction for report in reports.values() for id_, transaction in report.transactions.items()
+    }
     return _Listing(found, errors, _agreed_coordinators(reports, errors))
 
 
-def _judge(one: PartitionProducer, view: CoordinatorView, *, is_still_open: bool) -> TransactionVerdict:
+def _verdict_for(
+    entry: PartitionProducer, view: CoordinatorView, *, is_still_open: bool
+) -> TransactionVerdict:
     """Return the verdict on one producer's open transaction on its partition."""
-    return judge_transaction((one.topic, one.partition), one.producer, view, is_still_open=is_still_open)
+    return judge_transaction(
+        (entry.topic, entry.partition), entry.producer, view, is_still_open=is_still_open
+    )
 
 
-async def _report(link: Link, producers: Collection[int], topics: Collection[str]) -> _Report | AdapterError:
+async def _query_broker(
+    link: Link, producers: Collection[int], topics: Collection[str]
+) -> _Report | AdapterError:
     """List a broker's transactions, or return the error. `topics` are those with an open transaction.
 
     A broker that does not know yet that it is a coordinator lists nothing, without an error. Its own metadata
@@ -151,14 +159,14 @@ async def _report(link: Link, producers: Collection[int], topics: Collection[str
     try:
         if not topics:
             return _Report(await transactions_of([link], producers), ())
-        before = await _coordinators(link, topics)
+        before = await _fetch_coordinators(link, topics)
         transactions = await transactions_of([link], producers)
-        return _Report(transactions, (before, await _coordinators(link, topics)))
+        return _Report(transactions, (before, await _fetch_coordinators(link, topics)))
     except AdapterError as error:
         return error
 
 
-async def _coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, ...] | AdapterError:
+async def _fetch_coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, ...] | AdapterError:
     """Fetch the leaders of `__transaction_state`, or return an error if the broker's response lacks them.
 
     DescribeTransactions silently omits topics that the principal may not describe, so `topics` are checked too.
@@ -173,7 +181,9 @@ async def _coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, .
         return AdapterError(f"cannot describe {name}: {reason}")
     table = next((topic.table for topic in metadata.topics if topic.name == TRANSACTION_TOPIC), None)
     leaders = (
-        () if table is None else tuple(_Leader(one.leader, one.leader_epoch) for one in partitions(table))
+        ()
+        if table is None
+        else tuple(_Leader(partition.leader, partition.leader_epoch) for partition in partitions(table))
     )
     return leaders or AdapterError(f"{TRANSACTION_TOPIC} has no partitions")
 
@@ -184,7 +194,7 @@ def _agreed_coordinators(
     """Return the coordinators if all of them responded, or else why one may be missing from the reports."""
     views = [leaders for report in reports.values() for leaders in report.leaders]
     if not views:
-        return _failure(*min(errors.items())) if errors else "no broker was queried"
+        return _failure_reason(*min(errors.items())) if errors else "no broker was queried"
     leaders = views[0]
     if isinstance(leaders, AdapterError):
         return str(leaders)
@@ -192,7 +202,7 @@ def _agreed_coordinators(
         if leader.id < 0:
             return f"{TRANSACTION_TOPIC}-{index} has no leader"
         if leader.id in errors:
-            return _failure(leader.id, errors[leader.id])
+            return _failure_reason(leader.id, errors[leader.id])
         if leader.id not in reports:
             return f"broker {leader.id}, a transaction coordinator, was not queried"
     listed = [id_ for report in reports.values() for id_ in report.transactions]
@@ -201,10 +211,10 @@ def _agreed_coordinators(
     return leaders
 
 
-def _failure(broker: int, error: AdapterError) -> str:
+def _failure_reason(broker: int, error: AdapterError) -> str:
     """Return the message that explains why a broker did not report its transactions."""
     if isinstance(error, NotSupported):
-        return _TOO_OLD
+        return _UNSUPPORTED_REASON
     return f"broker {broker} did not report its transactions: {error}"
 
 
@@ -213,7 +223,9 @@ async def _hidden_reason(brokers: Mapping[int, Link], coordinators: Sequence[_Le
     probes: dict[int, list[str]] = {}
     for leader, probe in zip(coordinators, _probe_ids(len(coordinators)), strict=True):
         probes.setdefault(leader.id, []).append(probe)
-    reasons = await asyncio.gather(*(_probe(broker, brokers[broker], ids) for broker, ids in probes.items()))
+    reasons = await asyncio.gather(
+        *(_probe_coordinator(broker, brokers[broker], ids) for broker, ids in probes.items())
+    )
     return next(filter(None, reasons), None)
 
 
@@ -227,7 +239,7 @@ def _probe_ids(partition_count: int) -> tuple[str, ...]:
     return tuple(found[index] for index in range(partition_count))
 
 
-async def _probe(broker: int, link: Link, probe_ids: Sequence[str]) -> str | None:
+async def _probe_coordinator(broker: int, link: Link, probe_ids: Sequence[str]) -> str | None:
     """Return why this coordinator may omit a transactional ID from its listing, or None if it omits none.
 
     Brokers can differ in their authorizer and their super users. A KRaft broker also reports itself as the
@@ -238,13 +250,13 @@ async def _probe(broker: int, link: Link, probe_ids: Sequence[str]) -> str | Non
         if not (
             await may_describe(link, probe_ids[:1]) and await may_describe(link, await _acl_samples(link))
         ):
-            return _HIDDEN
+            return _HIDDEN_REASON
     except AdapterError as error:
         return f"cannot check whether ACLs hide its transactional ID: {error}"
     try:
         await describe_transactions(link, probe_ids)
     except AdapterError as error:
-        return _failure(broker, error)
+        return _failure_reason(broker, error)
     return None
 
 
@@ -267,27 +279,31 @@ async def _acl_samples(link: Link) -> list[str]:
     return sorted(literals | {f"{prefix}{separator}ktui-probe" for prefix in prefixes})
 
 
-async def _read_again(suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
+async def _recheck_open(suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
     """Return whether each transaction is still open, omitting those whose leader fails to report them."""
     by_leader: dict[Link, list[PartitionProducer]] = {}
-    for one in suspects:
-        by_leader.setdefault(one.leader, []).append(one)
-    results = await asyncio.gather(*(_read_at_leader(leader, some) for leader, some in by_leader.items()))
+    for suspect in suspects:
+        by_leader.setdefault(suspect.leader, []).append(suspect)
+    results = await asyncio.gather(
+        *(_recheck_on_leader(leader, leader_suspects) for leader, leader_suspects in by_leader.items())
+    )
     return {key: is_open for result in results for key, is_open in result.items()}
 
 
-async def _read_at_leader(leader: Link, suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
+async def _recheck_on_leader(leader: Link, suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:
     """Return whether each transaction on one leader is still open with the same producer epoch and start offset."""
     indexes: dict[str, set[int]] = {}
-    for one in suspects:
-        indexes.setdefault(one.topic, set()).add(one.partition)
+    for suspect in suspects:
+        indexes.setdefault(suspect.topic, set()).add(suspect.partition)
     try:
-        response = await describe_producers(leader, {topic: sorted(some) for topic, some in indexes.items()})
+        response = await describe_producers(
+            leader, {topic: sorted(topic_indexes) for topic, topic_indexes in indexes.items()}
+        )
     except AdapterError:
         return {}
     identity = attrgetter("id", "epoch", "open_since_offset")
     return {
-        one.key: identity(one.producer) in map(identity, producers)
-        for one in suspects
-        if isinstance(producers := response.get((one.topic, one.partition)), tuple)
+        suspect.key: identity(suspect.producer) in map(identity, producers)
+        for suspect in suspects
+        if isinstance(producers := response.get((suspect.topic, suspect.partition)), tuple)
     }

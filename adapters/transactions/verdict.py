@@ -79,20 +79,22 @@ def judge_transaction(
             return TransactionVerdict(TransactionStatus.LIVE)
         if transaction.state in _COMPLETING:
             return TransactionVerdict(TransactionStatus.COMPLETING)
-        return _unknown(f"its coordinator lists the partition in the unexpected state {transaction.state}")
+        return _unknown_verdict(
+            f"its coordinator lists the partition in the unexpected state {transaction.state}"
+        )
     if view.incomplete_reason is not None:
-        return _unknown(view.incomplete_reason)
+        return _unknown_verdict(view.incomplete_reason)
     if transaction is None:
         if view.hidden_reason is not None:
-            return _unknown(view.hidden_reason)
+            return _unknown_verdict(view.hidden_reason)
     elif transaction.state not in {_ONGOING, *_COMPLETING, *_ENDED}:
-        return _unknown(f"its coordinator reports the unexpected state {transaction.state}")
+        return _unknown_verdict(f"its coordinator reports the unexpected state {transaction.state}")
     elif transaction.producer_epoch < producer.epoch:
-        return _unknown("its coordinator reports an older producer epoch than the partition")
+        return _unknown_verdict("its coordinator reports an older producer epoch than the partition")
     if not is_still_open:
-        return _unknown("the partition's leader did not confirm that it is still open")
+        return _unknown_verdict("the partition's leader did not confirm that it is still open")
     return TransactionVerdict(TransactionStatus.HANGING)
 
 
-def _unknown(reason: str) -> TransactionVerdict:
+def _unknown_verdict(reason: str) -> TransactionVerdict:
     return TransactionVerdict(TransactionStatus.UNKNOWN, reason)

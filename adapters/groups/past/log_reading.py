@@ -21,17 +21,19 @@ from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.past.partition_of import partition_of
 from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS
 
-_PIECE: Final = 1 << 20
+_FETCH_BYTES: Final = 1 << 20
 """The maximum number of bytes per fetch."""
-_USUAL_BYTES: Final = 150.0
+_TYPICAL_COMMIT_BYTES: Final = 150.0
 """The typical size of a commit record, including its batch header."""
-_LEAST_BYTES: Final = 1 << 14
-_TOO_MUCH: Final = 2
-_MOST_GROWTH: Final = 16
+_MIN_FETCH_BYTES: Final = 1 << 14
+_OVERSHOOT_FACTOR: Final = 2
+_MAX_RANGE_GROWTH: Final = 16
 """The largest factor by which the next offset range grows where most records were compacted away."""
-_ANSWER_S: Final = 5.0
+_RESPONSE_TIMEOUT_S: Final = 5.0
 
-_OF_SHARE_GROUPS: Final = "only membership is shown, because share group offsets are not stored in this log"
+_SHARE_GROUP_NOTICE: Final = (
+    "only membership is shown, because share group offsets are not stored in this log"
+)
 
 
 class ReadLimits(NamedTuple):
@@ -53,16 +55,16 @@ async def read_past(
     result rather than raised as AdapterError. Nothing is joined, committed or created.
     """
     try:
-        place = await _find(pool, group)
-        reading = _Reading(group, place, limits)
-        await reading.run()
-        return await reading.told(topics or {})
+        location = await _locate_group_log(pool, group)
+        reader = _BackwardReader(group, location, limits)
+        await reader.run()
+        return await reader.told(topics or {})
     except AdapterError as error:
         is_denied = isinstance(error, AuthorizationError)
         return GroupPast(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
 
 
-class _Place(NamedTuple):
+class _LogLocation(NamedTuple):
     """A group's partition of `__consumer_offsets`, with its offset range and a reader."""
 
     reader: PartitionReader
@@ -71,27 +73,27 @@ class _Place(NamedTuple):
     end: int
 
 
-async def _find(pool: BrokerPool, group: str) -> _Place:
+async def _locate_group_log(pool: BrokerPool, group: str) -> _LogLocation:
     """Find the partition of `__consumer_offsets` that stores the group, and its offset range."""
     reader = await PartitionReader.open(
-        KafkaClient(pool, timeout_s=_ANSWER_S), CONSUMER_OFFSETS, read_committed=False
+        KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S), CONSUMER_OFFSETS, read_committed=False
     )
     if not reader.partitions:
         raise unknown_topic(CONSUMER_OFFSETS)
     index = partition_of(group, len(reader.partitions))
     offsets = (await reader.range_of(index)).offsets
-    return _Place(reader, index, offsets.start, offsets.stop)
+    return _LogLocation(reader, index, offsets.start, offsets.stop)
 
 
-class _Reading:
+class _BackwardReader:
     """A reader that scans a group's commit log backwards, in offset ranges that each fill about one response."""
 
-    def __init__(self, group: str, place: _Place, limits: ReadLimits) -> None:
+    def __init__(self, group: str, location: _LogLocation, limits: ReadLimits) -> None:
         self._group = group
-        self._place = place
+        self._location = location
         self._limits = limits
-        self._scan = LogScan(group, place.end)
-        self._density = _USUAL_BYTES
+        self._scan = LogScan(group, location.end)
+        self._bytes_per_offset = _TYPICAL_COMMIT_BYTES
         """The recently observed number of bytes per offset."""
         self._bytes = 0
         self._reason: str | None = None
@@ -99,7 +101,7 @@ class _Reading:
     async def run(self) -> None:
         """Read backwards until the start of the log or a limit is reached."""
         until = time.monotonic() + self._limits.most_s
-        scan, start = self._scan, self._place.start
+        scan, start = self._scan, self._location.start
         while scan.position > start:
             if self._bytes >= self._limits.most_bytes:
                 self._reason = (
@@ -107,45 +109,51 @@ class _Reading:
                 )
                 return
             end, before = scan.position, self._bytes
-            wanted = min(_PIECE, self._limits.most_bytes - before)
-            first = max(start, end - max(1, int(wanted / self._density)))
+            wanted = min(_FETCH_BYTES, self._limits.most_bytes - before)
+            first = max(start, end - max(1, int(wanted / self._bytes_per_offset)))
             try:
                 async with asyncio.timeout(until - time.monotonic()):
-                    pieces = await self._stretch(first, end, wanted)
+                    chunks = await self._fetch_range(first, end, wanted)
             except TimeoutError:
                 self._reason = f"only part of the log was read within the {self._limits.most_s:g}s time limit"
                 return
             except ThrottledError as error:
                 self._reason = str(error)
                 return
-            if pieces is None:
+            if chunks is None:
                 continue
-            for data, batches in reversed(pieces):
+            for data, batches in reversed(chunks):
                 await in_steps(scan.take(data, batches))
             scan.skip_to(first)
-            self._density = max((self._bytes - before) / (end - first), self._density / _MOST_GROWTH)
+            self._bytes_per_offset = max(
+                (self._bytes - before) / (end - first), self._bytes_per_offset / _MAX_RANGE_GROWTH
+            )
 
-    async def _stretch(
+    async def _fetch_range(
         self, first: int, end: int, wanted: int
     ) -> list[tuple[bytes, Sequence[RecordBatch]]] | None:
         """Fetch the batches between two offsets, or return None if the range holds far more than `wanted` bytes."""
-        pieces = []
+        chunks = []
         while first < end:
-            data, batches = await self._fetch(first, int((end - first) * self._density) + _LEAST_BYTES)
+            data, batches = await self._fetch(
+                first, int((end - first) * self._bytes_per_offset) + _MIN_FETCH_BYTES
+            )
             if not batches:
                 break
-            pieces.append((data, batches))
+            chunks.append((data, batches))
             after = batches[-1].last_offset + 1
             density = len(data) / (after - first)
-            if (end - after) * density > _TOO_MUCH * wanted:
-                self._density = max(density, _TOO_MUCH * self._density)
+            if (end - after) * density > _OVERSHOOT_FACTOR * wanted:
+                self._bytes_per_offset = max(density, _OVERSHOOT_FACTOR * self._bytes_per_offset)
                 return None
             first = after
-        return pieces
+        return chunks
 
-    async def _fetch(self, first: int, most_bytes: int) -> tuple[bytes, Sequence[RecordBatch]]:
+    async def _fetch(self, first: int, max_bytes: int) -> tuple[bytes, Sequence[RecordBatch]]:
         """Fetch the data and batches from offset `first` on, and count the bytes towards the limit."""
-        fetched = await self._place.reader.fetch(self._place.partition, first, min(most_bytes, _PIECE))
+        fetched = await self._location.reader.fetch(
+            self._location.partition, first, min(max_bytes, _FETCH_BYTES)
+        )
         self._bytes += len(fetched.data)
         return fetched.data, fetched.batches
 
@@ -154,20 +162,20 @@ class _Reading:
         scan = self._scan
         read_at = max(_now_ms(), scan.newest_ms)  # The local clock may be behind the brokers' clocks.
         whole_from = scan.whole_from
-        if whole_from is None and scan.position < self._place.end:
+        if whole_from is None and scan.position < self._location.end:
             whole_from = read_at
-        is_complete = scan.position <= self._place.start
-        folded = await in_steps(fold(scan.records(), scan.whole_offset, topics, is_complete=is_complete))
-        if folded.is_share and self._reason is None:
-            self._reason = _OF_SHARE_GROUPS
+        is_complete = scan.position <= self._location.start
+        history = await in_steps(fold(scan.records(), scan.whole_offset, topics, is_complete=is_complete))
+        if history.is_share and self._reason is None:
+            self._reason = _SHARE_GROUP_NOTICE
         return GroupPast(
             self._group,
             await in_steps(scan.commits()),
-            folded.generations,
+            history.generations,
             whole_from,
             read_at,
             self._reason,
-            self._place.partition,
+            self._location.partition,
             self._bytes,
         )
 

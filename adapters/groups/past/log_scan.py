@@ -34,14 +34,14 @@ class LogScan:
         """The time in milliseconds from which the log has no gaps, or None if there is a gap at the very end."""
         self.newest_ms = 0
         """The timestamp of the newest record, by the brokers' clock."""
-        self._records: list[OwnRecord] = []
+        self._iter_records: list[OwnRecord] = []
         """The group's metadata records, newest first."""
         self._commits: defaultdict[bytes, CommitColumns] = defaultdict(CommitColumns)
         self._next = end
         self._has_gap = False
         self._name = group.encode()
-        self._marked = len(self._name).to_bytes(2, "big") + self._name
-        self._endings: dict[int, tuple[bool, int, int]] = {}
+        self._encoded_name = len(self._name).to_bytes(2, "big") + self._name
+        self._markers: dict[int, tuple[bool, int, int]] = {}
         """The next transaction marker of each producer: whether it commits, its offset and its timestamp."""
 
     @property
@@ -51,7 +51,7 @@ class LogScan:
 
     def records(self) -> list[OwnRecord]:
         """Return the group's records other than commits, in log order."""
-        return self._records[::-1]
+        return self._iter_records[::-1]
 
     def commits(self) -> Steps[dict[TopicPartition, Commits]]:
         """Return each partition's commits from where the log is complete, including the one in effect at that point."""
@@ -73,9 +73,9 @@ class LogScan:
             self.newest_ms = max(self.newest_ms, batch.max_timestamp)
             self._next = batch.base_offset
             if batch.is_control:
-                self._take_ending(data, batch)
-            elif batch.codec or data.find(self._marked, batch.start, batch.end) >= 0:
-                self._take_own(data, batch)
+                self._scan_marker(data, batch)
+            elif batch.codec or data.find(self._encoded_name, batch.start, batch.end) >= 0:
+                self._scan_data_batch(data, batch)
             if pace.is_over():
                 yield
                 pace.restart()
@@ -98,41 +98,41 @@ class LogScan:
             # Nothing was written since.
             self.whole_from = batch.max_timestamp
 
-    def _take_ending(self, data: bytes, batch: RecordBatch) -> None:
+    def _scan_marker(self, data: bytes, batch: RecordBatch) -> None:
         """Record whether a control batch commits or aborts its producer's transaction."""
-        for raw in _records(data, batch, None):
+        for raw in _iter_records(data, batch, None):
             kind = int.from_bytes((raw.key or b"")[_TYPE_AT : _TYPE_AT + 2], "big")
-            self._endings[batch.producer_id] = (kind == _COMMIT, raw.offset, batch.max_timestamp)
+            self._markers[batch.producer_id] = (kind == _COMMIT, raw.offset, batch.max_timestamp)
 
-    def _take_own(self, data: bytes, batch: RecordBatch) -> None:
+    def _scan_data_batch(self, data: bytes, batch: RecordBatch) -> None:
         """Collect the group's commits and metadata records from a batch, unless its transaction is aborted or open."""
         body = body_of(data, batch) if batch.codec and batch.magic > 1 else None
-        if body is not None and self._marked not in body:
+        if body is not None and self._encoded_name not in body:
             return
         is_committed, offset, at_ms = True, -1, -1
         if batch.is_transactional:
             # Only finished transactions are compacted, and their aborted records are removed at once.
-            is_committed, offset, at_ms = self._endings.get(
+            is_committed, offset, at_ms = self._markers.get(
                 batch.producer_id, (self._has_gap, batch.last_offset, batch.max_timestamp)
             )
         if not is_committed:
             return
-        for raw in reversed(list(_records(data, batch, body))):
-            if raw.key is None or not raw.key.startswith(self._marked, 2):
+        for raw in reversed(list(_iter_records(data, batch, body))):
+            if raw.key is None or not raw.key.startswith(self._encoded_name, 2):
                 continue
             if not batch.is_transactional:
                 offset, at_ms = raw.offset, raw.timestamp or -1
             if raw.key[:2] not in _COMMIT_KEYS:
-                self._records.append(OwnRecord(offset, at_ms, raw.key, raw.value))
+                self._iter_records.append(OwnRecord(offset, at_ms, raw.key, raw.value))
             elif raw.value is None:
                 self._commits[raw.key].add(offset, at_ms, None, raw.offset)
             else:
-                committed, its_time = read_commit(raw.key, raw.value)
-                at = at_ms if batch.is_transactional else its_time
+                committed, commit_ms = read_commit(raw.key, raw.value)
+                at = at_ms if batch.is_transactional else commit_ms
                 self._commits[raw.key].add(offset, at, committed, raw.offset)
 
 
-def _records(data: bytes, batch: RecordBatch, body: bytes | None) -> Iterator[Raw]:
+def _iter_records(data: bytes, batch: RecordBatch, body: bytes | None) -> Iterator[Raw]:
     """Iterate over the records of a batch. `body` is its decompressed body, if already available."""
     for chunk in chunks_of(data, batch, body):
         yield from chunk

@@ -14,8 +14,8 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError, RequestError
 
 T = TypeVar("T")
-_ANSWER_S: Final = 5.0
-_NONE: Final = -1
+_RESPONSE_TIMEOUT_S: Final = 5.0
+_NO_LATER_RECORD: Final = -1
 """The offset that ListOffsets returns if no record is at or after the timestamp."""
 
 
@@ -27,7 +27,7 @@ class PastEnds:
     """
 
     def __init__(self, pool: BrokerPool, topics: TopicMap, keys: Iterable[TopicPartition]) -> None:
-        self._client = KafkaClient(pool, timeout_s=_ANSWER_S)
+        self._client = KafkaClient(pool, timeout_s=_RESPONSE_TIMEOUT_S)
         wanted = set(keys)
         self._leaders = LeaderMap(filter(None, map(topics.get, {name for name, _ in wanted})))
         self._partitions = sorted(key for key in wanted if self._leaders.leader(key) != NO_LEADER)
@@ -66,30 +66,32 @@ class PastEnds:
             return
         partitions = [key for key in self._partitions if keys is None or key in keys]
         new = [key for key in partitions if key not in self._last]
-        for key, offsets in self._known(await self._client.offset_ranges(new, self._leaders)).items():
+        for key, offsets in self._collect_values(
+            await self._client.offset_ranges(new, self._leaders)
+        ).items():
             self._first[key], self._last[key] = offsets.first, offsets.end
         # A partition that fails is not queried again in this call, so a silent broker costs one timeout.
         partitions = [key for key in partitions if key in self._last]
         for at_ms in wanted:
             self.asked += len(partitions)
-            found = self._known(await self._client.list_offsets(partitions, at_ms, self._leaders))
+            found = self._collect_values(await self._client.list_offsets(partitions, at_ms, self._leaders))
             for key, offset in found.items():
-                self._take(at_ms, key, offset)
+                self._store_end(at_ms, key, offset)
             partitions = list(found)
 
-    def _known(self, results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
+    def _collect_values(self, results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
         """Return the successful results, and record the errors of the leaders that failed."""
         for leader, error in self._leaders.first_errors(results).items():
             if not isinstance(error, RequestError):
                 self._errors[leader] = str(error)
         return known_values(results)
 
-    def _take(self, at_ms: int, key: TopicPartition, offset: int) -> None:
+    def _store_end(self, at_ms: int, key: TopicPartition, offset: int) -> None:
         """Cache a partition's end offset at a given time, unless retention has made the lookup unreliable."""
         first, last = self._first.get(key), self._last.get(key)
         if first is None or last is None:
             return
-        end = last if offset == _NONE else offset
+        end = last if offset == _NO_LATER_RECORD else offset
         # Records that retention has deleted may have been newer than the timestamp.
         if end > first or not first:
             self._found[at_ms][key] = end

@@ -10,7 +10,7 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
 
-_LOWEST: Final = 5
+_MIN_VERSION: Final = 5
 """Earlier versions require a retention time with each commit."""
 _LAST_BY_NAME: Final = 9
 """The last version that accepts topic names. Version 10 uses topic IDs only."""
@@ -32,9 +32,9 @@ async def commit_offsets(
         "member_id": _NO_MEMBER,
         "topics": [{"name": topic, "partitions": rows} for topic, rows in by_topic.items()],
     }
-    answer = await exchange(link, ApiKey.OFFSET_COMMIT, request, lowest=_LOWEST, highest=_LAST_BY_NAME)
+    response = await exchange(link, ApiKey.OFFSET_COMMIT, request, lowest=_MIN_VERSION, highest=_LAST_BY_NAME)
     return {
         (str(topic.name), part.partition_index): ChangeResult.by(part)
-        for topic in answer.topics
+        for topic in response.topics
         for part in topic.partitions
     }

@@ -12,7 +12,7 @@ from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.common.errors import ProtocolError
 
 PROTOCOL: Final = "connect"
-_SETTLED: Final = frozenset({"Stable", "Empty"})
+_STABLE_STATES: Final = frozenset({"Stable", "Empty"})
 """The states in which member metadata is reported."""
 
 
@@ -21,24 +21,24 @@ async def connect_workers(link: Link, names: Sequence[str]) -> Mapping[str, froz
 
     Connectors identify their workers in the same format.
     """
-    asked = {"groups": list(names), "include_authorized_operations": False}
-    answer = await exchange(link, ApiKey.DESCRIBE_GROUPS, asked)
-    return {str(group.group_id): _workers(group) for group in answer.groups}
+    request = {"groups": list(names), "include_authorized_operations": False}
+    response = await exchange(link, ApiKey.DESCRIBE_GROUPS, request)
+    return {str(group.group_id): _worker_addresses(group) for group in response.groups}
 
 
-def _workers(group: Any) -> frozenset[str] | None:
+def _worker_addresses(group: Any) -> frozenset[str] | None:
     """Return the addresses of a described group's workers, or None if it has an error, is rebalancing or cannot
     be decoded.
     """
-    if group.error_code or group.group_state not in _SETTLED:
+    if group.error_code or group.group_state not in _STABLE_STATES:
         return None
     try:
-        return frozenset(_worker(bytes(member.member_metadata)) for member in group.members)
+        return frozenset(_decode_worker_address(bytes(member.member_metadata)) for member in group.members)
     except (ProtocolError, ValueError):
         return None
 
 
-def _worker(data: bytes) -> str:
+def _decode_worker_address(data: bytes) -> str:
     """Decode a worker's HOST:PORT from its member metadata.
 
     Source: ConnectProtocol.java. All versions begin with the address that other workers use.

@@ -12,8 +12,8 @@ from ktui.adapters.client.types import TopicPartition
 
 async def delete_group(link: Link, group: str) -> ChangeResult:
     """Delete a group and return the result. `link` must lead to its coordinator."""
-    answer = await exchange(link, ApiKey.DELETE_GROUPS, {"groups_names": [group]})
-    return ChangeResult.by(answer.results[0])
+    response = await exchange(link, ApiKey.DELETE_GROUPS, {"groups_names": [group]})
+    return ChangeResult.by(response.results[0])
 
 
 async def delete_offsets(
@@ -30,11 +30,11 @@ async def delete_offsets(
         "group_id": group,
         "topics": [{"name": topic, "partitions": rows} for topic, rows in by_topic.items()],
     }
-    answer = await exchange(link, ApiKey.OFFSET_DELETE, request)
-    if answer.error_code:
-        return dict.fromkeys(parts, ChangeResult.by(answer))
+    response = await exchange(link, ApiKey.OFFSET_DELETE, request)
+    if response.error_code:
+        return dict.fromkeys(parts, ChangeResult.by(response))
     return {
         (str(topic.name), part.partition_index): ChangeResult.by(part)
-        for topic in answer.topics
+        for topic in response.topics
         for part in topic.partitions
     }

@@ -34,42 +34,44 @@ async def describe_groups(link: Link, kind: GroupType, names: Sequence[str]) -> 
 
     A group that does not exist gets an error, or the state "Dead" if it is a classic group.
     """
-    answer = await _ask(link, kind, names)
+    response = await _send_describe(link, kind, names)
     if kind is GroupType.CLASSIC:
-        return {str(group.group_id): _classic(group) for group in answer.groups}
+        return {str(group.group_id): _parse_classic_group(group) for group in response.groups}
     if kind is GroupType.STREAMS:
-        return {str(group.group_id): _streams(group) for group in answer.groups}
-    return {str(group.group_id): _described(group, _member) for group in answer.groups}
+        return {str(group.group_id): _parse_streams_group(group) for group in response.groups}
+    return {str(group.group_id): _parse_group(group, _parse_member) for group in response.groups}
 
 
 async def group_operations(link: Link, kind: GroupType, name: str) -> frozenset[AclOperation] | None:
     """Return the operations that this principal may perform on the group, or None if not reported (before Kafka 2.3)."""
-    answer = await _ask(link, kind, [name], with_operations=True)
-    group = answer.groups[0]
+    response = await _send_describe(link, kind, [name], with_operations=True)
+    group = response.groups[0]
     return None if group.error_code else operations_of(getattr(group, "authorized_operations", NOT_TOLD))
 
 
-async def _ask(link: Link, kind: GroupType, names: Sequence[str], *, with_operations: bool = False) -> Any:
+async def _send_describe(
+    link: Link, kind: GroupType, names: Sequence[str], *, with_operations: bool = False
+) -> Any:
     """Send the describe request that matches the group type, and return the decoded response."""
     api, key = _APIS[kind]
     return await exchange(link, api, {key: list(names), "include_authorized_operations": with_operations})
 
 
-def _refused(group: Any) -> RequestError | None:
+def _group_error(group: Any) -> RequestError | None:
     """Return the error in one group's entry of a describe response, or None if it has none."""
     if not group.error_code:
         return None
     message = getattr(group, "error_message", None)
     is_for_topics = group.error_code == ErrorCode.TOPIC_AUTHORIZATION_FAILED
-    of = f"the topics of group {group.group_id}" if is_for_topics else f"group {group.group_id}"
-    return refusal(group.error_code, message, needs=f"Describe on {of}")
+    resource = f"the topics of group {group.group_id}" if is_for_topics else f"group {group.group_id}"
+    return refusal(group.error_code, message, needs=f"Describe on {resource}")
 
 
-def _classic(group: Any) -> GroupDescription | RequestError:
+def _parse_classic_group(group: Any) -> GroupDescription | RequestError:
     """Convert a DescribeGroups entry to a description or an error."""
-    refused = _refused(group)
-    if refused is not None:
-        return refused
+    error = _group_error(group)
+    if error is not None:
+        return error
     is_consumer = group.protocol_type == _CONSUMER
     members = tuple(
         Member(
@@ -106,18 +108,18 @@ def read_assignment(data: bytes) -> Mapping[str, tuple[int, ...]] | None:
     return assigned
 
 
-def _described(group: Any, read: Any) -> GroupDescription | RequestError:
+def _parse_group(group: Any, parse_member: Any) -> GroupDescription | RequestError:
     """Convert a consumer, share or streams group's entry to a description or an error, using `parse_member`."""
-    refused = _refused(group)
-    if refused is not None:
-        return refused
-    members = tuple(read(member) for member in group.members)
+    error = _group_error(group)
+    if error is not None:
+        return error
+    members = tuple(parse_member(member) for member in group.members)
     return GroupDescription(
         str(group.group_id), group.group_state, members, getattr(group, "assignor_name", "") or ""
     )
 
 
-def _member(member: Any) -> Member:
+def _parse_member(member: Any) -> Member:
     """Convert a member of a consumer or share group to a `Member`."""
     assigned = {
         str(topic.topic_name): tuple(topic.partitions) for topic in member.assignment.topic_partitions
@@ -131,7 +133,7 @@ def _member(member: Any) -> Member:
     )
 
 
-def _streams(group: Any) -> GroupDescription | RequestError:
+def _parse_streams_group(group: Any) -> GroupDescription | RequestError:
     """Convert a StreamsGroupDescribe entry to a description or an error.
 
     Members are assigned tasks, and a task reads its partition of every source topic of its subtopology.
@@ -144,17 +146,19 @@ def _streams(group: Any) -> GroupDescription | RequestError:
         for part in (topology.subtopologies if topology is not None else None) or ()
     }  # fmt: skip
 
-    def member(one: Any) -> Member:
+    def parse_member(entry: Any) -> Member:
         """Convert a streams group member to a `Member`, deriving its partitions from its active tasks."""
-        tasks = one.assignment.active_tasks
-        held: dict[str, set[int]] = {}
+        tasks = entry.assignment.active_tasks
+        partitions: dict[str, set[int]] = {}
         for task in tasks:
             for topic in sources.get(task.subtopology_id, ()):
-                held.setdefault(topic, set()).update(task.partitions)
+                partitions.setdefault(topic, set()).update(task.partitions)
         is_known = all(task.subtopology_id in sources for task in tasks)
-        assigned = {topic: tuple(sorted(indexes)) for topic, indexes in held.items()} if is_known else None
+        assigned = (
+            {topic: tuple(sorted(indexes)) for topic, indexes in partitions.items()} if is_known else None
+        )
         return Member(
-            str(one.member_id), one.instance_id, one.client_id, one.client_host.lstrip("/"), assigned
+            str(entry.member_id), entry.instance_id, entry.client_id, entry.client_host.lstrip("/"), assigned
         )
 
-    return _described(group, member)
+    return _parse_group(group, parse_member)

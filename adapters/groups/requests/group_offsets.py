@@ -51,29 +51,29 @@ async def fetch_offsets(
     if parts is not None:
         topics = [{"name": name, "partition_indexes": list(indexes)} for name, indexes in parts.items()]
     if await supports(link, ApiKey.OFFSET_FETCH, _FIRST_BATCHED):
-        return await _ask(link, groups, topics)
+        return await _send_offset_fetch(link, groups, topics)
     found: dict[str, CommittedOffsets | RequestError] = {}
     for group in groups:
-        found |= await _ask(link, [group], topics)
+        found |= await _send_offset_fetch(link, [group], topics)
     return found
 
 
-async def _ask(
+async def _send_offset_fetch(
     link: Link, groups: Sequence[str], topics: _Topics | None
 ) -> dict[str, CommittedOffsets | RequestError]:
     """Send one OffsetFetch request, and return each group's offsets or error."""
     api = ApiKey.OFFSET_FETCH
     version = await agreed_version(link, api, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME)
     codec = codec_of(api, version)
-    body = codec.encode(_request(groups, topics))
+    body = codec.encode(_build_request(groups, topics))
     data = await link.request(api, version, body, is_flexible=codec.is_flexible)
     return await in_steps(decode_offsets(data, version, groups[0]))
 
 
-def _request(groups: Sequence[str], topics: _Topics | None) -> Mapping[str, object]:
+def _build_request(groups: Sequence[str], topics: _Topics | None) -> Mapping[str, object]:
     """Build an OffsetFetch request with the fields of all versions. Older versions use only the first group."""
-    several = [{"group_id": group, "topics": topics} for group in groups]
-    return {"groups": several, "group_id": groups[0], "topics": topics}
+    entries = [{"group_id": group, "topics": topics} for group in groups]
+    return {"groups": entries, "group_id": groups[0], "topics": topics}
 
 
 def decode_offsets(
@@ -127,16 +127,16 @@ async def hidden_topics(link: Link, kind: GroupType, group: str, topics: Collect
     if kind is GroupType.SHARE:
         named = [{"topic_name": topic, "partitions": [0]} for topic in topics]
         request: Mapping[str, object] = {"groups": [{"group_id": group, "topics": named}]}
-        answer = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
+        response = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
     else:
-        request = _request([group], [{"name": topic, "partition_indexes": [0]} for topic in topics])
-        answer = await exchange(
+        request = _build_request([group], [{"name": topic, "partition_indexes": [0]} for topic in topics])
+        response = await exchange(
             link, ApiKey.OFFSET_FETCH, request, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME
         )
     return frozenset(
         str(topic.topic_name if kind is GroupType.SHARE else topic.name)
-        for one in getattr(answer, "groups", (answer,))
-        for topic in one.topics
+        for entry in getattr(response, "groups", (response,))
+        for topic in entry.topics
         if any(part.error_code == ErrorCode.TOPIC_AUTHORIZATION_FAILED for part in topic.partitions)
     )
 
@@ -149,15 +149,17 @@ async def fetch_share_offsets(
     Every record before a start offset has been acknowledged.
     """
     request = {"groups": [{"group_id": group, "topics": None} for group in groups]}
-    answer = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
+    response = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
     found: dict[str, CommittedOffsets | RequestError] = {}
-    for group in answer.groups:
+    for group in response.groups:
         if group.error_code:
             needs = f"Describe on group {group.group_id}"
             found[group.group_id] = refusal(group.error_code, group.error_message, needs=needs)
         else:
             found[group.group_id] = {
-                (str(topic.topic_name), part.partition_index): Committed(part.start_offset, _lag(part))
+                (str(topic.topic_name), part.partition_index): Committed(
+                    part.start_offset, _reported_lag(part)
+                )
                 for topic in group.topics
                 for part in topic.partitions
                 if not part.error_code and part.start_offset >= 0
@@ -165,7 +167,7 @@ async def fetch_share_offsets(
     return found
 
 
-def _lag(part: Any) -> int | None:
+def _reported_lag(part: Any) -> int | None:
     """Return the lag in a share group's partition entry, or None if the broker did not report it."""
     lag: int = getattr(part, "lag", _UNKNOWN)
     return None if lag == _UNKNOWN else lag

@@ -15,7 +15,7 @@ from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
 from ktui.adapters.groups.model import GroupListed, GroupType
 
-_HIGHEST: Final = 5
+_MAX_VERSION: Final = 5
 _FIRST_WITH_THROTTLE: Final = 1
 _FIRST_FLEXIBLE: Final = 3
 _FIRST_WITH_STATE: Final = 4
@@ -23,7 +23,7 @@ _FIRST_WITH_TYPE: Final = 5
 _TYPES: Final = {kind.value: kind for kind in GroupType}
 
 
-class _Rest(NamedTuple):
+class _GroupFields(NamedTuple):
     """The fields that follow a group's name in the response. Most groups have the same bytes, which are decoded once."""
 
     data: bytes
@@ -37,7 +37,7 @@ async def list_groups(link: Link, broker: int) -> tuple[GroupListed, ...]:
     loading them.
     """
     api = ApiKey.LIST_GROUPS
-    version = await agreed_version(link, api, highest=_HIGHEST)
+    version = await agreed_version(link, api, highest=_MAX_VERSION)
     codec = codec_of(api, version)
     body = codec.encode({"states_filter": [], "types_filter": []})
     data = await link.request(api, version, body, is_flexible=codec.is_flexible)
@@ -53,14 +53,14 @@ def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupLi
         if version >= _FIRST_WITH_THROTTLE:
             wire.int32()
         code = wire.int16()
-        rest: _Rest | None = None
+        fields: _GroupFields | None = None
         for _ in range(wire.array_length(item_bytes=2)):
             name = wire.string()
-            if rest is not None and data.startswith(rest.data, wire.position):
-                wire.position += len(rest.data)
+            if fields is not None and data.startswith(fields.data, wire.position):
+                wire.position += len(fields.data)
             else:
-                rest = _read_rest(wire, version)
-            found.append(GroupListed(name, broker, rest.type, rest.protocol, rest.state))
+                fields = _read_group_fields(wire, version)
+            found.append(GroupListed(name, broker, fields.type, fields.protocol, fields.state))
             if pace.is_over():
                 yield
                 pace.restart()
@@ -70,14 +70,14 @@ def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupLi
     return tuple(found)
 
 
-def _read_rest(wire: WireReader, version: int) -> _Rest:
+def _read_group_fields(wire: WireReader, version: int) -> _GroupFields:
     """Decode the protocol, state and type that follow a group's name."""
     start = wire.position
     protocol = wire.string()
     state = wire.string() if version >= _FIRST_WITH_STATE else None
     kind = wire.string() if version >= _FIRST_WITH_TYPE else GroupType.CLASSIC
     wire.tags()
-    return _Rest(wire.data[start : wire.position], protocol, state or None, type_of(kind))
+    return _GroupFields(wire.data[start : wire.position], protocol, state or None, type_of(kind))
 
 
 def type_of(word: str) -> GroupType | None:

@@ -61,7 +61,7 @@ async def test_a_log_that_may_not_be_read_is_left_alone_for_all_groups(
         asked.append(group)
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic __consumer_offsets")
 
-    monkeypatch.setattr(log_reading, "_find", find)
+    monkeypatch.setattr(log_reading, "_locate_group_log", find)
     read = HabitReader(pool_of({}), ClusterSnapshot)
     assert [await read(group) for group in ("a", "b", "c")] == [Habits({})] * 3
     assert asked == ["a"]
@@ -96,7 +96,7 @@ async def test_a_log_that_could_not_be_read_has_another_turn(monkeypatch: pytest
     async def find(_: object, group: str) -> None:
         raise NoResponseError("partition 3 of __consumer_offsets has no leader now")
 
-    monkeypatch.setattr(log_reading, "_find", find)
+    monkeypatch.setattr(log_reading, "_locate_group_log", find)
     read = HabitReader(pool_of({}), ClusterSnapshot)
     turns, stands = HabitTurns(), detail(None, 40.0, Standing(20.0))
     told = []
