@@ -115,7 +115,7 @@ def _encode_sample(sample: Sample) -> tuple[int, int, int, int, int]:
 
 _WIDTH: Final = len(Sample._fields)
 _COMMITTED, _END, _LAG = range(1, _WIDTH - 1)
-"""Places in a sample; the newest one has them at these less the width."""
+"""The field indexes within a sample. Subtract `_WIDTH` to address the newest sample."""
 _PROGRESSING: Final = frozenset({LagStatus.OK, LagStatus.WARNING})
 
 
@@ -137,13 +137,13 @@ class Series:
     """
 
     __slots__ = (
-        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_rested_ms", "_seen_end", "_seen_ms",
+        "_fetch_offset", "_moved_ms", "_numbers", "_paused_s", "_read", "_rested_ms", "_seen_end", "_seen_ms",
         "_still_ms", "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
     )  # fmt: skip
 
     def __init__(self) -> None:
         self._numbers = array("q")
-        self._asked = _UNKNOWN
+        self._fetch_offset = _UNKNOWN
         self._read: _FetchedRecord | None = None
         self._seen_end = self._seen_ms = 0
         """An end offset beyond the first unread record, and when it was first seen."""
@@ -378,24 +378,24 @@ class Series:
         is_progressing = self._numbers[-_WIDTH] - self._still_ms < 1000 * LATE_S
         if (is_known or (is_precise and is_progressing)) and not self.waits:
             return None
-        self._asked = offset
+        self._fetch_offset = offset
         self._watched_at = written.at if written is not None and is_precise and not self.waits else None
         return offset
 
     @property
     def asked(self) -> int:
         """Return the offset that `next_fetch_offset` last chose."""
-        return self._asked
+        return self._fetch_offset
 
     def take(self, record: FirstRecord) -> None:
         """Store the record that was fetched at the requested offset."""
         now, before = time.monotonic(), self._read
         age_s = None if record.written_ms is None else time.time() - record.written_ms / 1000
-        if self._watched_at is not None and age_s is not None and record.offset == self._asked:
+        if self._watched_at is not None and age_s is not None and record.offset == self._fetch_offset:
             age_s = now - self._watched_at
         # A fetch that continues the previous one also finds the first record from the earlier offset.
-        is_continuation = before is not None and before.record.offset == self._asked
-        from_offset = before.asked if before is not None and is_continuation else self._asked
+        is_continuation = before is not None and before.record.offset == self._fetch_offset
+        from_offset = before.asked if before is not None and is_continuation else self._fetch_offset
         self._read = _FetchedRecord(from_offset, record, None if age_s is None else now - age_s, now)
         self._update_first_unread()
 

@@ -42,7 +42,7 @@ class GroupLister:
             self._faults[FAULT] = fault
         brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
         responses = await asyncio.gather(
-            *(self._asked(JobKind.LIST, broker, self._list_broker_groups(broker)) for broker in brokers)
+            *(self._try_request(JobKind.LIST, broker, self._list_broker_groups(broker)) for broker in brokers)
         )
         found = [group for groups in responses if groups is not None for group in groups]
         return {group.name: group for group in sorted(found, key=lambda group: group.name)}
@@ -52,7 +52,7 @@ class GroupLister:
             ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
         )
 
-    async def _asked(self, kind: JobKind, broker: int, request: Awaitable[T]) -> T | None:
+    async def _try_request(self, kind: JobKind, broker: int, request: Awaitable[T]) -> T | None:
         """Await a request and return its result, or record the broker's failure and return None."""
         try:
             result = await request

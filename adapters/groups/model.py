@@ -147,7 +147,7 @@ class LagStatus(StrEnum):
 
 
 class LastActive(NamedTuple):
-    """The time when a group last had members or committed, in seconds since the epoch, and its topics then, if known."""
+    """The time when a group last had members or committed, in seconds since the epoch, and its topics if known."""
 
     at: float
     topics: tuple[str, ...] | None

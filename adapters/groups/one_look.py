@@ -150,7 +150,7 @@ class GroupReader(GroupLister):
 
         await asyncio.gather(
             *(
-                self._asked(JobKind.READERS, broker, search_coordinator(broker, coordinated))
+                self._try_request(JobKind.READERS, broker, search_coordinator(broker, coordinated))
                 for broker, coordinated in _group_by_coordinator(groups.values()).items()
             )
         )
@@ -160,7 +160,7 @@ class GroupReader(GroupLister):
         """Read the groups from their coordinators and the offset ranges from the leaders, and store both."""
         await asyncio.gather(
             *(
-                self._asked(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated, store))
+                self._try_request(JobKind.GROUPS, broker, self._read_coordinator(broker, coordinated, store))
                 for broker, coordinated in _group_by_coordinator(groups).items()
             )
         )
@@ -173,8 +173,8 @@ class GroupReader(GroupLister):
         await store.write(store.ends_in_steps(store.committed(names), keys, *joined(responses)))
 
     async def _fetch_ranges(self, leader: int, parts: Parts) -> LeaderRanges:
-        """Fetch start and end offsets from the snapshot's leader, then follow the partitions that it no longer leads."""
-        found = await self._asked(JobKind.ENDS, leader, ranges_of_all(self._pool, leader, parts))
+        """Fetch start and end offsets from the known leader, then follow the partitions that it no longer leads."""
+        found = await self._try_request(JobKind.ENDS, leader, ranges_of_all(self._pool, leader, parts))
         found = found or LeaderRanges({}, {})
         if len(found.ends) == sum(map(len, parts.values())):
             return found
@@ -208,7 +208,7 @@ class GroupReader(GroupLister):
 
         await asyncio.gather(
             *(
-                self._asked(JobKind.RECORDS, leader, fetch_from_leader(parts))
+                self._try_request(JobKind.RECORDS, leader, fetch_from_leader(parts))
                 for leader, parts in leaders.items()
             )
         )

@@ -79,8 +79,8 @@ class Ranges:
         asked: Iterable[TopicPartition],
     ) -> Steps[None]:
         """Store new start and end offsets. A partition in `asked` but not in `ends` loses its end offset."""
-        for some in portions(asked):
-            for key in filterfalse(ends.__contains__, some):
+        for keys in portions(asked):
+            for key in filterfalse(ends.__contains__, keys):
                 self.ends.pop(key, None)
             yield
         pace = StepPace()

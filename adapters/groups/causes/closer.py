@@ -124,7 +124,7 @@ class PartitionInspector:
     async def _inspect_partition(
         self, snapshot: ClusterSnapshot, part: PartFacts, unknown: dict[str, str]
     ) -> PartFacts:
-        """Add the next record, retention and any blocking transaction to a partition's facts. Errors go to `unknown`."""
+        """Add the next record, retention and blocking transaction to a partition's facts. Errors go to `unknown`."""
         retention_s, known = self._retention.get(part.topic, Kept()).for_s, self._next.get(part.key)
         before, self._committed[part.key] = self._committed.get(part.key), part.committed
         is_fresh = time.monotonic() - self._read_at.get(part.key, -FRESH_S) < FRESH_S

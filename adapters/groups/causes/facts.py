@@ -90,7 +90,7 @@ class BrokerTrouble(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class PartFacts:
-    """One partition that the group committed or holds.
+    """The offsets, commit history and next record of one partition that a group has committed or is assigned.
 
     | The group has                  | `position`  | `unread`                 | `lag`             |
     | committed                      | `committed` | the next record it gets  | from there on     |

@@ -58,7 +58,7 @@ async def read_past(
         location = await _locate_group_log(pool, group)
         reader = _BackwardReader(group, location, limits)
         await reader.run()
-        return await reader.told(topics or {})
+        return await reader.result(topics or {})
     except AdapterError as error:
         is_denied = isinstance(error, AuthorizationError)
         return GroupPast(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
@@ -157,7 +157,7 @@ class _BackwardReader:
         self._bytes += len(fetched.data)
         return fetched.data, fetched.batches
 
-    async def told(self, topics: Mapping[bytes, str]) -> GroupPast:
+    async def result(self, topics: Mapping[bytes, str]) -> GroupPast:
         """Return the commits and generations that were read."""
         scan = self._scan
         read_at = max(_now_ms(), scan.newest_ms)  # The local clock may be behind the brokers' clocks.

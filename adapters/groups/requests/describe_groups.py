@@ -43,7 +43,7 @@ async def describe_groups(link: Link, kind: GroupType, names: Sequence[str]) -> 
 
 
 async def group_operations(link: Link, kind: GroupType, name: str) -> frozenset[AclOperation] | None:
-    """Return the operations that this principal may perform on the group, or None if not reported (before Kafka 2.3)."""
+    """Return the operations that this principal may perform on the group, or None if unreported (before Kafka 2.3)."""
     response = await _send_describe(link, kind, [name], with_operations=True)
     group = response.groups[0]
     return None if group.error_code else operations_of(getattr(group, "authorized_operations", NOT_TOLD))

@@ -24,7 +24,7 @@ _TYPES: Final = {kind.value: kind for kind in GroupType}
 
 
 class _GroupFields(NamedTuple):
-    """The fields that follow a group's name in the response. Most groups have the same bytes, which are decoded once."""
+    """The fields that follow a group's name in the response. Most groups share these bytes, which are decoded once."""
 
     data: bytes
     protocol: str

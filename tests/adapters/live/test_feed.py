@@ -46,7 +46,7 @@ def test_what_is_in_sight_before_the_start_is_asked_for(feed: Feed) -> None:
     feed.start(lambda snapshot: None)
 
     async def looked_at(cluster: Cluster) -> Wanted:
-        return cluster.groups._wanted
+        return cluster.groups._interest
 
     assert feed.submit(looked_at).result(20) == wanted
 
