@@ -91,5 +91,7 @@ class Jobs:
         elif isinstance(error, AdapterError):
             self._failed(job, str(error))
         else:
-            log.error("%s of broker %d", job.kind, job.broker, exc_info=error)
+            log.error(
+                "Unexpected error while reading %s from broker %d", job.kind, job.broker, exc_info=error
+            )
             self._failed(job, f"unexpected {type(error).__name__}; see the log")

@@ -39,9 +39,9 @@ from ktui.frozen import frozen
 
 Key: TypeAlias = tuple[str, int, int]
 """A topic, partition and producer ID."""
-_UNSUPPORTED_REASON: Final = "the brokers do not support ListTransactions (Kafka 3.0 and later do)"
+_UNSUPPORTED_REASON: Final = "the brokers do not support ListTransactions, which requires Kafka 3.0 or later"
 _HIDDEN_REASON: Final = (
-    "its transactional ID may be hidden from this principal (requires Describe on TransactionalId *)"
+    "the transactional ID may be hidden from this principal (requires Describe on TransactionalId *)"
 )
 
 
@@ -252,7 +252,7 @@ async def _probe_coordinator(broker: int, link: Link, probe_ids: Sequence[str]) 
         ):
             return _HIDDEN_REASON
     except AdapterError as error:
-        return f"cannot check whether ACLs hide its transactional ID: {error}"
+        return f"cannot check whether ACLs hide the transactional ID: {error}"
     try:
         await describe_transactions(link, probe_ids)
     except AdapterError as error:

@@ -80,7 +80,7 @@ def judge_transaction(
         if transaction.state in _COMPLETING:
             return TransactionVerdict(TransactionStatus.COMPLETING)
         return _unknown_verdict(
-            f"its coordinator lists the partition in the unexpected state {transaction.state}"
+            f"the transaction coordinator lists the partition in the unexpected state {transaction.state}"
         )
     if view.incomplete_reason is not None:
         return _unknown_verdict(view.incomplete_reason)
@@ -88,11 +88,15 @@ def judge_transaction(
         if view.hidden_reason is not None:
             return _unknown_verdict(view.hidden_reason)
     elif transaction.state not in {_ONGOING, *_COMPLETING, *_ENDED}:
-        return _unknown_verdict(f"its coordinator reports the unexpected state {transaction.state}")
+        return _unknown_verdict(
+            f"the transaction coordinator reports the unexpected state {transaction.state}"
+        )
     elif transaction.producer_epoch < producer.epoch:
-        return _unknown_verdict("its coordinator reports an older producer epoch than the partition")
+        return _unknown_verdict(
+            "the coordinator reports an older producer epoch than the partition leader does"
+        )
     if not is_still_open:
-        return _unknown_verdict("the partition's leader did not confirm that it is still open")
+        return _unknown_verdict("the partition leader did not confirm that the transaction is still open")
     return TransactionVerdict(TransactionStatus.HANGING)
 
 

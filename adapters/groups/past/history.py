@@ -136,7 +136,7 @@ async def _check_newest(lags: _LagCalculator, past: GroupPast, point: LagPoint) 
     recent_ms = min(lags.grace_ms, round(1000 * LATE_S))
     lagging = {key for key, lag in point.lags.items() if lag}
     doubts = {
-        "the end offset of some partitions is unknown": len(last) < len(committed),
+        "the end offsets of some partitions are unknown": len(last) < len(committed),
         "records have timestamps in the future, so the past lag is unknown": bool(ahead),
         "records were deleted before they were read": any(committed[key] < ends.first(key) for key in last),
         "a committed offset is beyond the end of its partition": any(committed[k] > last[k] for k in last),

@@ -152,7 +152,10 @@ async def test_a_transaction_that_becomes_visible_during_the_checks_is_live() ->
         ((Broker(), Broker(allowed_prefixes=("payments-",))), "may be hidden"),
         ((Broker(), Broker(describe_error=NOT_COORDINATOR)), "broker 2"),
         ((Broker([(1, 2), (1, 2), (2, 1)]), Broker([(1, 2), (1, 2), (2, 1)])), "have just changed"),
-        ((Broker(producers_error=NOT_LEADER), Broker()), "did not confirm that it is still open"),
+        (
+            (Broker(producers_error=NOT_LEADER), Broker()),
+            "did not confirm that the transaction is still open",
+        ),
     ],
 )
 async def test_missing_evidence_is_unknown_with_the_reason(brokers: Sequence[Broker], reason: str) -> None:

@@ -77,7 +77,7 @@ async def test_seconds_of_history_prove_nothing(monkeypatch: pytest.MonkeyPatch)
     [
         (READ, STEADY[:-8], 0, "8", "older than 30s are not committed"),
         ([-1_800] * 500, STEADY, 0, "380", "timestamps in the future"),
-        (None, STEADY, 0, "?", "end offset of some partitions is unknown"),
+        (None, STEADY, 0, "?", "end offsets of some partitions are unknown"),
         (READ[:50], STEADY, 0, "0", "beyond the end"),
         ([*READ, 3, 2, 1], STEADY, 122, "1", "deleted before they were read"),
     ],
