@@ -1,4 +1,4 @@
-"""What a command is: its key, title, help, and where it is offered."""
+"""The definition of a console command: its keys, title, help text, argument and availability."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ if TYPE_CHECKING:
 
 
 class NotUnderstood(Exception):
-    """Says what is wrong with what was typed, in a sentence."""
+    """Raised when a console command is invalid or cannot run. The message is shown to the user."""
 
 
 class HelpGroup(StrEnum):
-    """Where a command stands in the help."""
+    """The section of the help screen that lists a command."""
 
     SCREENS = "Screens"
     MOVING = "Navigation"
@@ -31,28 +31,29 @@ class HelpGroup(StrEnum):
 
 
 def _nothing(text: str) -> Selection:
+    """Raise CommandError because the command takes no argument."""
     raise NotUnderstood(f"This command does not accept the argument {text!r}.")
 
 
 @frozen
 class Argument:
-    """What may follow a command's word on the command line."""
+    """The specification of the argument that follows a command on the `:` command line."""
 
     value: str = ""
-    """As the help writes it; in brackets where it may be left out."""
+    """The placeholder shown in the help, in brackets if the argument is optional."""
     needed: str = ""
-    """What is missing without it, and an example where that helps."""
+    """The description used in the error for a missing argument, with an example where that helps."""
     _: KW_ONLY
     read: Callable[[str], str | int] = str
-    """ValueError for what it cannot be."""
+    """The parser for the argument. It raises ValueError for invalid text."""
     about: Callable[[str], Selection] = _nothing
-    """What a change is about that it follows."""
+    """The function that converts the argument to the selection that a change applies to."""
     names: Callable[[ClusterSnapshot, str], Iterable[str]] | None = None
-    """Those that complete what is typed."""
+    """The function that returns the completions for a prefix."""
 
     @property
     def is_asked_for(self) -> bool:
-        """Whether a command does nothing useful without it."""
+        """Return whether the command needs this argument to do anything useful."""
         return bool(self.value) and not self.value.startswith("[")
 
 
@@ -63,16 +64,19 @@ MOMENT: Final = Argument("TIME", "a time: 14:02:11, -5m, +30s, 50%, start, end o
 
 @frozen
 class Where:
-    """The screen that offers a command, for users who ask for it on another screen."""
+    """The screen that offers a command, used to guide users who request it on another screen."""
 
     screen: str
     first_step: str = ""
-    """What to do there before the command works, such as "Select a topic"."""
+    """The step to take on that screen before the command works, such as "Select a topic"."""
 
 
 @frozen
 class Command:
-    """`keys` as Textual names them, comma between; `shown` is how the first is written for people."""
+    """A console command that runs from a key, the `:` command line or the palette.
+
+    `keys` is a comma-separated list of Textual key names. `shown` is the display form of the first key.
+    """
 
     name: str
     keys: str
@@ -82,41 +86,43 @@ class Command:
     _: KW_ONLY
     shown: str = ""
     words: tuple[str, ...] = ()
-    """What it is called on the command line. The first is shown and completed, and `[keys]` accepts it too."""
+    """The names of the command on the command line. The first is shown and completed, and `[keys]` accepts it too."""
     keywords: str = ""
-    """Synonyms that find it in the palette and on the command line, separated by a comma and a space."""
+    """The synonyms that find the command in the palette and on the command line, separated by a comma and a space."""
     where: Where | None = None
     skips_plan: bool = False
-    """Whether it changes the cluster at once, without a plan. No synonym ever selects such a command."""
+    """Whether the command changes the cluster immediately, without a plan. No synonym ever selects such a command."""
     lifts_safeguard: bool = False
-    """Whether it turns off a protection without asking. Only its full name selects such a command."""
+    """Whether the command turns off a protection without confirmation. Only its full name selects such a command."""
     needs_selection: bool = False
-    """Whether the word of a change, like its key, works only where the view offers it."""
+    """Whether typing this change command, like pressing its key, works only where the view offers it."""
     argument: Argument = NOTHING
     operation: str = ""
-    """What it does to the cluster, by its name in `adapters.changes.registry`."""
+    """The name of the cluster operation in `adapters.changes.registry`, if the command makes a change."""
     opens: str = ""
-    """Module and function below `ktui.tui` that ask for the change; without it a form is made from its fields."""
+    """The dotted path, below `ktui.tui`, of the function that opens the dialog. If empty, a form is built from
+    the operation's fields.
+    """
     stands_for: str = ""
-    """The general command whose key does this where a thing of this kind is."""
+    """The generic command whose key runs this command when a resource of this type is selected."""
     makes_new: bool = False
-    """Whether it asks for all of it, whatever is under the cursor."""
+    """Whether the form asks for every field and ignores the selection."""
     leads: Callable[[Shown], Place | None] | None = None
-    """To which place it leads from what is here; None: there is none."""
+    """The function that returns the location to navigate to from the current view, or None if there is no target."""
     starts_over: bool = False
-    """Whether there is no way back from where it leads, as from a numbered screen."""
+    """Whether navigating clears the back stack, as opening a numbered screen does."""
     helps: bool = False
-    """Whether it is offered where such a thing is in trouble."""
+    """Whether the command is suggested when a resource of its type has a problem."""
     is_local: bool = False
-    """Whether only some views offer it."""
+    """Whether only some views offer the command."""
     needs_topic: bool = False
-    """Whether it is offered only where there is a topic under the cursor or shown."""
+    """Whether the command is offered only when a topic is selected or displayed."""
     is_for_one: bool = False
-    """Whether it changes one topic at a time."""
+    """Whether the command changes only one topic at a time."""
     in_replay: bool | None = None
-    """True: only in a replay; False: never in one; None: in both."""
+    """True if the command works only in a replay, False if it never does, and None if it works in both modes."""
     comes_first: bool = False
-    """Whether the key is taken before the focused widget sees it."""
+    """Whether the key binding takes priority over the focused widget."""
 
     @property
     def changes_cluster(self) -> bool:
@@ -124,14 +130,15 @@ class Command:
 
     @property
     def needs_cluster(self) -> bool:
-        """Whether a replay refuses it."""
+        """Return whether the command needs a live cluster and is therefore unavailable in a replay."""
         return self.in_replay is False or self.changes_cluster
 
     @property
     def key_text(self) -> str:
+        """Return the display form of the command's default key."""
         return self.shown or self.keys.split(",")[0]
 
     @property
     def spoken(self) -> str:
-        """As a sentence calls it."""
+        """Return the name used in messages: `:word`, or the quoted title if the command has no word."""
         return f":{self.words[0]}" if self.words else f'"{self.title}"'

@@ -1,4 +1,4 @@
-"""Everything one can do by key, command line or palette: each named once, with its key, title and help."""
+"""The registry of all console commands, each declared once with its key, title and help text."""
 
 from __future__ import annotations
 
@@ -112,7 +112,7 @@ TABLE_KEYS: Final = (
 
 
 def key_text(command: Command, keymap: Mapping[str, str]) -> str:
-    """The key that works: the user's own where there is one."""
+    """Return the display form of the command's key, preferring the user's own binding."""
     own = keymap.get(command.name)
     return own.split(",")[0] if own else command.key_text
 

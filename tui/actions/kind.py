@@ -1,4 +1,4 @@
-"""A kind of thing, as its own room tells it: its screens, what is done with one, and the rights for that."""
+"""The description of a resource type: its screens, its commands and the permissions that they require."""
 
 from __future__ import annotations
 
@@ -22,21 +22,27 @@ def _nothing_seen() -> tuple[Seen, ...]:
 
 @frozen
 class Kind:
-    """What must be known of it everywhere; the rest is loaded when it is used."""
+    """A type of resource, such as topic or group, with its screens and commands.
+
+    This holds only what the whole console needs. Views and dialogs are loaded on first use.
+    """
 
     name: str
-    """As a sentence calls one of them: `group`."""
+    """The singular name used in messages, such as `group`."""
     screens: tuple[Screen, ...] = ()
     commands: tuple[Command, ...] = ()
     seen: Callable[[], tuple[Seen, ...]] = _nothing_seen
-    """What is looked at, with the rights that it needs."""
+    """The function that lists the data shown for this type and the permissions required to read it."""
     page: str = ""
-    """The screen that is about one of them."""
+    """The name of the detail screen for a single resource."""
     at: Callable[[str, ClusterPicture], Thing | None] | None = None
-    """The one that this page shows, by the subject of its place."""
+    """The function that returns the resource on the detail screen, given the subject of the location."""
     for_name: Callable[[ClusterSnapshot, str, str], str | None] | None = None
-    """The command that is meant by a word after `:` that is no command, and by what follows it."""
+    """The function that picks a command for an unknown word after `:`, given the word and the remaining text."""
 
     def stand_in(self, command: str) -> Command | None:
-        """The command that the key of a general one means here: `delete` deletes a group."""
+        """Return this type's version of a generic command, or None if it has none.
+
+        For example, `delete` becomes `delete-group` for groups.
+        """
         return next((own for own in self.commands if own.stands_for == command), None)

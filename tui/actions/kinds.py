@@ -1,4 +1,8 @@
-"""All kinds of things. Each is told in its own room; nothing else here or in the application knows one by name."""
+"""The registry of resource types.
+
+Each type is declared in its own module. No other code in this package or in the application refers to a type by
+name.
+"""
 
 from __future__ import annotations
 
@@ -19,17 +23,22 @@ _BY_NAME: Final = {kind.name: kind for kind in KINDS}
 
 
 def kind_of(thing: Thing | None) -> Kind | None:
+    """Return the type of a resource, or None if there is no resource."""
     return None if thing is None else _BY_NAME[thing.kind]
 
 
 def meant(command: Command, thing: Thing | None, listed: str = "") -> Command:
-    """What a key does where this thing is: `delete` deletes a group. `listed`: the kind of a list without any."""
+    """Return the version of a generic command for the selected resource, or the command itself if there is none.
+
+    For example, `delete` resolves to `delete-group` on a group. `listed` names the resource type to use when a
+    list is empty.
+    """
     kind = kind_of(thing) or _BY_NAME.get(listed)
     return command if kind is None else kind.stand_in(command.name) or command
 
 
 def thing_at(place: Place | None, picture: ClusterPicture) -> Thing | None:
-    """What a place shows, if that is one thing."""
+    """Return the resource that a location shows, or None if the location is not a resource's detail screen."""
     for kind in KINDS:
         if (
             place is not None
@@ -42,6 +51,6 @@ def thing_at(place: Place | None, picture: ClusterPicture) -> Thing | None:
 
 
 def helps_at(thing: Thing | None) -> frozenset[str]:
-    """The commands that help where such a thing is in trouble."""
+    """Return the names of the commands to suggest when this resource has a problem."""
     kind = kind_of(thing)
     return frozenset() if kind is None else frozenset(each.name for each in kind.commands if each.helps)

@@ -1,4 +1,4 @@
-"""Where one can be in the console, and the way back."""
+"""Locations in the console, and the navigation history."""
 
 from __future__ import annotations
 
@@ -10,49 +10,55 @@ __all__ = ("PageStack", "Place", "ScreenName")
 
 @frozen
 class Place:
-    """A screen, and the topic's name or the broker's id where it shows one of them."""
+    """A location in the console: a screen and, optionally, its subject, such as a topic name or broker ID."""
 
     screen: str
     subject: str | int | None = None
     aspect: str | None = None
-    """Which part of it: a tab of a topic, an order of a list, the filter of a tail, the id of a schema."""
+    """The part of the screen to show: a topic's tab, a list's sort order, a tail's filter or a schema ID."""
     start: str = ""
-    """Where a tail begins, as `:from` takes it: its first record is shown then, and not the newest."""
+    """The start position of a tail, in `:from` syntax. If set, the tail shows its first record instead of the newest.
+    """
 
 
 class PageStack:
-    """The places one came through; screens that are reached by their number begin a new one."""
+    """The navigation history of the console. Opening a numbered screen starts a new history."""
 
     def __init__(self, first: Place) -> None:
         self._places = [first]
 
     @property
     def here(self) -> Place:
+        """Return the current location."""
         return self._places[-1]
 
     @property
     def places(self) -> tuple[Place, ...]:
-        """The way here, the newest last."""
+        """Return the visited locations, oldest first."""
         return tuple(self._places)
 
     @property
     def has_way_back(self) -> bool:
+        """Return whether there is a previous location."""
         return len(self._places) > 1
 
     def start(self, place: Place) -> None:
+        """Clear the history and make `place` the only location."""
         self._places = [place]
 
     def go(self, place: Place) -> None:
+        """Push a location, unless it is already the current one."""
         if place != self.here:
             self._places.append(place)
 
     def back(self) -> Place:
+        """Pop the current location, unless it is the only one, and return the new current location."""
         if self.has_way_back:
             self._places.pop()
         return self.here
 
     def forget(self, place: Place) -> None:
-        """Leave out a place that is no more, wherever it stands but at the beginning."""
+        """Remove a location that no longer exists from the history. The first entry is always kept."""
         self._places[1:] = [
             known
             for known in self._places[1:]

@@ -1,4 +1,4 @@
-"""The address of a place in a browser: `/groups`, `/groups/reports`, `/why/reports`."""
+"""Conversion between console locations and URL paths, such as `/groups`, `/groups/reports` and `/why/reports`."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 VARIABLE: Final = "KTUI_PAGE_PATH"
-"""By this `ktui serve` tells the console of a visitor where to open."""
+"""The environment variable through which `ktui serve` passes the initial URL path to a visitor's console."""
 _PAGE_IN: Final = {BY_NAME[kind.page].under: kind.page for kind in KINDS if kind.page}
-"""By the name of a list, the screen of one thing in it."""
+"""The detail screen for each list screen, by the name of the list."""
 
 
 def place_at(path: str) -> Place | None:
-    """None: there is no such screen, or it does not go with what follows its name."""
+    """Return the location for a URL path, or None if the screen is unknown or its argument is missing or invalid."""
     word, _, name = path.strip("/").partition("/")
     screen = BY_NAME.get(_PAGE_IN.get(word, word) if name else word or SCREENS[0].name)
     if screen is None or not screen.help:
@@ -30,7 +30,10 @@ def place_at(path: str) -> Place | None:
 
 
 def path_of(place: Place) -> str:
-    """Where no address leads to exactly this place, that of its screen or its list."""
+    """Return the URL path of a location.
+
+    If no path leads to exactly this location, return the path of its screen or of the parent list.
+    """
     screen = BY_NAME[place.screen]
     word = screen.under if screen.name in _PAGE_IN.values() else screen.name
     exact = f"/{word}/{quote(str(place.subject), safe='')}"

@@ -1,6 +1,7 @@
-"""Which right each screen and command needs, and what is shown without it: one registry.
+"""The permissions that each screen and command requires, and what is shown without them.
 
-Help and `docs/permissions.md` are made from it: `python3 dev.py man`.
+The help screen and `docs/permissions.md` are generated from this registry. Run `python3 dev.py man` to update
+the page.
 """
 
 from __future__ import annotations
@@ -33,17 +34,17 @@ if TYPE_CHECKING:
 
 
 SEEING: Final = tuple(seen for kind in KINDS for seen in kind.seen())
-"""What is only looked at."""
+"""The read-only data that ktui shows, with the permissions that each item requires."""
 
 
 def screens_of(seen: Seen) -> tuple[str, ...]:
-    """Those that show it and that one can open by name."""
+    """Return the names of the screens that show this data and can be opened by a command."""
     return tuple(screen.name for screen in SCREENS if screen.help and seen.name in screen.needs)
 
 
 @cache
 def changing() -> tuple[DocumentedChange, ...]:
-    """What changes the cluster, as each kind of change says itself."""
+    """Return the documented uses of every cluster operation, with their required permissions."""
     from ktui.adapters.changes.registry import OPERATIONS
 
     return tuple(use for operation in OPERATIONS for use in operation.uses)
@@ -56,15 +57,18 @@ ENOUGH_TO_SEE: Final = (
     DESCRIBE_CLUSTER,
     CONFIGS_OF_CLUSTER,
 )
-"""With these on everything all screens are whole; none of them reads a record or changes anything."""
+"""The permissions that, granted on all resources, fill every screen. None of them allows reading records or
+making changes.
+"""
 
 
 def document() -> str:
-    """The page of the manual."""
+    """Return the Markdown source of the "Required ACLs" documentation page."""
     return "\n".join(_lines()) + "\n"
 
 
 def _lines() -> Iterator[str]:
+    """Yield the lines of the "Required ACLs" documentation page."""
     yield "# Required ACLs"
     yield ""
     yield "A missing permission disables only the feature that needs it. The console names the missing permission"
@@ -115,4 +119,5 @@ def _lines() -> Iterator[str]:
 
 
 def _listed(names: tuple[str, ...], prefix: str) -> str:
+    """Format names as comma-separated Markdown code spans, each with the prefix."""
     return ", ".join(f"`{prefix}{name}`" for name in names)

@@ -1,4 +1,4 @@
-"""A right that is needed to see or do something, and what is shown without it."""
+"""The types that describe which permissions a feature requires and what is shown without them."""
 
 from __future__ import annotations
 
@@ -12,33 +12,37 @@ from ktui.frozen import frozen
 
 @frozen
 class NeededRight:
-    """An operation on one kind of resource."""
+    """A required ACL operation on one Kafka resource type."""
 
     operation: AclOperation
     kind: ResourceKind
 
     @property
     def text(self) -> str:
-        """`Describe on Topic`"""
+        """Return the permission as text, such as `Describe on Topic`."""
         return f"{self.operation.value} on {self.kind.value}"
 
 
 @frozen
 class Seen:
-    """Something that is seen or done, with every right that it needs."""
+    """A piece of data or a feature that ktui offers, with the permissions that it requires.
+
+    `what` describes the data, `shell` lists the CLI commands that show it, and `without` describes the behavior
+    when a permission is missing.
+    """
 
     what: str
     needs: tuple[NeededRight, ...]
     name: str = ""
-    """By which screens say that they show it."""
+    """The identifier that screens list in `Screen.needs`."""
     shell: tuple[str, ...] = ()
     without: str = ""
     instead: NeededRight | None = None
-    """One right that is enough in place of all the others."""
+    """A single permission that is sufficient in place of all the others."""
 
     @property
     def rights(self) -> str:
-        """`Delete on Group and Read on Topic`"""
+        """Return the required permissions as text, such as `Delete on Group and Read on Topic`."""
         own = " and ".join(grant.text for grant in self.needs)
         return own if self.instead is None else f"{own}, or {self.instead.text}"
 

@@ -1,4 +1,4 @@
-"""What a screen is: its view, its key, what it is for, and what it must be allowed to see."""
+"""The definition of a screen: its view, key, help text and required data."""
 
 from __future__ import annotations
 
@@ -15,66 +15,72 @@ if TYPE_CHECKING:
 
 
 def _always(picture: ClusterPicture) -> bool:
+    """Return True for any cluster state. This is the default for a screen's predicates."""
     del picture
     return True
 
 
 class Screen(NamedTuple):
+    """The declaration of a console screen: its view class, key, help text, tab and required data."""
+
     name: str
-    """Also a word that opens it on the command line."""
+    """The identifier of the screen, which also opens it on the command line."""
     view: str
-    """Module and class below `ktui.tui.views`: the first frame loads one, the others follow behind it."""
+    """The dotted path of the view class below `ktui.tui.views`. The first frame loads one view, and the others
+    load in the background.
+    """
     key: str
     help: str
-    """Without it no command opens the screen: one comes there from another."""
+    """The help text. If empty, no command opens the screen, and it is reached only from another screen."""
     needs: tuple[str, ...]
-    """What is seen on it, by the names in `permissions.SEEING`."""
+    """The data that the screen shows, as names from `permissions.READ_ACCESS`."""
     tab: tuple[str, str] = ("", "")
-    """What its tab says, and what it says in a narrow terminal; screens with a number have one."""
+    """The tab label and its short form for narrow terminals. Only numbered screens have a tab."""
     title: str = ""
     short: str = ""
-    """What the way to it calls it, where that is not its name."""
+    """The breadcrumb label, if it differs from the name."""
     words: tuple[str, ...] = ()
     argument: Argument = NOTHING
     in_replay: bool | None = None
     choice: str = ""
-    """Another view, which is shown as long as nobody said of what."""
+    """The picker view to show until a subject is chosen."""
     under: str = ""
-    """The numbered screen to whose tab it belongs."""
+    """The numbered screen whose tab this screen belongs to."""
     problems: tuple[ProblemKind, ...] = ()
-    """Which problems its tab counts."""
+    """The kinds of problem that the tab counts."""
     is_useful: Callable[[ClusterPicture], bool] = _always
-    """Whether this cluster has what it shows; without it there is no tab."""
+    """The predicate for whether the cluster has data for this screen. The tab is hidden if not."""
     is_recorded: Callable[[ClusterPicture], bool] = _always
-    """Whether this picture of a replay has what it shows."""
+    """The predicate for whether a replayed cluster state has data for this screen."""
     leads: Callable[[Shown], Place | None] | None = None
-    """What its key and its word show from here, where that depends on what is under the cursor."""
+    """The function that returns the location to open from the current view, if that depends on the selection."""
     named: Callable[[str], Place] | None = None
-    """What its word shows with a text behind it, where that text is more than a name."""
+    """The parser that turns the command's argument into a location, if the argument is more than a name."""
     pins: Callable[[Place], Iterable[str]] | None = None
-    """The topics that keep their history as long as one can go back to it."""
+    """The function that returns the topics whose rate history is retained while the location is in the back stack."""
     begins_anew: bool = False
-    """Whether its view gets the command `begin` when it is asked for again, to drop what was typed there."""
+    """Whether reopening the screen sends the `begin` command to its view, which discards earlier input."""
     word: str = ""
     """The command word that is shown, if it differs from the name."""
     keywords: str = ""
 
     @property
     def label(self) -> str:
-        """The name that users see."""
+        """Return the name that users see."""
         return self.tab[0] or self.title or self.name
 
     def place_of(self, text: str) -> Place:
-        """What its word shows with this text behind it."""
+        """Return the location that the screen's command opens for this argument."""
         return Place(self.name, self.argument.read(text)) if self.named is None else self.named(text)
 
     @property
     def is_whole(self) -> bool:
-        """Whether it needs no name of a topic, a group or a broker."""
+        """Return whether the screen takes no topic, group or broker as its argument."""
         return self.argument.value in (NOTHING.value, FILTER.value)
 
     @property
     def command(self) -> Command:
+        """Return the command that opens this screen."""
         return Command(
             self.name,
             self.key,

@@ -1,4 +1,4 @@
-"""All screens, as the kinds of things tell them."""
+"""The registry of all screens, collected from the resource types."""
 
 from __future__ import annotations
 
@@ -11,11 +11,12 @@ __all__ = ("BY_NAME", "NUMBERED", "SCREENS", "SCREEN_COMMANDS", "Screen")
 
 
 def _as_on_a_keyboard(screen: Screen) -> tuple[bool, bool, str]:
+    """Return a sort key that puts numbered screens first, in the order 1 to 9, then 0."""
     return not screen.key.isdigit(), screen.key == "0", screen.key if screen.key.isdigit() else ""
 
 
 SCREENS: Final = tuple(sorted((screen for kind in KINDS for screen in kind.screens), key=_as_on_a_keyboard))
-"""Those with a number first, as the keys stand on a keyboard."""
+"""All screens, with the numbered ones first in keyboard order."""
 BY_NAME: Final = {screen.name: screen for screen in SCREENS}
 NUMBERED: Final = tuple(screen for screen in SCREENS if screen.key.isdigit())
 SCREEN_COMMANDS: Final = tuple(screen.command for screen in SCREENS if screen.help)

@@ -1,4 +1,4 @@
-"""Finds commands by their words, titles, keywords and descriptions, for the palette and the command line."""
+"""Command search by word, title, keyword and description, for the palette and the command line."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _TYPO_SIMILARITY: Final = 0.8
 
 
 class Match(IntEnum):
-    """How well a command matches a query, from worst to best."""
+    """The quality of a command's match with a query, from worst to best."""
 
     NONE = 0
     TYPO = 1
@@ -39,19 +39,21 @@ class Match(IntEnum):
 
 
 class Found(NamedTuple):
+    """A search result: a command and the quality of its match."""
+
     command: Command
     match: Match
 
 
 class _Index(NamedTuple):
-    """The normalized texts of one command."""
+    """The normalized names, keywords and words by which one command can be found."""
 
     names: frozenset[_Phrase]
     keywords: frozenset[_Phrase]
     words: frozenset[str]
     """Every word of the names and keywords."""
     all_words: frozenset[str]
-    """Those words plus the words of the description."""
+    """The words of the names, the keywords and the description."""
 
 
 def search(query: str, preferred: Collection[str] = ()) -> list[Found]:
@@ -74,7 +76,10 @@ def search(query: str, preferred: Collection[str] = ()) -> list[Found]:
 
 
 def by_synonym(text: str) -> Command | None:
-    """Return the command that has exactly this title or keyword. Never returns a change that has no plan."""
+    """Return the command with exactly this title or keyword, or None.
+
+    A change that skips the plan is never returned.
+    """
     wanted = _plain(text)
     matches = (
         command
@@ -85,6 +90,7 @@ def by_synonym(text: str) -> Command | None:
 
 
 def _match(command: Command, terms: _Phrase) -> Match:
+    """Rate how well a command matches the normalized search terms."""
     index = _index(command)
     starts = (word for name in index.names for word in name)
     if command.skips_plan and not _all_start(terms, frozenset(starts)):
@@ -105,10 +111,12 @@ def _match(command: Command, terms: _Phrase) -> Match:
 
 
 def _all_start(terms: _Phrase, words: Collection[str]) -> bool:
+    """Return whether every term is a prefix of at least one of the words."""
     return all(any(word.startswith(term) for word in words) for term in terms)
 
 
 def _is_close(term: str, words: Collection[str]) -> bool:
+    """Return whether the term is one of the words or a likely typo for one."""
     return term in words or (
         len(term) >= _SHORTEST_TYPO and bool(get_close_matches(term, words, 1, _TYPO_SIMILARITY))
     )
@@ -116,6 +124,7 @@ def _is_close(term: str, words: Collection[str]) -> bool:
 
 @cache
 def _index(command: Command) -> _Index:
+    """Build and cache the search index of a command."""
     names, keywords = (command.title, *command.words), tuple(_keywords(command))
     words = _words_in((*names, *keywords))
     return _Index(
@@ -127,6 +136,7 @@ def _index(command: Command) -> _Index:
 
 
 def _keywords(command: Command) -> Iterable[str]:
+    """Return the command's comma-separated keywords as separate strings."""
     return filter(None, command.keywords.split(", "))
 
 
@@ -136,11 +146,12 @@ def _words_in(texts: Iterable[str]) -> frozenset[str]:
 
 
 def _plain(text: str) -> _Phrase:
+    """Split text into case-folded alphanumeric words."""
     return tuple(re.findall(r"[^\W_]+", text.casefold()))
 
 
 def _phrase(text: str) -> _Phrase:
-    """Split the text into words, without fillers and plurals, and with one word for each meaning."""
+    """Split text into words, drop filler words and plural endings, and replace synonyms with a canonical word."""
     words = _plain(text)
     kept = [word for word in words if word not in _FILLERS] or words
     singular = (re.sub(r"(?<=..[^s])s$", "", word) for word in kept)

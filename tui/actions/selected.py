@@ -1,4 +1,4 @@
-"""What a change is about when a key asks for it: what is marked, else what is under the cursor."""
+"""The selection that a command applies to: the marked rows, or else the row under the cursor."""
 
 from __future__ import annotations
 
@@ -14,25 +14,25 @@ if TYPE_CHECKING:
 
 
 class Thing:
-    """One thing that keys can be about, such as the group under the cursor."""
+    """The base class for a resource that commands can act on, such as the group under the cursor."""
 
     __slots__ = ()
     kind: ClassVar[str]
-    """The name of its kind."""
+    """The name of the resource type."""
 
     @property
     def values(self) -> Mapping[str, Any]:
-        """What it says of a change, by the names of the change's fields."""
+        """Return the values that this resource supplies to a change, keyed by field name."""
         raise NotImplementedError
 
     @property
     def text(self) -> str:
-        """What a form about it calls it."""
+        """Return the label for this resource in a form's title."""
         return ", ".join(str(value) for value in self.values.values())
 
     @property
     def offered(self) -> Mapping[str, str]:
-        """Texts that stand in the form of a change at first, by the names of its fields."""
+        """Return the initial text of a change form's inputs, keyed by field name."""
         return {}
 
 
@@ -41,45 +41,56 @@ AnyThing = TypeVar("AnyThing", bound=Thing)
 
 @frozen
 class Selection:
-    """Topics or their partitions, another thing, or both; empty where the view shows nothing that can be changed."""
+    """The topics, partitions or other resource that a command applies to.
+
+    The selection is empty if the view shows nothing that can be changed.
+    """
 
     topics: tuple[str, ...] = ()
     partitions: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     setting: str | None = None
-    """The key of the setting under the cursor."""
+    """The config key under the cursor."""
     thing: Thing | None = None
-    """A broker, a group, or whatever else has a kind of its own."""
+    """The selected broker, group or other resource that has its own type."""
     listed: str = ""
-    """The kind of things that are listed here, also where there is none yet."""
+    """The resource type that the view lists, set even if the list is empty."""
     is_marked: bool = False
 
     @property
     def topic(self) -> str | None:
+        """Return the first selected topic, or None."""
         return self.topics[0] if self.topics else None
 
     def one(self, kind: type[AnyThing]) -> AnyThing | None:
-        """The thing, if it is of this kind."""
+        """Return the selected resource if it is an instance of `kind`, or None otherwise."""
         return self.thing if isinstance(self.thing, kind) else None
 
     @property
     def values(self) -> Mapping[str, Any]:
-        """What is known of a change about it, by the names of the change's fields."""
+        """Return the values that the selection supplies to a change, keyed by field name."""
         own = {} if self.thing is None else self.thing.values
         return {"topic": self.topic, "topics": self.topics, "partitions": self.partitions, **own}
 
 
 class Shown(Protocol):
-    """What a view tells of what is on it."""
+    """The interface through which commands query a view for its selection and cluster state."""
 
     @property
-    def picture(self) -> ClusterPicture: ...
-    def chosen(self) -> Selection: ...
-    def topic_here(self) -> str | None: ...
-    def leads(self, command: str) -> Place | None: ...
+    def picture(self) -> ClusterPicture:
+        """Return the cluster state that the view displays."""
+
+    def chosen(self) -> Selection:
+        """Return the current selection."""
+
+    def topic_here(self) -> str | None:
+        """Return the selected or displayed topic, or None."""
+
+    def leads(self, command: str) -> Place | None:
+        """Return the location that a command opens from this view, or None if the view defines none."""
 
 
 def by_topic(keys: Iterable[tuple[str, int]]) -> dict[str, tuple[int, ...]]:
-    """Partition indexes by topic, in order."""
+    """Group (topic, partition) pairs into sorted partition indexes per topic."""
     found: dict[str, list[int]] = {}
     for topic, index in sorted(keys):
         found.setdefault(topic, []).append(index)

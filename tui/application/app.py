@@ -1,4 +1,4 @@
-"""The application: owns the one current snapshot, shows it, and runs the commands."""
+"""The main application, which displays the current cluster state and runs commands."""
 
 from __future__ import annotations
 
@@ -68,19 +68,24 @@ TOO_SMALL: Final = (
 
 
 def _commands_in_palette() -> type[Provider]:
+    """Import the palette's command provider lazily and return its class."""
     from ktui.tui.application.palette import CommandsInPalette
 
     return CommandsInPalette
 
 
 def _topics_in_palette() -> type[Provider]:
+    """Import the palette's topic provider lazily and return its class."""
     from ktui.tui.application.palette import TopicsInPalette
 
     return TopicsInPalette
 
 
 class KtuiApp(OpensDialogs, ThemedApp[None]):
-    """`ticks=False`: no timers run; `tick` is called by whoever wants time to pass."""
+    """The Textual application that shows the console for one live or replayed cluster.
+
+    With `ticks=False`, no timers run and the caller advances time by calling `tick`.
+    """
 
     CSS_PATH = "ktui.tcss"
     TITLE = "ktui"
@@ -105,7 +110,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.page_stack = PageStack(settings.first_place)
         self.dispatch = Dispatch(self)
         self.wants_another_cluster = False
-        """Why it was left."""
+        """Whether the application exited in order to switch clusters."""
         self._ticks = ticks
         self._watchman: Heartbeat | None = None
         self._crossing = NewestPicture(self._wake, wakes_always=player is not None)
@@ -122,7 +127,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.pages = Pages(self.state, self.page_stack.here)
         self.filter_bar = FilterBar()
         self._filtered = self.pages.view
-        """The one for which the filter is typed: what its line tells may arrive when another is shown."""
+        """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
         self.command_bar = CommandBar(self._complete)
         self.key_bar = KeyBar()
         self.too_small = LinesPanel((line(TOO_SMALL),), wrap=True, id="too-small")
@@ -141,16 +146,20 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.show_header()
         self.show_keys()
         self._watchman = Heartbeat(self, self._gap) if self._ticks else None
-        # The feed begins behind the first paint, so that a slow cluster delays nothing on the screen.
+        # Start the feed after the first paint, so that a slow cluster does not delay the screen.
         self.call_after_refresh(self._start_feed)
 
     def _start_feed(self) -> None:
+        """Start the cluster feed and schedule the preloading of the other screens."""
         self.state.feed.start(self._crossing.put, self._say_from_elsewhere)
         if not self.is_headless:
             self._loading = self.set_timer(LOAD_AT_LATEST_S, self._load_other_screens)
 
     def _load_other_screens(self) -> None:
-        """Behind the first table, or soon where none comes."""
+        """Start importing the other screens in the background, at most once.
+
+        This runs after the first table is drawn, or after a deadline if no table arrives.
+        """
         if self._loading is not None:
             self._loading.stop()
             self._loading = None
@@ -159,17 +168,18 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     def on_unmount(self) -> None:
         if self._watchman is not None:
             self._watchman.stop()
-        if not self.wants_another_cluster:  # the list of all clusters goes on with it
+        if not self.wants_another_cluster:  # The cluster list keeps using the feed.
             self.state.feed.stop(0)
 
-    # The picture
+    # Cluster state
 
     def _wake(self) -> None:
-        """Called on the feed's thread."""
+        """Notify the application that a new cluster state is waiting. This runs on the feed's thread."""
         self.post_message(NewsArrived())
 
     @on(NewsArrived)
     def _arrived(self) -> None:
+        """Apply the new cluster state now, or after a delay if updates are being throttled."""
         if self._gap.seconds:
             if not self._is_waiting:
                 self._is_waiting = True
@@ -178,6 +188,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self._take()
 
     def _take(self) -> None:
+        """Take the pending cluster state, if any, and redraw the parts of the screen that it affects."""
         self._is_waiting = False
         arrived, shown = self._crossing.take(), self.state.picture
         if arrived is None or not self.state.take(picture := arrived.picture):
@@ -196,13 +207,14 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self.show_header()
 
     def show_all(self) -> None:
-        """Redraw everything: the picture has changed, or the way it is shown."""
+        """Redraw the header and the current view after the cluster state or a display option has changed."""
         self._seconds.draw()
         self.show_header()
         self.pages.view.update_view()
         self.look()
 
     def show_header(self, *, with_tabs: bool = True) -> None:
+        """Update the header, the browser tab and, if `with_tabs` is set, the tab bar."""
         around = self.state.surroundings()
         self.header.show(segments(self.state.snapshot, around))
         if self._tab is not None:
@@ -211,6 +223,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self.tab_bar.follow(self.state, self.dispatch.offered(), self.page_stack.places)
 
     def show_keys(self) -> None:
+        """Update the key bar with the keys that currently apply."""
         self._may_change = self.state.settings.may_change
         if self.filter_bar.is_open or self.command_bar.is_open:
             hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.WHILE_COMMANDING
@@ -223,13 +236,13 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     @on(OthersInSight)
     def look(self) -> None:
-        """Tell the feed what is in sight, and what keeps its history."""
+        """Report to the feed which topics and groups are visible and which topics must retain their history."""
         self._sight.follow(self.pages.view)
         if remark := self._pins.follow(self.page_stack.places, self.pages.pinned()):
             self.say(remark)
 
     def tick(self) -> None:
-        """A second has passed: texts that show a time may have changed."""
+        """Run the once-per-second update: apply any pending state and refresh time-dependent text."""
         if not self._is_waiting:
             self._take()
         is_lock_turned = self.state.settings.may_change is not self._may_change
@@ -239,7 +252,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self._show_second(with_tabs=is_lock_turned)
 
     def _show_second(self, *, with_tabs: bool = True) -> None:
-        """Rates, groups, events or the time have changed; the cluster has not."""
+        """Redraw rates, groups, events and times when the cluster metadata has not changed."""
         self.show_header(with_tabs=with_tabs)
         if not self.state.is_paused:
             self.pages.view.tick()
@@ -248,9 +261,10 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     def on_resize(self, event: events.Resize) -> None:
         self.call_after_refresh(self.show_keys)
 
-    # Where one is
+    # Navigation
 
     async def show_place(self, place: Place) -> None:
+        """Close the filter and command bars and display the view for a location."""
         if self.filter_bar.is_open:
             self.pages.view.keep_filter(self.filter_bar.text if self._has_filter else "")
             self.filter_bar.hide()
@@ -258,19 +272,22 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         await self.pages.show(place, self.page_stack.places)
         self.show_header()
         self.show_keys()
-        # Which rows are in sight is known once the view has its size.
+        # The visible rows are known only after the view has its size.
         self.call_after_refresh(self.look)
 
     @on(Go)
     async def _go(self, event: Go) -> None:
+        """Navigate to the location that a view requested."""
         await self.dispatch.go(event.place)
 
     @on(ScreenTabs.Chosen)
     async def _tab_chosen(self, event: ScreenTabs.Chosen) -> None:
+        """Open the screen whose tab was chosen."""
         await self.dispatch.run(event.name)
 
     @on(TopicGone)
     async def _topic_gone(self, event: TopicGone) -> None:
+        """Remove a deleted topic's screen from the history, and leave that screen if it is displayed."""
         before = self.page_stack.here
         self.page_stack.forget(topic_page(event.name))
         if self.page_stack.here != before:
@@ -278,14 +295,16 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     @on(OffersChanged)
     def _offers_changed(self) -> None:
+        """Update the key bar after the view's available commands have changed."""
         self.show_keys()
 
     # Commands
 
     async def action_run(self, name: str) -> None:
+        """Run the named command in response to its key."""
         self.forget_refusals()
         if name == "filter" and not self._has_filter:
-            # The line opens all the same: else the letters that follow would be commands.
+            # Open the bar anyway. Otherwise the letters typed next would run as commands.
             self.refuse("This screen has no filter.")
             self.open_filter()
         else:
@@ -294,9 +313,11 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     @property
     def _has_filter(self) -> bool:
+        """Return whether the current view supports filtering."""
         return "filter" in self.pages.view.offers()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Disable command keys while the user is typing, a dialog is open or the command does not apply."""
         if action == "run":
             is_typing = self.filter_bar.is_open or self.command_bar.is_open
             name = str(parameters[0])
@@ -304,23 +325,27 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         return action != "command_palette" or not self.has_dialog
 
     def action_interrupt(self) -> None:
+        """Exit with the exit code for an interrupt."""
         self.leave(terminal.INTERRUPTED_CODE)
 
     def leave(self, code: int) -> None:
+        """Exit with the given code, and force the process to end if shutdown hangs."""
         if not self.is_headless:
             terminal.end_at_latest(code)
         self.exit(return_code=code)
 
     def leave_for_another(self) -> None:
-        """End, so that whoever runs this asks which cluster comes next."""
+        """Exit and signal the caller to switch to another cluster."""
         self.wants_another_cluster = True
         self.exit()
 
     def wear(self, theme: str) -> None:
+        """Apply a theme and show how to make it permanent."""
         self.put_on(theme)
         self.remark(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
 
     def show_help(self) -> None:
+        """Open the help screen for the current view."""
         from ktui.tui.views.help.view import HelpScreen, help_lines
 
         state = self.state
@@ -334,12 +359,14 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.push_screen(HelpScreen(lines, SCREENS[self.page_stack.here.screen].label))
 
     def save_picture(self) -> None:
+        """Save the screen as SVG and text files, and report the result."""
         self.remark(save_picture(self, self.page_stack.here.screen, self.state.now()))
 
     def get_system_commands(self, screen: Screen[Any]) -> Iterable[SystemCommand]:
         return palette(self.dispatch)
 
     def _complete(self, text: str) -> list[str]:
+        """Return the completions for text typed in the command bar."""
         return completions(
             text,
             self.state.newest,
@@ -349,6 +376,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     @on(CommandBar.CommandEntered)
     async def _command_entered(self, event: CommandBar.CommandEntered) -> None:
+        """Parse and run the typed command, and show an error if it is rejected."""
         try:
             await self.dispatch.run_typed(parse(event.text, self.state.newest))
         except NotUnderstood as error:
@@ -357,38 +385,45 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     @on(CommandBar.CommandClosed)
     def _command_closed(self) -> None:
+        """Restore the key bar after the command bar closes."""
         self.show_keys()
 
     def open_filter(self) -> None:
+        """Open the filter bar with the current view's filter text."""
         self._filtered = self.pages.view
         self.filter_bar.open(self._filtered.filter_text)
         self.show_keys()
 
     @on(FilterBar.FilterChanged)
     def _filter_changed(self, event: FilterBar.FilterChanged) -> None:
+        """Preview the filter on the view while the user types."""
         if self._filtered.is_shown and self._has_filter:
             self._filtered.try_filter(event.text)
 
     @on(FilterBar.FilterClosed)
     def _filter_closed(self, event: FilterBar.FilterClosed) -> None:
+        """Apply the filter if the user accepted it, or clear it otherwise."""
         if self._filtered.is_shown and self._has_filter:
             self._filtered.set_filter(event.bar.text if event.kept else "")
         self.show_keys()
 
-    # Sentences
+    # Notifications
 
     def _say_from_elsewhere(self, sentence: str) -> None:
-        """Called on another thread."""
+        """Queue a notification from another thread."""
         self.post_message(Say(sentence))
 
     @on(Say)
     def _said(self, event: Say) -> None:
+        """Show the notification carried by the event."""
         self.say(event.sentence)
 
     @on(TaskFailed)
     def _task_failed(self, event: TaskFailed) -> None:
+        """Log an unexpected error from a view's task and notify the user."""
         self.say(unexpected_errors.note(event.error, "a view"))
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
+        """Log a failed worker's error and notify the user."""
         if event.state is WorkerState.ERROR and event.worker.error is not None:
             self.say(unexpected_errors.note(event.worker.error, event.worker.group))

@@ -1,4 +1,4 @@
-"""Keys and palette, made from the registry of commands."""
+"""Key bindings and palette entries, generated from the command registry."""
 
 from __future__ import annotations
 
@@ -13,12 +13,16 @@ from ktui.tui.look.themes import OWN_THEMES
 
 
 def bindings() -> list[BindingType]:
-    """A binding for every command with a key; its id is the command's name, so that it can be put on another key."""
+    """Return a binding for every command that has a key, plus ctrl+c.
+
+    Each binding's ID is the command's name, so that users can rebind it.
+    """
     made: list[BindingType] = [_binding(command) for command in COMMANDS if command.keys]
     return [*made, Binding("ctrl+c", "interrupt", "Quit", show=False, id="interrupt")]
 
 
 def _binding(command: Command) -> Binding:
+    """Create the hidden Textual binding that runs a command."""
     action = f"run('{command.name}')"
     return Binding(
         command.keys, action, command.title, show=False, id=command.name, priority=command.comes_first
@@ -26,7 +30,10 @@ def _binding(command: Command) -> Binding:
 
 
 def palette(dispatch: Dispatch) -> Iterator[SystemCommand]:
-    """The commands that work here and now; one that needs an argument is typed up to it."""
+    """Yield palette entries for the currently available commands and for ktui's themes.
+
+    The entry of a command that needs an argument opens the command bar with the command filled in.
+    """
     offered = dispatch.offered()
     for command in COMMANDS:
         if command.name in offered:
@@ -36,7 +43,10 @@ def palette(dispatch: Dispatch) -> Iterator[SystemCommand]:
 
 
 def palette_entry(dispatch: Dispatch, command: Command, *, is_offered: bool = True) -> SystemCommand:
-    """Build the entry of a command. If the command is not offered here, the entry says why or leads to its screen."""
+    """Build the palette entry for a command.
+
+    If the command is not offered here, the entry explains why or leads to the command's screen.
+    """
     key = how_to_run(command, dispatch.keymap)
     ways = ", ".join(dict.fromkeys((key, command.spoken)))
     title = f"{command.title}  ({ways})"

@@ -1,4 +1,4 @@
-"""The tab of a browser: its title and icon say whether the cluster is well, its address what is shown."""
+"""Updates to the browser tab in the web view: cluster health in the title and icon, and the location in the URL."""
 
 from __future__ import annotations
 
@@ -12,13 +12,18 @@ from ktui.tui.text.sanitise import safe
 
 
 class BrowserTab:
-    """textual-serve has no message for this, so it goes as an address to open, which the page takes for itself."""
+    """A controller for the title, icon and URL of the browser tab that shows the console.
+
+    textual-serve has no message for this, so each update is sent as a `ktui:` URL to open, which the page
+    intercepts.
+    """
 
     def __init__(self, open_url: Callable[[str], None]) -> None:
         self._open_url = open_url
         self._told: dict[str, str] = {}
 
     def follow(self, around: Surroundings, place: Place) -> None:
+        """Send the cluster health and current location to the browser tab if they have changed."""
         verdict = around.verdict
         title = f"{verdict.sign} {safe(around.name)}: {verdict.words}"
         tab = {"title": title, "tone": verdict.tone.name.lower(), "path": path_of(place)}

@@ -1,4 +1,4 @@
-"""What is typed after `:`: parsed, checked and completed."""
+"""Parsing, validation and completion for the `:` command line."""
 
 from __future__ import annotations
 
@@ -19,16 +19,18 @@ _SUGGESTIONS: Final = 2
 
 @frozen
 class ParsedCommand:
-    """A command with what follows it."""
+    """A command from the command line, with its argument."""
 
     command: Command
     argument: str = ""
 
 
 def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
-    """NotUnderstood when there is no such command, or an argument is missing or too much.
+    """Parse command-line text into a command and its argument.
 
-    A word that is no command may name something in the `snapshot`, and then leads there.
+    A word that is not a command may name a resource in `snapshot`, in which case the command opens that
+    resource. Raises CommandError if the command is unknown, or if the argument is missing, invalid or
+    unexpected.
     """
     word, _, rest = text.strip().partition(" ")
     argument = rest.strip()
@@ -45,7 +47,10 @@ def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
 
 
 def _resolve(word: str, argument: str) -> tuple[Command, str]:
-    """Find the command for a synonym or an abbreviation. Raises NotUnderstood with suggestions."""
+    """Return the command and argument for a synonym or an abbreviation.
+
+    Raises CommandError with suggestions if the word is unknown or ambiguous.
+    """
     from ktui.tui.actions.search import by_synonym, search
 
     if argument and (command := by_synonym(f"{word} {argument}")):
@@ -66,7 +71,10 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
 
 
 def _fault(command: Command, argument: str) -> str:
-    """What is wrong with the argument; without one the command may apply to the selection."""
+    """Describe what is wrong with the argument, or return an empty string if it is acceptable.
+
+    A local command may omit its argument, because it can apply to the selection.
+    """
     expected = command.argument
     if not argument:
         return f"requires {expected.needed}" if expected.needed and not command.is_local else ""
@@ -82,7 +90,7 @@ def _fault(command: Command, argument: str) -> str:
 def completions(
     text: str, snapshot: ClusterSnapshot, *, may_change: bool, is_replay: bool = False
 ) -> list[str]:
-    """Whole texts that complete what is typed."""
+    """Return the full command lines that complete the typed command or argument."""
     word, space, rest = text.lstrip().partition(" ")
     if not space:
         return _complete_word(word, list(_offered(may_change, is_replay)))
@@ -94,7 +102,7 @@ def completions(
 
 
 def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
-    """Return the commands that have a word with this start. If there are none, search synonyms and descriptions."""
+    """Return the commands that have a word with this prefix. If there are none, search synonyms and descriptions."""
     from ktui.tui.actions.search import Match, search
 
     if found := [words[0] for words in offered if any(word.startswith(start) for word in words)]:
@@ -104,11 +112,13 @@ def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
 
 
 def _offered(may_change: bool, is_replay: bool) -> Iterable[tuple[str, ...]]:
+    """Return the words of each command that is allowed in this mode (live or replay, locked or unlocked)."""
     commands = (c for c in dict.fromkeys(BY_WORD.values()) if c.in_replay in (None, is_replay))
     return (c.words for c in commands if may_change or not c.changes_cluster)
 
 
 def _themes(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+    """Return the theme names that start with the prefix."""
     from textual.theme import BUILTIN_THEMES
 
     from ktui.tui.look.themes import OWN_THEMES

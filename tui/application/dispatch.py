@@ -1,4 +1,4 @@
-"""From the name of a command to what it does."""
+"""The dispatcher that maps command names to their actions."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from ktui.widgets.bars.command_bar import CommandBar
 
 
 class Host(Protocol):
-    """What commands need of the application."""
+    """The interface that the command dispatcher requires of the application."""
 
     @property
     def state(self) -> ConsoleState: ...
@@ -46,31 +46,52 @@ class Host(Protocol):
     @property
     def theme(self) -> str: ...
 
-    async def show_place(self, place: Place) -> None: ...
-    def show_all(self) -> None: ...
-    def show_header(self) -> None: ...
-    def show_keys(self) -> None: ...
+    async def show_place(self, place: Place) -> None:
+        """Display the view for a location."""
+
+    def show_all(self) -> None:
+        """Redraw the header and the current view."""
+
+    def show_header(self) -> None:
+        """Update the header and the tab bar."""
+
+    def show_keys(self) -> None:
+        """Update the key bar."""
+
     def show_help(self) -> None: ...
     def open_filter(self) -> None: ...
-    def remark(self, sentence: str) -> None: ...
-    def refuse(self, sentence: str) -> None: ...
+    def remark(self, sentence: str) -> None:
+        """Show brief feedback for a command, replacing the previous feedback."""
+
+    def refuse(self, sentence: str) -> None:
+        """Show an error notification that explains why a command did not run."""
+
     def wear(self, theme: str) -> None: ...
     def copy_to_clipboard(self, text: str) -> None: ...
     def save_picture(self) -> None: ...
-    def leave(self, code: int) -> None: ...
-    def leave_for_another(self) -> None: ...
+    def leave(self, code: int) -> None:
+        """Exit the application with the given code."""
+
+    def leave_for_another(self) -> None:
+        """Exit and signal the caller to switch to another cluster."""
+
     def action_suspend_process(self) -> None: ...
     def simulate_key(self, key: str) -> None: ...
 
-    def turn_lock(self) -> None: ...
-    def open_change(self, command: Command, chosen: Selection) -> None: ...
+    def turn_lock(self) -> None:
+        """Lock changes, or open the dialog that unlocks them."""
+
+    def open_change(self, command: Command, chosen: Selection) -> None:
+        """Open the dialog for a change to the selection."""
 
 
 class Dispatch:
+    """A dispatcher that runs console commands from keys, the palette and the command line."""
+
     def __init__(self, host: Host) -> None:
         self._host = host
         self._last: dict[str, Place] = {}
-        """What each screen with a choice has shown last."""
+        """The location last shown on each screen that has a picker."""
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "open": lambda: host.simulate_key("enter"),
             "back": self._back,
@@ -98,7 +119,7 @@ class Dispatch:
         }
 
     def offered(self) -> frozenset[str]:
-        """The commands that work here and now."""
+        """Return the names of the commands that can run in the current context."""
         return offered(self._host)
 
     @property
@@ -106,11 +127,11 @@ class Dispatch:
         return self._host.state.settings.keymap
 
     def hears(self, name: str) -> bool:
-        """Whether its key does something."""
+        """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
         return is_heard(self._host, BY_NAME[name])
 
     async def run(self, name: str) -> None:
-        """A command by its key, or from the palette."""
+        """Run a command from its key or the palette, or show why it cannot run."""
         self._host.pages.view.select_for(name)
         reason = why_not(self._host, BY_NAME[name])
         if reason is not None:
@@ -122,12 +143,16 @@ class Dispatch:
             self._host.refuse(str(error))
 
     async def _do(self, name: str) -> None:
+        """Carry out a command whose availability was checked: open a change, navigate, call a handler or
+        delegate to the view.
+        """
         command = BY_NAME[name]
         if command.changes_cluster:
             self._change(command)
         elif (place := leads_to(self._host, command) or self._place_of(name)) is not None:
             await (self._start if command.starts_over else self.go)(place)
-            if place.subject is None:  # Who asks for a whole list has forgotten the filter of an earlier job.
+            # A user who opens a whole list does not expect the filter of an earlier task.
+            if place.subject is None:
                 self._host.pages.view.set_filter("")
         elif name in self._handlers:
             if (waiting := self._handlers[name]()) is not None:
@@ -139,23 +164,28 @@ class Dispatch:
             self._host.show_keys()
 
     def _place_of(self, name: str) -> Place | None:
-        """A screen with a choice shows the choice; where that is shown already, what it has shown last."""
+        """Return the location that a screen's command opens, or None if the name is not a screen.
+
+        A screen with a picker opens the picker. If the picker is already displayed, the screen returns to its
+        last subject.
+        """
         if name not in SCREENS:
             return None
         place = Place(name)
         return self._last.get(name, place) if self._host.page_stack.here == place else place
 
     def starter(self, name: str) -> Callable[[], Awaitable[None]]:
-        """Make the palette's callback, which runs the command later on what is selected now."""
+        """Create a palette callback that later runs the command on the current selection."""
         command = BY_NAME[name]
         is_about_it = command.changes_cluster and (command.is_local or command.needs_topic)
         about = self._here(command) if is_about_it else None
 
         async def start() -> None:
+            """Run the command, or reject it if the selection has changed since the palette opened."""
             if about is None or (now := self._here(command)) == about or why_not(self._host, command):
                 await self.run(name)
             elif command.needs_topic and about.topics and now.topics == about.topics:
-                # The cursor of a tail moves on by itself.
+                # A tail's cursor advances by itself.
                 self._host.open_change(meant(command, about.thing, about.listed), about)
             else:
                 self._host.refuse("The selection has changed. Check it and try again.")
@@ -163,15 +193,21 @@ class Dispatch:
         return start
 
     def availability(self, command: Command) -> str:
-        """Say in a few words why a command is not offered here, or where it is."""
+        """Return a short phrase that says why a command is unavailable here, or which screen offers it."""
         if (reason := why_never(self._host, command)) is not None:
             return f"{reason[0].lower()}{reason[1:]}".partition(". ")[0].removesuffix(".")
         return "not available here" if command.where is None else f"in {SCREENS[command.where.screen].label}"
 
     def guide(self, command: Command) -> Callable[[], Awaitable[None]]:
-        """Make the palette's callback for a command that is not offered here. It never runs the command."""
+        """Create a palette callback that guides the user to a command that is not offered here.
+
+        The callback never runs the command.
+        """
 
         async def lead() -> None:
+            """Open the screen that offers the command and show instructions, or explain why the command is
+            unavailable.
+            """
             host, where = self._host, command.where
             if reason := why_never(host, command) or (where and why_never(host, BY_NAME[where.screen])):
                 host.refuse(reason)
@@ -184,13 +220,15 @@ class Dispatch:
         return lead
 
     def typer(self, text: str) -> Callable[[], None]:
+        """Create a callback that opens the command bar with this text filled in."""
         return lambda: self._type(text)
 
     def wearer(self, theme: str) -> Callable[[], None]:
+        """Create a callback that switches to this theme."""
         return lambda: self._host.wear(theme)
 
     async def run_typed(self, order: ParsedCommand) -> None:
-        """A command by its word, with what follows it. NotUnderstood for what cannot be done."""
+        """Run a command from the command line with its argument. Raises CommandError if it cannot run."""
         command, argument = order.command, order.argument
         if command.name == "seek" and self._host.state.player is None:
             command = BY_NAME["earlier"]
@@ -228,11 +266,12 @@ class Dispatch:
                     self._host.pages.view.set_filter(argument)
 
     async def _start(self, place: Place) -> None:
+        """Display a location and clear the navigation history."""
         self._host.page_stack.start(place)
         await self._host.show_place(place)
 
     async def go(self, place: Place) -> None:
-        """Show it; the way back leads here."""
+        """Navigate to a location and keep the current one in the history."""
         if SCREENS[place.screen].choice and place.subject is not None:
             self._last[place.screen] = place
         self._host.page_stack.go(place)
@@ -241,8 +280,9 @@ class Dispatch:
             self._host.pages.view.run_command("begin")
 
     async def _back(self) -> None:
+        """Clear the user's filter if there is one, or else return to the previous location."""
         view, here = self._host.pages.view, self._host.page_stack.here
-        # Whoever was led to one record has not typed the filter that shows it.
+        # A filter that came with a link to one record was not typed by the user, so it is not cleared first.
         is_filter_of_place = here.start and view.filter_text == here.aspect
         if view.filter_text and not is_filter_of_place:
             view.set_filter("")
@@ -251,6 +291,7 @@ class Dispatch:
             await self._host.show_place(self._host.page_stack.back())
 
     async def _quit(self) -> None:
+        """Go back if possible. Otherwise, leave a nested replay or exit the application."""
         if self._host.page_stack.has_way_back:
             await self._host.show_place(self._host.page_stack.back())
         elif self._host.state.settings.leads_back:
@@ -259,15 +300,17 @@ class Dispatch:
             self._host.leave(0)
 
     async def _earlier(self, moment: str = "") -> None:
+        """Load the cluster's recording at the given time, and exit so that the replay starts."""
         await open_past(self._host.state, moment)
         self._host.leave_for_another()
 
     def _type(self, text: str) -> None:
-        """Begin a command for the user, who types the rest."""
+        """Open the command bar with initial text for the user to complete."""
         self._host.command_bar.open(text)
         self._host.show_keys()
 
     def _pause(self) -> None:
+        """Pause or resume the replay or the live screen updates."""
         if self._host.state.player is not None:
             self._host.state.player.toggle()
             return
@@ -275,12 +318,14 @@ class Dispatch:
         self._host.show_all()
 
     def _utc(self) -> None:
+        """Switch displayed times between local time and UTC."""
         state = self._host.state
         state.times = state.times.toggled()
         self._host.show_all()
         self._host.remark(f"Times are shown in {state.times.name}.")
 
     def _scale(self) -> None:
+        """Switch sparklines between a shared scale and individual scales."""
         state = self._host.state
         state.has_common_scale = not state.has_common_scale
         self._host.show_all()
@@ -291,6 +336,10 @@ class Dispatch:
         )
 
     def _refresh(self) -> None:
+        """Retry the connection and refresh all data.
+
+        If the address now reaches a different cluster, switch to that cluster.
+        """
         if self._host.state.player is None and self._host.state.newest.reaches_other_cluster:
             self._host.state.feed.submit(lambda cluster: cluster.switch_to_replacement())
         self._host.state.feed.wish()
@@ -298,12 +347,14 @@ class Dispatch:
         self._host.remark("Refreshing.")
 
     def _retry_zookeeper(self) -> None:
+        """Allow the requests that the ZooKeeper guard withheld to be sent again, then refresh."""
         from ktui.adapters.client.connections.blocking.guard import allow_retry
 
         self._host.remark(allow_retry(self._host.state.snapshot.cluster_id))
         self._host.state.refresh()
 
     def _pace(self, factor: float) -> None:
+        """Scale the replay speed, the view's own rate or the refresh interval. A factor above 1 slows it down."""
         if self._host.state.player is not None:
             speed = self._host.state.player.play_at(1 / factor)
             self._host.remark(f"Replay speed: {speed:g}x.")
@@ -316,13 +367,18 @@ class Dispatch:
         self._host.remark(f"Refresh rate: {_times(pace)}.")
 
     def _copy(self) -> None:
+        """Copy the view's selected text to the clipboard and confirm it."""
         text = self._host.pages.view.copied_text()
         if text:
             self._host.copy_to_clipboard(text)
             self._host.remark(copied_words(text))
 
     def _put_off(self, how_long: str = "") -> None:
-        """The header and the tabs read the same list."""
+        """Snooze the selected problem for a duration, or toggle its snooze if no duration is given.
+
+        Everything is redrawn because the header and tabs use the same problem list. Raises CommandError if
+        snoozing is unavailable.
+        """
         if (reason := why_not(self._host, BY_NAME["put-off"])) is not None:
             raise NotUnderstood(reason)
         if how_long:
@@ -332,7 +388,7 @@ class Dispatch:
         self._host.show_all()
 
     def _export(self) -> None:
-        """What the screen knows best how to write, else a picture of it."""
+        """Run the view's own export if it has one, or else save a screenshot."""
         view = self._host.pages.view
         if "export" in view.offers():
             view.run_command("export")
@@ -340,13 +396,14 @@ class Dispatch:
             self._host.save_picture()
 
     def _change(self, command: Command, argument: str = "") -> None:
-        """Ask for a change of what is named, or else of what is here."""
+        """Open the dialog for a change to the resource named in the argument, or else to the selection."""
         about = command.argument.about(argument) if argument else self._here(command)
         if about == Selection() and command.argument.needed:
             raise NotUnderstood(f"{command.spoken} requires {command.argument.needed}.")
         self._host.open_change(meant(command, about.thing, about.listed), about)
 
     def _here(self, command: Command) -> Selection:
+        """Return the selection in the current view that the command applies to."""
         view = self._host.pages.view
         if command.needs_topic and (topic := view.topic_here()) is not None:
             chosen = view.chosen()
@@ -356,7 +413,10 @@ class Dispatch:
 
 
 def copied_words(text: str) -> str:
-    """The first line of many may be a mere bracket."""
+    """Return the message that confirms a copy to the clipboard.
+
+    Multi-line text is summarized by size, because its first line may be just a bracket.
+    """
     if (lines := len(text.splitlines())) > 1:
         return f"Copied {lines:,} lines, {size_in_words(len(text.encode(errors='replace')))}."
     first = text.split("\t")[0][:50]
@@ -364,12 +424,13 @@ def copied_words(text: str) -> str:
 
 
 def next_theme(worn: str) -> str:
+    """Return the ktui theme that follows the current theme `worn`, wrapping around at the end."""
     names = list(OWN_THEMES)
     return names[(names.index(worn) + 1) % len(names)] if worn in names else names[0]
 
 
 def theme_named(text: str) -> str:
-    """By its name or a part that no other has; NotUnderstood when there is none."""
+    """Return the theme that matches a full name or a unique substring. Raises CommandError if there is none."""
     wanted = text.lower()
     for names in (OWN_THEMES, BUILTIN_THEMES):
         found = [name for name in names if wanted in name]
@@ -379,6 +440,7 @@ def theme_named(text: str) -> str:
 
 
 def _times(pace: float) -> str:
+    """Format a refresh interval multiplier as `normal`, `2x slower` or `2x faster`."""
     return "normal" if pace == 1 else f"{pace:g}x slower" if pace > 1 else f"{1 / pace:g}x faster"
 
 
