@@ -30,7 +30,7 @@ class HelpGroup(StrEnum):
     PROGRAM = "General"
 
 
-def _nothing(text: str) -> Selection:
+def _reject_argument(text: str) -> Selection:
     """Raise CommandError because the command takes no argument."""
     raise NotUnderstood(f"This command does not accept the argument {text!r}.")
 
@@ -46,7 +46,7 @@ class Argument:
     _: KW_ONLY
     read: Callable[[str], str | int] = str
     """The parser for the argument. It raises ValueError for invalid text."""
-    about: Callable[[str], Selection] = _nothing
+    about: Callable[[str], Selection] = _reject_argument
     """The function that converts the argument to the selection that a change applies to."""
     names: Callable[[ClusterSnapshot, str], Iterable[str]] | None = None
     """The function that returns the completions for a prefix."""

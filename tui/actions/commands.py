@@ -113,8 +113,8 @@ TABLE_KEYS: Final = (
 
 def key_text(command: Command, keymap: Mapping[str, str]) -> str:
     """Return the display form of the command's key, preferring the user's own binding."""
-    own = keymap.get(command.name)
-    return own.split(",")[0] if own else command.key_text
+    custom_keys = keymap.get(command.name)
+    return custom_keys.split(",")[0] if custom_keys else command.key_text
 
 
 def how_to_run(command: Command, keymap: Mapping[str, str]) -> str:

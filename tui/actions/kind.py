@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from ktui.tui.actions.rights import Seen
 
 
-def _nothing_seen() -> tuple[Seen, ...]:
+def _no_read_access() -> tuple[Seen, ...]:
     return ()
 
 
@@ -31,7 +31,7 @@ class Kind:
     """The singular name used in messages, such as `group`."""
     screens: tuple[Screen, ...] = ()
     commands: tuple[Command, ...] = ()
-    seen: Callable[[], tuple[Seen, ...]] = _nothing_seen
+    seen: Callable[[], tuple[Seen, ...]] = _no_read_access
     """The function that lists the data shown for this type and the permissions required to read it."""
     page: str = ""
     """The name of the detail screen for a single resource."""
@@ -45,4 +45,4 @@ class Kind:
 
         For example, `delete` becomes `delete-group` for groups.
         """
-        return next((own for own in self.commands if own.stands_for == command), None)
+        return next((candidate for candidate in self.commands if candidate.stands_for == command), None)

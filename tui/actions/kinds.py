@@ -53,4 +53,6 @@ def thing_at(place: Place | None, picture: ClusterPicture) -> Thing | None:
 def helps_at(thing: Thing | None) -> frozenset[str]:
     """Return the names of the commands to suggest when this resource has a problem."""
     kind = kind_of(thing)
-    return frozenset() if kind is None else frozenset(each.name for each in kind.commands if each.helps)
+    return (
+        frozenset() if kind is None else frozenset(command.name for command in kind.commands if command.helps)
+    )

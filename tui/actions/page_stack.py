@@ -25,42 +25,42 @@ class PageStack:
     """The navigation history of the console. Opening a numbered screen starts a new history."""
 
     def __init__(self, first: Place) -> None:
-        self._places = [first]
+        self._locations = [first]
 
     @property
     def here(self) -> Place:
         """Return the current location."""
-        return self._places[-1]
+        return self._locations[-1]
 
     @property
     def places(self) -> tuple[Place, ...]:
         """Return the visited locations, oldest first."""
-        return tuple(self._places)
+        return tuple(self._locations)
 
     @property
     def has_way_back(self) -> bool:
         """Return whether there is a previous location."""
-        return len(self._places) > 1
+        return len(self._locations) > 1
 
     def start(self, place: Place) -> None:
         """Clear the history and make `place` the only location."""
-        self._places = [place]
+        self._locations = [place]
 
     def go(self, place: Place) -> None:
         """Push a location, unless it is already the current one."""
         if place != self.here:
-            self._places.append(place)
+            self._locations.append(place)
 
     def back(self) -> Place:
         """Pop the current location, unless it is the only one, and return the new current location."""
         if self.has_way_back:
-            self._places.pop()
+            self._locations.pop()
         return self.here
 
     def forget(self, place: Place) -> None:
         """Remove a location that no longer exists from the history. The first entry is always kept."""
-        self._places[1:] = [
-            known
-            for known in self._places[1:]
-            if (known.screen, known.subject) != (place.screen, place.subject)
+        self._locations[1:] = [
+            visited
+            for visited in self._locations[1:]
+            if (visited.screen, visited.subject) != (place.screen, place.subject)
         ]

@@ -11,14 +11,14 @@ from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 VARIABLE: Final = "KTUI_PAGE_PATH"
 """The environment variable through which `ktui serve` passes the initial URL path to a visitor's console."""
-_PAGE_IN: Final = {BY_NAME[kind.page].under: kind.page for kind in KINDS if kind.page}
+_DETAIL_SCREENS: Final = {BY_NAME[kind.page].under: kind.page for kind in KINDS if kind.page}
 """The detail screen for each list screen, by the name of the list."""
 
 
 def place_at(path: str) -> Place | None:
     """Return the location for a URL path, or None if the screen is unknown or its argument is missing or invalid."""
     word, _, name = path.strip("/").partition("/")
-    screen = BY_NAME.get(_PAGE_IN.get(word, word) if name else word or SCREENS[0].name)
+    screen = BY_NAME.get(_DETAIL_SCREENS.get(word, word) if name else word or SCREENS[0].name)
     if screen is None or not screen.help:
         return None
     if not name:
@@ -35,7 +35,7 @@ def path_of(place: Place) -> str:
     If no path leads to exactly this location, return the path of its screen or of the parent list.
     """
     screen = BY_NAME[place.screen]
-    word = screen.under if screen.name in _PAGE_IN.values() else screen.name
+    word = screen.under if screen.name in _DETAIL_SCREENS.values() else screen.name
     exact = f"/{word}/{quote(str(place.subject), safe='')}"
     if place.subject is not None and place_at(exact) == Place(place.screen, place.subject):
         return exact

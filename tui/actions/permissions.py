@@ -64,10 +64,10 @@ making changes.
 
 def document() -> str:
     """Return the Markdown source of the "Required ACLs" documentation page."""
-    return "\n".join(_lines()) + "\n"
+    return "\n".join(_markdown_lines()) + "\n"
 
 
-def _lines() -> Iterator[str]:
+def _markdown_lines() -> Iterator[str]:
     """Yield the lines of the "Required ACLs" documentation page."""
     yield "# Required ACLs"
     yield ""
@@ -78,10 +78,10 @@ def _lines() -> Iterator[str]:
     yield ""
     yield "| Data | Permission | Screens | Commands | Without the permission |"
     yield "|---|---|---|---|---|"
-    for use in SEEING:
-        words = tuple(BY_NAME[name].command.words[0] for name in screens_of(use))
-        places = (_listed(words, ":"), _listed(use.shell, "ktui "))
-        yield f"| {use.what} | {use.rights or 'none'} | {places[0]} | {places[1]} | {use.without} |"
+    for access in SEEING:
+        words = tuple(BY_NAME[name].command.words[0] for name in screens_of(access))
+        usages = (_format_code_list(words, ":"), _format_code_list(access.shell, "ktui "))
+        yield f"| {access.what} | {access.rights or 'none'} | {usages[0]} | {usages[1]} | {access.without} |"
     yield ""
     yield "Topic and Group permissions are required on each topic or group that you want to see. An ACL on `*`"
     yield "covers all of them. Read, Write, Delete and Alter imply Describe. AlterConfigs implies DescribeConfigs."
@@ -107,8 +107,8 @@ def _lines() -> Iterator[str]:
     yield "| Change | Permission | Commands |"
     yield "|---|---|---|"
     for change in changing():
-        rights = " and ".join(grant.text for grant in change.rights) or "none"
-        yield f"| {change.what} | {rights} | {_listed(change.commands, 'ktui ')} |"
+        permissions = " and ".join(grant.text for grant in change.rights) or "none"
+        yield f"| {change.what} | {permissions} | {_format_code_list(change.commands, 'ktui ')} |"
     yield ""
     yield "If the brokers report that a permission is missing, ktui rejects the change before sending it. Permissions"
     yield "cannot be checked for a topic that does not exist yet, so in that case the cluster rejects the request."
@@ -118,6 +118,6 @@ def _lines() -> Iterator[str]:
     yield "Schema Registry has its own permissions, which apply to the credentials in its URL."
 
 
-def _listed(names: tuple[str, ...], prefix: str) -> str:
+def _format_code_list(names: tuple[str, ...], prefix: str) -> str:
     """Format names as comma-separated Markdown code spans, each with the prefix."""
     return ", ".join(f"`{prefix}{name}`" for name in names)

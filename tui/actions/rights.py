@@ -43,8 +43,8 @@ class Seen:
     @property
     def rights(self) -> str:
         """Return the required permissions as text, such as `Delete on Group and Read on Topic`."""
-        own = " and ".join(grant.text for grant in self.needs)
-        return own if self.instead is None else f"{own}, or {self.instead.text}"
+        required = " and ".join(grant.text for grant in self.needs)
+        return required if self.instead is None else f"{required}, or {self.instead.text}"
 
 
 _TOPIC, _GROUP, _CLUSTER = ResourceKind.TOPIC, ResourceKind.GROUP, ResourceKind.CLUSTER

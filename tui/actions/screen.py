@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from ktui.tui.actions.selected import Shown
 
 
-def _always(picture: ClusterPicture) -> bool:
+def _always_true(picture: ClusterPicture) -> bool:
     """Return True for any cluster state. This is the default for a screen's predicates."""
     del picture
     return True
@@ -48,9 +48,9 @@ class Screen(NamedTuple):
     """The numbered screen whose tab this screen belongs to."""
     problems: tuple[ProblemKind, ...] = ()
     """The kinds of problem that the tab counts."""
-    is_useful: Callable[[ClusterPicture], bool] = _always
+    is_useful: Callable[[ClusterPicture], bool] = _always_true
     """The predicate for whether the cluster has data for this screen. The tab is hidden if not."""
-    is_recorded: Callable[[ClusterPicture], bool] = _always
+    is_recorded: Callable[[ClusterPicture], bool] = _always_true
     """The predicate for whether a replayed cluster state has data for this screen."""
     leads: Callable[[Shown], Place | None] | None = None
     """The function that returns the location to open from the current view, if that depends on the selection."""

@@ -10,12 +10,12 @@ from ktui.tui.actions.screen import Screen
 __all__ = ("BY_NAME", "NUMBERED", "SCREENS", "SCREEN_COMMANDS", "Screen")
 
 
-def _as_on_a_keyboard(screen: Screen) -> tuple[bool, bool, str]:
+def _keyboard_order(screen: Screen) -> tuple[bool, bool, str]:
     """Return a sort key that puts numbered screens first, in the order 1 to 9, then 0."""
     return not screen.key.isdigit(), screen.key == "0", screen.key if screen.key.isdigit() else ""
 
 
-SCREENS: Final = tuple(sorted((screen for kind in KINDS for screen in kind.screens), key=_as_on_a_keyboard))
+SCREENS: Final = tuple(sorted((screen for kind in KINDS for screen in kind.screens), key=_keyboard_order))
 """All screens, with the numbered ones first in keyboard order."""
 BY_NAME: Final = {screen.name: screen for screen in SCREENS}
 NUMBERED: Final = tuple(screen for screen in SCREENS if screen.key.isdigit())

@@ -68,8 +68,8 @@ class Selection:
     @property
     def values(self) -> Mapping[str, Any]:
         """Return the values that the selection supplies to a change, keyed by field name."""
-        own = {} if self.thing is None else self.thing.values
-        return {"topic": self.topic, "topics": self.topics, "partitions": self.partitions, **own}
+        resource_values = {} if self.thing is None else self.thing.values
+        return {"topic": self.topic, "topics": self.topics, "partitions": self.partitions, **resource_values}
 
 
 class Shown(Protocol):
@@ -91,7 +91,7 @@ class Shown(Protocol):
 
 def by_topic(keys: Iterable[tuple[str, int]]) -> dict[str, tuple[int, ...]]:
     """Group (topic, partition) pairs into sorted partition indexes per topic."""
-    found: dict[str, list[int]] = {}
+    grouped: dict[str, list[int]] = {}
     for topic, index in sorted(keys):
-        found.setdefault(topic, []).append(index)
-    return {topic: tuple(indexes) for topic, indexes in found.items()}
+        grouped.setdefault(topic, []).append(index)
+    return {topic: tuple(indexes) for topic, indexes in grouped.items()}

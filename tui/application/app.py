@@ -67,14 +67,14 @@ TOO_SMALL: Final = (
 )
 
 
-def _commands_in_palette() -> type[Provider]:
+def _load_command_provider() -> type[Provider]:
     """Import the palette's command provider lazily and return its class."""
     from ktui.tui.application.palette import CommandsInPalette
 
     return CommandsInPalette
 
 
-def _topics_in_palette() -> type[Provider]:
+def _load_topic_provider() -> type[Provider]:
     """Import the palette's topic provider lazily and return its class."""
     from ktui.tui.application.palette import TopicsInPalette
 
@@ -90,7 +90,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     CSS_PATH = "ktui.tcss"
     TITLE = "ktui"
     BINDINGS: ClassVar[list[BindingType]] = bindings()
-    COMMANDS = {_commands_in_palette, _topics_in_palette}  # noqa: RUF012
+    COMMANDS = {_load_command_provider, _load_topic_provider}  # noqa: RUF012
     HORIZONTAL_BREAKPOINTS = [(0, "-too-narrow"), (LEAST.width, "-wide-enough")]  # noqa: RUF012 - declared so
     VERTICAL_BREAKPOINTS = [(0, "-too-low"), (LEAST.height, "-high-enough")]  # noqa: RUF012
 
@@ -112,21 +112,21 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.wants_another_cluster = False
         """Whether the application exited in order to switch clusters."""
         self._ticks = ticks
-        self._watchman: Heartbeat | None = None
-        self._crossing = NewestPicture(self._wake, wakes_always=player is not None)
-        self._gap = PictureGap()
+        self._heartbeat: Heartbeat | None = None
+        self._mailbox = NewestPicture(self._signal_new_state, wakes_always=player is not None)
+        self._throttle = PictureGap()
         self._is_waiting = False
-        self._loading: Timer | None = None
+        self._preload_timer: Timer | None = None
         self._may_change = False
-        self._seconds = DrawnSeconds(self.state.monotonic)
-        self._sight = VisibleTopics(self.state)
+        self._redraw_schedule = DrawnSeconds(self.state.monotonic)
+        self._visible_topics = VisibleTopics(self.state)
         self._pins = KeptHistories(self.state)
         self._tab = BrowserTab(self.open_url) if terminal.is_served() else None
         self.header = StatusLine(id="header")
         self.tab_bar = ScreenTabs()
         self.pages = Pages(self.state, self.page_stack.here)
         self.filter_bar = FilterBar()
-        self._filtered = self.pages.view
+        self._filtered_view = self.pages.view
         """The view that the filter bar applies to. The bar's messages can arrive after another view is shown."""
         self.command_bar = CommandBar(self._complete)
         self.key_bar = KeyBar()
@@ -145,80 +145,80 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.set_keymap(dict(self.state.settings.keymap))
         self.show_header()
         self.show_keys()
-        self._watchman = Heartbeat(self, self._gap) if self._ticks else None
+        self._heartbeat = Heartbeat(self, self._throttle) if self._ticks else None
         # Start the feed after the first paint, so that a slow cluster does not delay the screen.
         self.call_after_refresh(self._start_feed)
 
     def _start_feed(self) -> None:
         """Start the cluster feed and schedule the preloading of the other screens."""
-        self.state.feed.start(self._crossing.put, self._say_from_elsewhere)
+        self.state.feed.start(self._mailbox.put, self._notify_threadsafe)
         if not self.is_headless:
-            self._loading = self.set_timer(LOAD_AT_LATEST_S, self._load_other_screens)
+            self._preload_timer = self.set_timer(LOAD_AT_LATEST_S, self._load_other_screens)
 
     def _load_other_screens(self) -> None:
         """Start importing the other screens in the background, at most once.
 
         This runs after the first table is drawn, or after a deadline if no table arrives.
         """
-        if self._loading is not None:
-            self._loading.stop()
-            self._loading = None
+        if self._preload_timer is not None:
+            self._preload_timer.stop()
+            self._preload_timer = None
             load_behind(self.screen_priority)
 
     def on_unmount(self) -> None:
-        if self._watchman is not None:
-            self._watchman.stop()
+        if self._heartbeat is not None:
+            self._heartbeat.stop()
         if not self.wants_another_cluster:  # The cluster list keeps using the feed.
             self.state.feed.stop(0)
 
     # Cluster state
 
-    def _wake(self) -> None:
+    def _signal_new_state(self) -> None:
         """Notify the application that a new cluster state is waiting. This runs on the feed's thread."""
         self.post_message(NewsArrived())
 
     @on(NewsArrived)
-    def _arrived(self) -> None:
+    def _handle_new_state(self) -> None:
         """Apply the new cluster state now, or after a delay if updates are being throttled."""
-        if self._gap.seconds:
+        if self._throttle.seconds:
             if not self._is_waiting:
                 self._is_waiting = True
-                self.set_timer(self._gap.seconds, self._take)
+                self.set_timer(self._throttle.seconds, self._apply_pending_state)
         else:
-            self._take()
+            self._apply_pending_state()
 
-    def _take(self) -> None:
+    def _apply_pending_state(self) -> None:
         """Take the pending cluster state, if any, and redraw the parts of the screen that it affects."""
         self._is_waiting = False
-        arrived, shown = self._crossing.take(), self.state.picture
+        arrived, shown = self._mailbox.take(), self.state.picture
         if arrived is None or not self.state.take(picture := arrived.picture):
             return
-        if self._loading is not None and picture.snapshot.is_loaded:
+        if self._preload_timer is not None and picture.snapshot.is_loaded:
             self.call_after_refresh(self._load_other_screens)
         if not is_same_but_quorum(shown.snapshot, picture.snapshot):
             self.show_all()
         elif not picture.is_same(replace(shown, snapshot=picture.snapshot)):
             if arrived.is_only_later:
-                self._seconds.rest()
+                self._redraw_schedule.rest()
             else:
-                self._seconds.draw()
-                self._show_second()
+                self._redraw_schedule.draw()
+                self._redraw_live_values()
         elif self.state.player is not None:
             self.show_header()
 
     def show_all(self) -> None:
         """Redraw the header and the current view after the cluster state or a display option has changed."""
-        self._seconds.draw()
+        self._redraw_schedule.draw()
         self.show_header()
         self.pages.view.update_view()
         self.look()
 
     def show_header(self, *, with_tabs: bool = True) -> None:
         """Update the header, the browser tab and, if `with_tabs` is set, the tab bar."""
-        around = self.state.surroundings()
-        self.header.show(segments(self.state.snapshot, around))
+        surroundings = self.state.surroundings()
+        self.header.show(segments(self.state.snapshot, surroundings))
         if self._tab is not None:
-            self._tab.follow(around, self.page_stack.here)
+            self._tab.follow(surroundings, self.page_stack.here)
         if with_tabs:
             self.tab_bar.follow(self.state, self.dispatch.offered(), self.page_stack.places)
 
@@ -229,29 +229,29 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.WHILE_COMMANDING
             self.key_bar.show(hints)
             return
-        way_back = self.page_stack.has_way_back or self.state.settings.leads_back
+        can_go_back = self.page_stack.has_way_back or self.state.settings.leads_back
         first = self.pages.view.first_keys()
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
-        self.key_bar.show(keys.bar(offered, keymap, self.size.width, has_way_back=way_back, first=first))
+        self.key_bar.show(keys.bar(offered, keymap, self.size.width, has_way_back=can_go_back, first=first))
 
     @on(OthersInSight)
     def look(self) -> None:
         """Report to the feed which topics and groups are visible and which topics must retain their history."""
-        self._sight.follow(self.pages.view)
+        self._visible_topics.follow(self.pages.view)
         if remark := self._pins.follow(self.page_stack.places, self.pages.pinned()):
             self.say(remark)
 
     def tick(self) -> None:
         """Run the once-per-second update: apply any pending state and refresh time-dependent text."""
         if not self._is_waiting:
-            self._take()
-        is_lock_turned = self.state.settings.may_change is not self._may_change
-        if is_lock_turned:
+            self._apply_pending_state()
+        has_lock_changed = self.state.settings.may_change is not self._may_change
+        if has_lock_changed:
             self.show_keys()
-        if self._seconds.are_due() or is_lock_turned:
-            self._show_second(with_tabs=is_lock_turned)
+        if self._redraw_schedule.are_due() or has_lock_changed:
+            self._redraw_live_values(with_tabs=has_lock_changed)
 
-    def _show_second(self, *, with_tabs: bool = True) -> None:
+    def _redraw_live_values(self, *, with_tabs: bool = True) -> None:
         """Redraw rates, groups, events and times when the cluster metadata has not changed."""
         self.show_header(with_tabs=with_tabs)
         if not self.state.is_paused:
@@ -276,17 +276,17 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.call_after_refresh(self.look)
 
     @on(Go)
-    async def _go(self, event: Go) -> None:
+    async def _handle_navigate(self, event: Go) -> None:
         """Navigate to the location that a view requested."""
         await self.dispatch.go(event.place)
 
     @on(ScreenTabs.Chosen)
-    async def _tab_chosen(self, event: ScreenTabs.Chosen) -> None:
+    async def _handle_tab_chosen(self, event: ScreenTabs.Chosen) -> None:
         """Open the screen whose tab was chosen."""
         await self.dispatch.run(event.name)
 
     @on(TopicGone)
-    async def _topic_gone(self, event: TopicGone) -> None:
+    async def _handle_topic_gone(self, event: TopicGone) -> None:
         """Remove a deleted topic's screen from the history, and leave that screen if it is displayed."""
         before = self.page_stack.here
         self.page_stack.forget(topic_page(event.name))
@@ -294,7 +294,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             await self.show_place(self.page_stack.here)
 
     @on(OffersChanged)
-    def _offers_changed(self) -> None:
+    def _handle_offers_changed(self) -> None:
         """Update the key bar after the view's available commands have changed."""
         self.show_keys()
 
@@ -375,7 +375,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         )
 
     @on(CommandBar.CommandEntered)
-    async def _command_entered(self, event: CommandBar.CommandEntered) -> None:
+    async def _handle_command_entered(self, event: CommandBar.CommandEntered) -> None:
         """Parse and run the typed command, and show an error if it is rejected."""
         try:
             await self.dispatch.run_typed(parse(event.text, self.state.newest))
@@ -384,42 +384,42 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.show_keys()
 
     @on(CommandBar.CommandClosed)
-    def _command_closed(self) -> None:
+    def _handle_command_closed(self) -> None:
         """Restore the key bar after the command bar closes."""
         self.show_keys()
 
     def open_filter(self) -> None:
         """Open the filter bar with the current view's filter text."""
-        self._filtered = self.pages.view
-        self.filter_bar.open(self._filtered.filter_text)
+        self._filtered_view = self.pages.view
+        self.filter_bar.open(self._filtered_view.filter_text)
         self.show_keys()
 
     @on(FilterBar.FilterChanged)
-    def _filter_changed(self, event: FilterBar.FilterChanged) -> None:
+    def _handle_filter_changed(self, event: FilterBar.FilterChanged) -> None:
         """Preview the filter on the view while the user types."""
-        if self._filtered.is_shown and self._has_filter:
-            self._filtered.try_filter(event.text)
+        if self._filtered_view.is_shown and self._has_filter:
+            self._filtered_view.try_filter(event.text)
 
     @on(FilterBar.FilterClosed)
-    def _filter_closed(self, event: FilterBar.FilterClosed) -> None:
+    def _handle_filter_closed(self, event: FilterBar.FilterClosed) -> None:
         """Apply the filter if the user accepted it, or clear it otherwise."""
-        if self._filtered.is_shown and self._has_filter:
-            self._filtered.set_filter(event.bar.text if event.kept else "")
+        if self._filtered_view.is_shown and self._has_filter:
+            self._filtered_view.set_filter(event.bar.text if event.kept else "")
         self.show_keys()
 
     # Notifications
 
-    def _say_from_elsewhere(self, sentence: str) -> None:
+    def _notify_threadsafe(self, message: str) -> None:
         """Queue a notification from another thread."""
-        self.post_message(Say(sentence))
+        self.post_message(Say(message))
 
     @on(Say)
-    def _said(self, event: Say) -> None:
+    def _handle_notification(self, event: Say) -> None:
         """Show the notification carried by the event."""
         self.say(event.sentence)
 
     @on(TaskFailed)
-    def _task_failed(self, event: TaskFailed) -> None:
+    def _handle_task_failed(self, event: TaskFailed) -> None:
         """Log an unexpected error from a view's task and notify the user."""
         self.say(unexpected_errors.note(event.error, "a view"))
 

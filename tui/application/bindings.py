@@ -17,11 +17,11 @@ def bindings() -> list[BindingType]:
 
     Each binding's ID is the command's name, so that users can rebind it.
     """
-    made: list[BindingType] = [_binding(command) for command in COMMANDS if command.keys]
-    return [*made, Binding("ctrl+c", "interrupt", "Quit", show=False, id="interrupt")]
+    command_bindings: list[BindingType] = [_create_binding(command) for command in COMMANDS if command.keys]
+    return [*command_bindings, Binding("ctrl+c", "interrupt", "Quit", show=False, id="interrupt")]
 
 
-def _binding(command: Command) -> Binding:
+def _create_binding(command: Command) -> Binding:
     """Create the hidden Textual binding that runs a command."""
     action = f"run('{command.name}')"
     return Binding(
@@ -48,13 +48,13 @@ def palette_entry(dispatch: Dispatch, command: Command, *, is_offered: bool = Tr
     If the command is not offered here, the entry explains why or leads to the command's screen.
     """
     key = how_to_run(command, dispatch.keymap)
-    ways = ", ".join(dict.fromkeys((key, command.spoken)))
-    title = f"{command.title}  ({ways})"
+    shortcuts = ", ".join(dict.fromkeys((key, command.spoken)))
+    title = f"{command.title}  ({shortcuts})"
     if not is_offered:
         return SystemCommand(
             title, f"{command.help} ({dispatch.availability(command)})", dispatch.guide(command)
         )
     if command.argument.is_asked_for and not command.keys:
-        title = f"{command.title} {command.argument.value}  ({ways})"
+        title = f"{command.title} {command.argument.value}  ({shortcuts})"
         return SystemCommand(title, command.help, dispatch.typer(f"{command.words[0]} "))
     return SystemCommand(title, command.help, dispatch.starter(command.name))

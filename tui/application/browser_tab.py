@@ -20,13 +20,13 @@ class BrowserTab:
 
     def __init__(self, open_url: Callable[[str], None]) -> None:
         self._open_url = open_url
-        self._told: dict[str, str] = {}
+        self._last_sent: dict[str, str] = {}
 
     def follow(self, around: Surroundings, place: Place) -> None:
         """Send the cluster health and current location to the browser tab if they have changed."""
         verdict = around.verdict
         title = f"{verdict.sign} {safe(around.name)}: {verdict.words}"
         tab = {"title": title, "tone": verdict.tone.name.lower(), "path": path_of(place)}
-        if tab != self._told:
-            self._told = tab
+        if tab != self._last_sent:
+            self._last_sent = tab
             self._open_url(f"ktui:{json.dumps(tab)}")

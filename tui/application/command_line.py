@@ -14,7 +14,7 @@ from ktui.tui.actions.commands import BY_WORD, Command
 from ktui.tui.actions.kinds import KINDS
 
 COMPLETIONS: Final = 40
-_SUGGESTIONS: Final = 2
+_MAX_SUGGESTIONS: Final = 2
 
 
 @frozen
@@ -41,8 +41,8 @@ def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
             return parse(f"{first} {text}")
     if command is None or (argument and command.argument is NOTHING):
         command, argument = _resolve(word, argument)
-    if fault := _fault(command, argument):
-        raise NotUnderstood(f":{command.words[0]} {fault}.")
+    if error := _argument_error(command, argument):
+        raise NotUnderstood(f":{command.words[0]} {error}.")
     return ParsedCommand(command, argument)
 
 
@@ -57,20 +57,22 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
         return command, ""
     if command := BY_WORD.get(word.lower()):
         return command, argument
-    shortenable = (known for known, each in BY_WORD.items() if not each.lifts_safeguard)
-    near = [known for known in shortenable if word and known.startswith(word.lower())]
-    if len({BY_WORD[known].name for known in near}) == 1:
-        return BY_WORD[near[0]], argument
+    shortenable = (known for known, entry in BY_WORD.items() if not entry.lifts_safeguard)
+    candidates = [known for known in shortenable if word and known.startswith(word.lower())]
+    if len({BY_WORD[known].name for known in candidates}) == 1:
+        return BY_WORD[candidates[0]], argument
     if command := by_synonym(word):
         return command, argument
-    if near:
-        raise NotUnderstood(f"{word!r} is ambiguous: it matches {', '.join(near)}. Press tab to complete it.")
-    similar = " or ".join(each.command.spoken for each in search(f"{word} {argument}")[:_SUGGESTIONS])
+    if candidates:
+        raise NotUnderstood(
+            f"{word!r} is ambiguous: it matches {', '.join(candidates)}. Press tab to complete it."
+        )
+    similar = " or ".join(result.command.spoken for result in search(f"{word} {argument}")[:_MAX_SUGGESTIONS])
     advice = f"Did you mean {similar}?" if similar else "Press ctrl+p to search all commands."
     raise NotUnderstood(f"Unknown command {word!r}. {advice}")
 
 
-def _fault(command: Command, argument: str) -> str:
+def _argument_error(command: Command, argument: str) -> str:
     """Describe what is wrong with the argument, or return an empty string if it is acceptable.
 
     A local command may omit its argument, because it can apply to the selection.
@@ -93,9 +95,11 @@ def completions(
     """Return the full command lines that complete the typed command or argument."""
     word, space, rest = text.lstrip().partition(" ")
     if not space:
-        return _complete_word(word, list(_offered(may_change, is_replay)))
+        return _complete_word(word, list(_completable_words(may_change, is_replay)))
     command = BY_WORD.get(word)
-    names = None if command is None else _themes if command.name == "theme" else command.argument.names
+    names = (
+        None if command is None else _complete_theme if command.name == "theme" else command.argument.names
+    )
     if names is None:
         return []
     return [f"{word} {end}" for end in islice(names(snapshot, rest.lstrip()), COMPLETIONS)]
@@ -107,17 +111,17 @@ def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
 
     if found := [words[0] for words in offered if any(word.startswith(start) for word in words)]:
         return found
-    similar = (each.command.words for each in search(start) if each.match >= Match.DESCRIPTION)
+    similar = (result.command.words for result in search(start) if result.match >= Match.DESCRIPTION)
     return [words[0] for words in similar if words in offered]
 
 
-def _offered(may_change: bool, is_replay: bool) -> Iterable[tuple[str, ...]]:
+def _completable_words(may_change: bool, is_replay: bool) -> Iterable[tuple[str, ...]]:
     """Return the words of each command that is allowed in this mode (live or replay, locked or unlocked)."""
     commands = (c for c in dict.fromkeys(BY_WORD.values()) if c.in_replay in (None, is_replay))
     return (c.words for c in commands if may_change or not c.changes_cluster)
 
 
-def _themes(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+def _complete_theme(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """Return the theme names that start with the prefix."""
     from textual.theme import BUILTIN_THEMES
 

@@ -90,30 +90,30 @@ class Dispatch:
 
     def __init__(self, host: Host) -> None:
         self._host = host
-        self._last: dict[str, Place] = {}
+        self._last_locations: dict[str, Place] = {}
         """The location last shown on each screen that has a picker."""
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "open": lambda: host.simulate_key("enter"),
             "back": self._back,
             "quit": self._quit,
             "filter": host.open_filter,
-            "command": lambda: self._type(""),
+            "command": lambda: self._open_command_bar(""),
             "help": host.show_help,
             "clusters": host.leave_for_another,
             "suspend": host.action_suspend_process,
-            "pause": self._pause,
-            "utc": self._utc,
+            "pause": self._toggle_pause,
+            "utc": self._toggle_utc,
             "refresh": self._refresh,
             "retry-zookeeper": self._retry_zookeeper,
-            "slower": lambda: self._pace(PACE_STEP),
-            "faster": lambda: self._pace(1 / PACE_STEP),
-            "scale": self._scale,
+            "slower": lambda: self._change_pace(PACE_STEP),
+            "faster": lambda: self._change_pace(1 / PACE_STEP),
+            "scale": self._toggle_shared_scale,
             "history": lambda: self.go(host.pages.view.history_here() or host.page_stack.here),
-            "copy": self._copy,
-            "put-off": self._put_off,
+            "copy": self._copy_selection,
+            "put-off": self._snooze_problem,
             "export": self._export,
             **replay_handlers(lambda: host.state),
-            "earlier": self._earlier,
+            "earlier": self._open_recording,
             "lock": host.turn_lock,
             "theme": lambda: host.wear(next_theme(host.theme)),
         }
@@ -138,19 +138,19 @@ class Dispatch:
             self._host.refuse(reason)
             return
         try:
-            await self._do(name)
+            await self._execute(name)
         except NotUnderstood as error:
             self._host.refuse(str(error))
 
-    async def _do(self, name: str) -> None:
+    async def _execute(self, name: str) -> None:
         """Carry out a command whose availability was checked: open a change, navigate, call a handler or
         delegate to the view.
         """
         command = BY_NAME[name]
         if command.changes_cluster:
-            self._change(command)
-        elif (place := leads_to(self._host, command) or self._place_of(name)) is not None:
-            await (self._start if command.starts_over else self.go)(place)
+            self._open_change_dialog(command)
+        elif (place := leads_to(self._host, command) or self._screen_location(name)) is not None:
+            await (self._restart_at if command.starts_over else self.go)(place)
             # A user who opens a whole list does not expect the filter of an earlier task.
             if place.subject is None:
                 self._host.pages.view.set_filter("")
@@ -158,12 +158,12 @@ class Dispatch:
             if (waiting := self._handlers[name]()) is not None:
                 await waiting
         elif command.argument.is_asked_for:
-            self._type(f"{command.words[0]} ")
+            self._open_command_bar(f"{command.words[0]} ")
         else:
             self._host.pages.view.run_command(name)
             self._host.show_keys()
 
-    def _place_of(self, name: str) -> Place | None:
+    def _screen_location(self, name: str) -> Place | None:
         """Return the location that a screen's command opens, or None if the name is not a screen.
 
         A screen with a picker opens the picker. If the picker is already displayed, the screen returns to its
@@ -172,21 +172,25 @@ class Dispatch:
         if name not in SCREENS:
             return None
         place = Place(name)
-        return self._last.get(name, place) if self._host.page_stack.here == place else place
+        return self._last_locations.get(name, place) if self._host.page_stack.here == place else place
 
     def starter(self, name: str) -> Callable[[], Awaitable[None]]:
         """Create a palette callback that later runs the command on the current selection."""
         command = BY_NAME[name]
-        is_about_it = command.changes_cluster and (command.is_local or command.needs_topic)
-        about = self._here(command) if is_about_it else None
+        uses_selection = command.changes_cluster and (command.is_local or command.needs_topic)
+        selection = self._current_selection(command) if uses_selection else None
 
         async def start() -> None:
             """Run the command, or reject it if the selection has changed since the palette opened."""
-            if about is None or (now := self._here(command)) == about or why_not(self._host, command):
+            if (
+                selection is None
+                or (current := self._current_selection(command)) == selection
+                or why_not(self._host, command)
+            ):
                 await self.run(name)
-            elif command.needs_topic and about.topics and now.topics == about.topics:
+            elif command.needs_topic and selection.topics and current.topics == selection.topics:
                 # A tail's cursor advances by itself.
-                self._host.open_change(meant(command, about.thing, about.listed), about)
+                self._host.open_change(meant(command, selection.thing, selection.listed), selection)
             else:
                 self._host.refuse("The selection has changed. Check it and try again.")
 
@@ -204,7 +208,7 @@ class Dispatch:
         The callback never runs the command.
         """
 
-        async def lead() -> None:
+        async def show_guidance() -> None:
             """Open the screen that offers the command and show instructions, or explain why the command is
             unavailable.
             """
@@ -217,11 +221,11 @@ class Dispatch:
                 await self.go(Place(where.screen))
                 host.remark(instructions(command, self.keymap))
 
-        return lead
+        return show_guidance
 
     def typer(self, text: str) -> Callable[[], None]:
         """Create a callback that opens the command bar with this text filled in."""
-        return lambda: self._type(text)
+        return lambda: self._open_command_bar(text)
 
     def wearer(self, theme: str) -> Callable[[], None]:
         """Create a callback that switches to this theme."""
@@ -251,21 +255,21 @@ class Dispatch:
             case "seek":
                 self._host.remark(seek(self._host.state, argument))
             case "earlier":
-                await self._earlier(argument)
+                await self._open_recording(argument)
             case _ if command.changes_cluster:
-                self._change(command, argument)
+                self._open_change_dialog(command, argument)
             case "filter" if argument:
                 self._host.pages.view.set_filter(argument)
             case "put-off":
-                self._put_off(argument)
+                self._snooze_problem(argument)
             case _ if command.is_local and command.argument.is_asked_for:
                 self._host.remark(self._host.pages.view.run_typed(command.name, argument))
             case _:
-                await self._do(command.name)
+                await self._execute(command.name)
                 if argument:
                     self._host.pages.view.set_filter(argument)
 
-    async def _start(self, place: Place) -> None:
+    async def _restart_at(self, place: Place) -> None:
         """Display a location and clear the navigation history."""
         self._host.page_stack.start(place)
         await self._host.show_place(place)
@@ -273,7 +277,7 @@ class Dispatch:
     async def go(self, place: Place) -> None:
         """Navigate to a location and keep the current one in the history."""
         if SCREENS[place.screen].choice and place.subject is not None:
-            self._last[place.screen] = place
+            self._last_locations[place.screen] = place
         self._host.page_stack.go(place)
         await self._host.show_place(place)
         if SCREENS[place.screen].begins_anew:
@@ -299,17 +303,17 @@ class Dispatch:
         else:
             self._host.leave(0)
 
-    async def _earlier(self, moment: str = "") -> None:
+    async def _open_recording(self, time_text: str = "") -> None:
         """Load the cluster's recording at the given time, and exit so that the replay starts."""
-        await open_past(self._host.state, moment)
+        await open_past(self._host.state, time_text)
         self._host.leave_for_another()
 
-    def _type(self, text: str) -> None:
+    def _open_command_bar(self, text: str) -> None:
         """Open the command bar with initial text for the user to complete."""
         self._host.command_bar.open(text)
         self._host.show_keys()
 
-    def _pause(self) -> None:
+    def _toggle_pause(self) -> None:
         """Pause or resume the replay or the live screen updates."""
         if self._host.state.player is not None:
             self._host.state.player.toggle()
@@ -317,14 +321,14 @@ class Dispatch:
         self._host.state.toggle_pause()
         self._host.show_all()
 
-    def _utc(self) -> None:
+    def _toggle_utc(self) -> None:
         """Switch displayed times between local time and UTC."""
         state = self._host.state
         state.times = state.times.toggled()
         self._host.show_all()
         self._host.remark(f"Times are shown in {state.times.name}.")
 
-    def _scale(self) -> None:
+    def _toggle_shared_scale(self) -> None:
         """Switch sparklines between a shared scale and individual scales."""
         state = self._host.state
         state.has_common_scale = not state.has_common_scale
@@ -353,27 +357,27 @@ class Dispatch:
         self._host.remark(allow_retry(self._host.state.snapshot.cluster_id))
         self._host.state.refresh()
 
-    def _pace(self, factor: float) -> None:
+    def _change_pace(self, factor: float) -> None:
         """Scale the replay speed, the view's own rate or the refresh interval. A factor above 1 slows it down."""
         if self._host.state.player is not None:
             speed = self._host.state.player.play_at(1 / factor)
             self._host.remark(f"Replay speed: {speed:g}x.")
             return
-        told = self._host.pages.view.change_pace(factor)
-        if told is not None:
-            self._host.remark(told)
+        message = self._host.pages.view.change_pace(factor)
+        if message is not None:
+            self._host.remark(message)
             return
         pace = self._host.state.set_pace(factor)
-        self._host.remark(f"Refresh rate: {_times(pace)}.")
+        self._host.remark(f"Refresh rate: {_format_pace(pace)}.")
 
-    def _copy(self) -> None:
+    def _copy_selection(self) -> None:
         """Copy the view's selected text to the clipboard and confirm it."""
         text = self._host.pages.view.copied_text()
         if text:
             self._host.copy_to_clipboard(text)
             self._host.remark(copied_words(text))
 
-    def _put_off(self, how_long: str = "") -> None:
+    def _snooze_problem(self, duration: str = "") -> None:
         """Snooze the selected problem for a duration, or toggle its snooze if no duration is given.
 
         Everything is redrawn because the header and tabs use the same problem list. Raises CommandError if
@@ -381,8 +385,8 @@ class Dispatch:
         """
         if (reason := why_not(self._host, BY_NAME["put-off"])) is not None:
             raise NotUnderstood(reason)
-        if how_long:
-            self._host.remark(self._host.pages.view.run_typed("put-off", how_long))
+        if duration:
+            self._host.remark(self._host.pages.view.run_typed("put-off", duration))
         else:
             self._host.pages.view.run_command("put-off")
         self._host.show_all()
@@ -395,20 +399,22 @@ class Dispatch:
         else:
             self._host.save_picture()
 
-    def _change(self, command: Command, argument: str = "") -> None:
+    def _open_change_dialog(self, command: Command, argument: str = "") -> None:
         """Open the dialog for a change to the resource named in the argument, or else to the selection."""
-        about = command.argument.about(argument) if argument else self._here(command)
-        if about == Selection() and command.argument.needed:
+        selection = command.argument.about(argument) if argument else self._current_selection(command)
+        if selection == Selection() and command.argument.needed:
             raise NotUnderstood(f"{command.spoken} requires {command.argument.needed}.")
-        self._host.open_change(meant(command, about.thing, about.listed), about)
+        self._host.open_change(meant(command, selection.thing, selection.listed), selection)
 
-    def _here(self, command: Command) -> Selection:
+    def _current_selection(self, command: Command) -> Selection:
         """Return the selection in the current view that the command applies to."""
         view = self._host.pages.view
         if command.needs_topic and (topic := view.topic_here()) is not None:
             chosen = view.chosen()
-            is_own = meant(command, chosen.thing, chosen.listed) is command and not command.stands_for
-            return Selection(topics=(topic,)) if is_own else chosen
+            is_topic_command = (
+                meant(command, chosen.thing, chosen.listed) is command and not command.stands_for
+            )
+            return Selection(topics=(topic,)) if is_topic_command else chosen
         return view.chosen_for(command.name) if command.is_local else Selection()
 
 
@@ -439,7 +445,7 @@ def theme_named(text: str) -> str:
     raise NotUnderstood(f"Unknown theme {text!r}. Choose from: {', '.join((*OWN_THEMES, *BUILTIN_THEMES))}.")
 
 
-def _times(pace: float) -> str:
+def _format_pace(pace: float) -> str:
     """Format a refresh interval multiplier as `normal`, `2x slower` or `2x faster`."""
     return "normal" if pace == 1 else f"{pace:g}x slower" if pace > 1 else f"{1 / pace:g}x faster"
 
