@@ -1,4 +1,4 @@
-"""When what is written about time is due to be written again."""
+"""The schedule for redrawing time-dependent text."""
 
 from __future__ import annotations
 
@@ -6,27 +6,33 @@ from collections.abc import Callable
 from typing import Final
 
 FRESH_S: Final = 0.95
-"""A screen this fresh is not redrawn just because a second has passed or the controllers' log has grown."""
+"""The minimum age of the screen before it is redrawn only because time has passed or the controllers' log has grown.
+"""
 CALM_S: Final = 1.95
-"""The same while nothing moves in the cluster."""
+"""The minimum age of the screen before such a redraw while the cluster is idle."""
 
 
 class DrawnSeconds:
+    """A schedule that decides when to redraw time-dependent text, less often while the cluster is idle."""
+
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
         self._drawn_at = -FRESH_S
         self._is_calm = False
 
     def draw(self) -> None:
-        """All of it is written now."""
+        """Record that the screen is being redrawn now, and leave idle mode."""
         self._drawn_at, self._is_calm = self._clock(), False
 
     def rest(self) -> None:
-        """News came, and only time had passed."""
+        """Record that an update arrived in which only the time had changed."""
         self._is_calm = True
 
     def are_due(self) -> bool:
-        """Whether to write, a second later. When no news comes any more, the one after is shown at once."""
+        """Return whether this tick should redraw.
+
+        A redraw also ends idle mode, so the normal interval applies again if updates stop arriving.
+        """
         if self._clock() - self._drawn_at < (CALM_S if self._is_calm else FRESH_S):
             return False
         if self._is_calm:

@@ -1,4 +1,4 @@
-"""From a live console into what was recorded before, and back; the cluster is watched all the while."""
+"""Switching from a live console to a replay of its recording and back. The live feed keeps running throughout."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 def run_with_its_past(app: KtuiApp) -> KtuiApp:
-    """Run the console and each replay that it opens; returns the application that was shown last."""
+    """Run the console and every replay that it opens, and return the application that was shown last."""
     app.run()
     while app.failure is None and app.state.wanted_past is not None:
         replay = _replay_of(app, app.state.wanted_past)
@@ -26,6 +26,7 @@ def run_with_its_past(app: KtuiApp) -> KtuiApp:
 
 
 def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
+    """Create a read-only replay application for a recording, with the live console's current settings."""
     from ktui.adapters.groups.view import NOTHING
     from ktui.adapters.recordings.replay_feed import ReplayFeed
     from ktui.tui.actions.screens import BY_NAME as SCREENS
@@ -47,20 +48,23 @@ def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
 
 
 def _settings_now(app: KtuiApp) -> ConsoleSettings:
-    """With the theme and the time zone that the user has chosen since the start."""
+    """Return the application's settings with the theme and time zone that the user has chosen since startup."""
     settings = app.state.settings
     look = replace(settings.look, theme=app.theme)
     return replace(settings, look=look, uses_utc=app.state.times.is_utc, first_topic=None)
 
 
 def _first_screen(app: KtuiApp) -> str:
-    """The screen at the bottom of the page stack; the list of topics if a single topic is there."""
+    """Return the screen at the bottom of the page stack, or the topic list if that screen has a subject."""
     place = app.page_stack.places[0]
     return place.screen if place.subject is None else "topics"
 
 
 def _again(left: KtuiApp) -> KtuiApp:
-    """An application runs once: another one goes on with the same feed."""
+    """Create a new application that continues with the feed and state of one that has exited.
+
+    A Textual application can run only once.
+    """
     from ktui.tui.application.app import KtuiApp
 
     state = left.state

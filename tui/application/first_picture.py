@@ -1,7 +1,7 @@
-"""The cluster as soon as it has answered, drawn by hand while the console is still being loaded.
+"""A preview of the cluster, drawn with raw escape codes while the console is still loading.
 
-Two thirds of a start are Textual and the screens. What the console draws then stands in the same places. Nothing of
-Textual is imported here.
+Importing Textual and the screens takes two thirds of startup, so this module does not import Textual. The
+preview uses the same layout as the console that replaces it.
 """
 
 from __future__ import annotations
@@ -36,20 +36,22 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.escapes import escaped
 
 LEAST: Final = (60, 15)
-"""Columns and lines that the console needs."""
+"""The minimum number of columns and lines that the console needs."""
 TOP: Final = 2
-"""Lines above a screen: the header and the tabs."""
+"""The number of lines above a view: the header and the tab bar."""
 BOTTOM: Final = 1
 SCROLLBAR: Final = 1
 
 
 class FirstPicture:
-    """`take` is called on the feed's thread."""
+    """A renderer that draws the header and topic list once, before Textual has loaded."""
 
     def __init__(
         self, surroundings: Surroundings, size: tuple[int, int], *, has_topics: bool, has_colours: bool
     ) -> None:
-        """`has_topics`: the console will begin with their list, not only with its header."""
+        """Set up the preview. `has_topics` means that the console opens on the topic list, so the list is drawn
+        below the header.
+        """
         self._surroundings = surroundings
         self._columns, self._rows = size
         self._has_topics = has_topics
@@ -57,19 +59,21 @@ class FirstPicture:
         self._is_drawn = False
 
     def take(self, picture: ClusterPicture) -> None:
-        """Draw the first picture that has topics and brokers."""
+        """Draw the first cluster state that has both topics and brokers. This runs on the feed's thread."""
         is_whole = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
         if is_whole and not self._is_drawn:
             self._is_drawn = True
             draw(self._drawn(picture))
 
     def _drawn(self, picture: ClusterPicture) -> str:
+        """Render the preview as text with ANSI positioning and color codes."""
         return "".join(
             f"\x1b[{number};1H{escaped(line, has_colours=self._has_colours)}\x1b[K"
             for number, line in enumerate(self._lines(picture), 1)
         )
 
     def _lines(self, picture: ClusterPicture) -> Iterator[Line]:
+        """Yield the header line and, if enabled, the topic list."""
         snapshot = picture.snapshot
         around = replace(
             self._surroundings, verdict=verdict(snapshot, picture.problems, now=snapshot.taken_at)
@@ -80,6 +84,7 @@ class FirstPicture:
             yield from self._topics(picture)
 
     def _topics(self, picture: ClusterPicture) -> Iterator[Line]:
+        """Yield the title, the column headers and as many topic rows as fit in the terminal."""
         topics, width = picture.snapshot.topics, self._columns - SCROLLBAR
         spark_width = IN_TABLES.at(self._columns)
         look = replace(
@@ -98,7 +103,10 @@ class FirstPicture:
 def first_picture(
     target: ConnectionConfig, name: str, charset: Charset, *, is_locked: bool, has_topics: bool
 ) -> FirstPicture | None:
-    """On this terminal; None where it is too small, a browser, or cannot show all signs."""
+    """Create the startup preview for this terminal.
+
+    Return None in a browser, or if the terminal is too small or cannot display Unicode symbols.
+    """
     try:
         size = os.get_terminal_size(2)
     except OSError:

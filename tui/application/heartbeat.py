@@ -1,4 +1,4 @@
-"""Once a second: the time on the screen, whether the terminal is still there, and whether the screen keeps up."""
+"""The once-per-second timer that updates displayed times, detects a lost terminal and measures event loop lag."""
 
 from __future__ import annotations
 
@@ -15,19 +15,27 @@ PERIOD_S: Final = 1.0
 
 
 class Watched(Protocol):
-    """What is needed of the application."""
+    """The interface that the heartbeat requires of the application."""
 
     @property
     def is_headless(self) -> bool: ...
 
     def set_interval(self, interval: float, callback: TimerCallback | None = None) -> Timer: ...
-    def leave(self, code: int) -> None: ...
-    def say(self, sentence: str) -> None: ...
-    def tick(self) -> None: ...
+    def leave(self, code: int) -> None:
+        """Exit the application with the given code."""
+
+    def say(self, sentence: str) -> None:
+        """Show a transient notification."""
+
+    def tick(self) -> None:
+        """Run the once-per-second update of the screen."""
 
 
 class Heartbeat:
-    """Made when the application is mounted; `stop` takes back what it did to the process."""
+    """A once-per-second timer that ticks the application, plus the signal and error handlers for the process.
+
+    Create it when the application is mounted. `stop` removes the timer and the event loop's handlers.
+    """
 
     def __init__(self, app: Watched, gap: PictureGap) -> None:
         self._app = app
@@ -37,16 +45,20 @@ class Heartbeat:
         self._loop = asyncio.get_running_loop()
         if not app.is_headless:
             for number, code in terminal.CODE_OF_SIGNAL.items():
-                # Without these Textual dies at once and leaves the alternate screen and no echo behind.
+                # Without these handlers, Textual dies immediately and leaves the alternate screen on and echo off.
                 self._loop.add_signal_handler(number, self._signalled, code)
         unexpected_errors.watch(self._loop, app.say)
 
     def _signalled(self, code: int) -> None:
+        """Exit the application with the signal's code, or end the process immediately if the terminal is gone."""
         if terminal.is_lost():
             terminal.abandon()
         self._app.leave(code)
 
     def _round(self) -> None:
+        """Check that the terminal is still there, report the event loop's lag to the throttle and tick the
+        application.
+        """
         if not self._app.is_headless and terminal.is_lost():
             terminal.abandon()
         now = time.monotonic()
@@ -55,6 +67,7 @@ class Heartbeat:
         self._app.tick()
 
     def stop(self) -> None:
+        """Stop the timer and remove the event loop's exception and signal handlers."""
         self._timer.stop()
         self._loop.set_exception_handler(None)
         if not self._app.is_headless:

@@ -1,4 +1,4 @@
-"""Which partitions keep a history of their own although they are out of sight: those in charts, and marked ones."""
+"""Pinning of charted and marked topics, whose partitions retain their rate history while not visible."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ktui.tui.text.rates_help import left_out_words
 
 
 class KeptHistories:
-    """Tells the feed when the topics that keep a history change."""
+    """A tracker that reports to the feed which topics must retain their rate history."""
 
     def __init__(self, state: ConsoleState) -> None:
         self._state = state
@@ -19,7 +19,10 @@ class KeptHistories:
         self._left_out: str | None = None
 
     def follow(self, way: Iterable[Place], marked: Iterable[str]) -> str | None:
-        """Charts that one can go back to come before marks. A sentence, once, when not all of it fits."""
+        """Pin the topics of the charts in the navigation history `way`, followed by the marked topics.
+
+        Return a warning the first time that not all of them fit, or None otherwise.
+        """
         charts = (name for place in way if (pins := SCREENS[place.screen].pins) for name in pins(place))
         pinned = tuple(dict.fromkeys([*charts, *marked]))
         if pinned != self._pinned:

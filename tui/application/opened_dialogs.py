@@ -1,4 +1,4 @@
-"""The dialogs of changes: one at a time; what is typed before one is there waits for it."""
+"""Opening change dialogs one at a time, and buffering the keys typed before a dialog appears."""
 
 from __future__ import annotations
 
@@ -18,38 +18,45 @@ if TYPE_CHECKING:
 
 
 class OpensDialogs(KeysInOrder[Any], SpeakingApp):
+    """An application mixin that opens dialogs in a worker and buffers keystrokes until the dialog appears."""
+
     _opening: Worker[None] | None = None
 
     @property
     def has_dialog(self) -> bool:
-        """Whether a dialog covers the page, which then gets no keys."""
+        """Return whether a dialog covers the page, which then receives no keys."""
         return len(self.screen_stack) > 1
 
     def open_change(self, command: Command, chosen: Selection) -> None:
+        """Start a worker that opens the dialog for a change to the selection."""
         from ktui.tui.dialogs.opening import open_change
 
         self._open(open_change(cast("DialogHost", self), command, chosen), command.name)
 
     def turn_lock(self) -> None:
+        """Start a worker that locks changes or opens the dialog to unlock them."""
         from ktui.tui.dialogs.unlock import turn_lock
 
         self._open(turn_lock(cast("DialogHost", self)), "lock")
 
     def _open(self, work: Coroutine[Any, Any, None], group: str) -> None:
+        """Run a coroutine that opens dialogs in a worker, and track it so that keys are buffered."""
         self._opening = self.run_worker(work, group=group, exit_on_error=False)
 
     def opens_no_more(self) -> None:
-        """The work that opens dialogs calls this when no more follow, so that keys go to the page again."""
+        """Stop buffering keys and send them to the page again. The dialog worker calls this when no more
+        dialogs follow.
+        """
         self._opening = None
 
     def holds_keys(self) -> bool:
-        """What is typed while a dialog is about to open is meant for the dialog, also where a form came before it."""
+        """Return whether to buffer keys because a dialog is about to open, including one that follows a form."""
         if self._opening is not None and self._opening.is_finished:
             self._opening = None
         return self._opening is not None and not self.has_dialog
 
     async def on_event(self, event: events.Event) -> None:
-        """Escape does not wait for a dialog that needs long: it gives it up, with what was typed for it."""
+        """Let escape cancel a dialog that is slow to open, and discard the keys buffered for it."""
         is_escape = isinstance(event, events.Key) and event.key == "escape" and not event.is_forwarded
         if is_escape and self._opening is not None and self.holds_keys() and self.forget_text():
             self._opening.cancel()

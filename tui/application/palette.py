@@ -1,4 +1,4 @@
-"""The palette's search: commands by name, synonym or description, and topics by a part of their name."""
+"""The palette's search providers: commands by name, synonym or description, and topics by part of their name."""
 
 from __future__ import annotations
 
@@ -23,27 +23,33 @@ from ktui.tui.views.messages import Go
 
 MOST: Final = 20
 SEARCHED: Final = 20_000
-"""How many names are searched for a part; a prefix is found among any number."""
+"""The maximum number of topic names scanned for a substring. Prefix search has no limit."""
 
 
 class HasState(Protocol):
+    """An application that exposes its console state."""
+
     @property
     def state(self) -> ConsoleState: ...
 
 
 class HasDispatch(HasState, Protocol):
+    """An application that exposes its console state and command dispatcher."""
+
     @property
     def dispatch(self) -> Dispatch: ...
 
 
 class CommandsInPalette(Provider):
-    """Lists the commands that work on this screen, and searches all commands."""
+    """A palette provider that lists the commands available on this screen and searches all commands."""
 
     async def discover(self) -> AsyncIterator[DiscoveryHit]:
+        """Yield the commands to list before the user types a query."""
         for entry in self.app.get_system_commands(self.screen):
             yield DiscoveryHit(Content(entry.title), entry.callback, text=entry.title, help=entry.help)
 
     async def search(self, query: str) -> AsyncIterator[Hit]:
+        """Yield the commands and themes that match the query. Loose matches appear only if there is no close match."""
         host = cast("HasDispatch", self.app)
         offered, is_replay = host.dispatch.offered(), host.state.player is not None
         found = [each for each in search(query, offered) if is_replay or not each.command.in_replay]
@@ -64,16 +70,19 @@ class CommandsInPalette(Provider):
 
 
 class TopicsInPalette(Provider):
+    """A palette provider that finds topics by name."""
+
     async def search(self, query: str) -> AsyncIterator[Hit]:
+        """Yield a hit that opens each topic whose name contains the query."""
         snapshot = cast("HasState", self.app).state.snapshot
         for rank, name in enumerate(topics_with(snapshot, query)):
             go = partial(self.app.post_message, Go(topic_page(name)))
-            # Below the commands that match as well.
+            # Rank topics below the commands that also match.
             yield Hit(0.5 - rank / (2 * MOST), Content(safe(name)), go, text=name, help="topic")
 
 
 def topics_with(snapshot: ClusterSnapshot, part: str) -> list[str]:
-    """Names that begin with the part, then those that contain it."""
+    """Return a limited number of topic names that start with `part`, followed by names that contain it."""
     if not part:
         return []
     first = islice(names_from(snapshot, part), MOST)
@@ -81,6 +90,7 @@ def topics_with(snapshot: ClusterSnapshot, part: str) -> list[str]:
 
 
 def _containing(snapshot: ClusterSnapshot, part: str) -> Iterator[str]:
+    """Return a limited number of topic names that contain the case-folded substring."""
     names = (topic.name for topic in islice(snapshot.topics, SEARCHED))
     return islice((name for name in names if part in name.casefold()), MOST)
 

@@ -1,4 +1,6 @@
-"""What the first frame does not need: loaded behind it, so that the first key finds it there."""
+"""Background import of the modules that the first frame does not need, so that they are ready for the first key
+press.
+"""
 
 from __future__ import annotations
 
@@ -25,10 +27,14 @@ MODULES: Final = (
 
 
 def load_behind(screen: ScreenPriority) -> None:
-    """Load all of it on a thread; whoever wants one of them meanwhile loads it, or waits for that one."""
+    """Import the view and dialog modules on a background thread.
+
+    Code that needs a module in the meantime imports it itself, or waits for that module's import to finish.
+    """
     threading.Thread(target=_load, args=(screen,), name="ktui-load", daemon=True).start()
 
 
 def _load(screen: ScreenPriority) -> None:
+    """Import each module to preload, giving way to the UI between imports."""
     for name in screen.before_each(MODULES):
         importlib.import_module(name)

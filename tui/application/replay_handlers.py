@@ -1,4 +1,4 @@
-"""What the commands of a replay do."""
+"""The handlers for the replay commands."""
 
 from __future__ import annotations
 
@@ -19,9 +19,10 @@ LEAP_S: Final = 10.0
 
 
 def replay_handlers(state: Callable[[], ConsoleState]) -> dict[str, Callable[[], None]]:
-    """By the name of a command; they are offered only where there is a player."""
+    """Return the handlers for the replay commands, keyed by command name. They are offered only in a replay."""
 
     def player() -> PlayerPort:
+        """Return the replay player. Raises CommandError if the console is live."""
         held = state().player
         if held is None:
             raise NotUnderstood("This command works only in a replay.")
@@ -37,7 +38,10 @@ def replay_handlers(state: Callable[[], ConsoleState]) -> dict[str, Callable[[],
 
 
 def seek(state: ConsoleState, text: str) -> str:
-    """Go to the moment that is meant, and say which; NotUnderstood when none is."""
+    """Move the replay to the time given in `text`, and return a message that names the new position.
+
+    Raises CommandError if the console is live or the time is invalid.
+    """
     player = state.player
     if player is None:
         raise NotUnderstood("This command works only in a replay.")
@@ -51,7 +55,11 @@ def seek(state: ConsoleState, text: str) -> str:
 
 
 async def open_past(state: ConsoleState, text: str) -> None:
-    """At the moment that is meant, or at which this console came. NotUnderstood when there is nothing to show."""
+    """Load the cluster's recording and store it in `state.wanted_past` to be replayed next.
+
+    The replay starts at the time given in `text`, or by default at the time this console started. Raises
+    CommandError if there is nothing to show.
+    """
     name, now = state.settings.name, state.now()
     try:
         folder = folder_of(name)

@@ -1,4 +1,4 @@
-"""The screen as a picture and as text, in files of the current directory."""
+"""Saving the screen as SVG and text files in the current directory."""
 
 from __future__ import annotations
 
@@ -12,14 +12,15 @@ from ktui.tui.exports.new_files import write_new
 from ktui.tui.text.chart_data import file_stem
 
 _FONTS: Final = re.compile(r"@font-face\s*\{.*?\}\s*", re.DOTALL)
-"""Textual's pictures would make the viewer fetch fonts from a third party."""
+"""The font rules in Textual's screenshots, which would make the viewer fetch fonts from a third party."""
 
 
 def save_picture(app: App[Any], name: str, now: float) -> str:
-    """Returns a sentence that says where it was saved, or why not."""
+    """Save the screen as SVG and text files, and return a message with their location or the error."""
     picture = _FONTS.sub("", app.export_screenshot(title="ktui"))
     files: dict[str, Iterable[str]] = {"svg": [picture]}
-    compositor = getattr(app.screen, "_compositor", None)  # Textual's own, which may go.
+    # A private Textual attribute that may be removed.
+    compositor = getattr(app.screen, "_compositor", None)
     if compositor is not None:
         files["txt"] = (f"{strip.text.rstrip()}\n" for strip in compositor.render_strips())
     return write_new(file_stem(name, now), files)

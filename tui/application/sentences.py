@@ -1,4 +1,4 @@
-"""What the console says beside the screens: what was done goes away by itself, a refusal stays until it was read."""
+"""Console notifications. Confirmations expire on their own, while errors stay until they have been read."""
 
 from __future__ import annotations
 
@@ -14,40 +14,42 @@ from ktui.tui.text.sanitise import safe
 SHOWN_S: Final = 5.0
 KEPT_S: Final = 3600.0
 READ_S: Final = 1.5
-"""A sentence stands for this long at least, whatever is pressed."""
+"""The minimum time that a notification stays visible, whichever key is pressed."""
 REFUSED: Final = "✕ Not done"
 UNFINISHED: Final = "▲ Needs attention"
-"""Of a change that was made, and did not have the result that was wanted."""
+"""The title for a change that was applied but did not have the intended result."""
 
 
 class SpeakingApp(App[Any]):
-    """Says sentences; each only once while it stands."""
+    """A Textual application that shows notifications without duplicating one that is still visible."""
 
     _remarked = ""
 
     def say(self, sentence: str) -> None:
-        """A sentence that goes away by itself."""
+        """Show a transient notification, unless the same text is already visible."""
         text = safe(sentence)
         if not self._stands(text):
             self.notify(text, timeout=SHOWN_S, markup=False)
 
     @contextmanager
     def saying(self, sentence: str) -> Iterator[None]:
-        """A sentence that stands for as long as something is under way."""
+        """Show a notification for the duration of the `with` block."""
         text = safe(sentence)
         self.notify(text, timeout=KEPT_S if hasattr(self, "_unnotify") else SHOWN_S, markup=False)
         try:
             yield
         finally:
-            self.call_later(self._take_back, text)  # Behind the message that shows it.
+            # Queue this after the message that shows the notification.
+            self.call_later(self._take_back, text)
 
     def _take_back(self, text: str) -> None:
+        """Dismiss the visible notifications that have this text."""
         for standing in self._standing():
             if standing.message == text:
                 self._unnotify(standing)
 
     def remark(self, sentence: str) -> None:
-        """Say what a key did, in place of the previous key's remark."""
+        """Show brief feedback for a key press, replacing the previous feedback."""
         text = safe(sentence)
         if self._remarked != text:
             self._take_back(self._remarked)
@@ -55,7 +57,10 @@ class SpeakingApp(App[Any]):
         self.say(sentence)
 
     def refuse(self, sentence: str, *, was_made: bool = False) -> None:
-        """Why something is not done."""
+        """Show a persistent error notification that explains why an action was not carried out.
+
+        Set `was_made` if the change was applied but needs attention.
+        """
         text = safe(sentence)
         if not self._stands(text):
             self.forget_refusals(younger_too=True)
@@ -64,17 +69,26 @@ class SpeakingApp(App[Any]):
             self.notify(text, title=title, severity="error", timeout=stays_s, markup=False)
 
     def forget_refusals(self, *, younger_too: bool = False) -> None:
-        """The user has moved on: remove the refusals that stood long enough to be read."""
+        """Dismiss the refusals and non-error notifications that have been visible long enough to be read.
+
+        With `younger_too`, dismiss recent refusals as well.
+        """
         for standing in self._standing():
             is_read = standing.timeout - standing.time_left >= READ_S
             is_refusal = standing.title in (REFUSED, UNFINISHED)
-            # A change may fail while its user is busy elsewhere: the next key does not mean that it was seen.
+            # A change can fail while the user is busy elsewhere, so the next key press does not prove that the
+            # error was seen.
             if (is_read or younger_too) if is_refusal else (is_read and standing.severity != "error"):
                 self._unnotify(standing)
 
     def _stands(self, text: str) -> bool:
+        """Return whether a notification with this text is visible."""
         return any(standing.message == text for standing in self._standing())
 
     def _standing(self) -> list[Notification]:
-        """None where Textual keeps them elsewhere or takes none back: then they go away by themselves only."""
+        """Return the visible notifications.
+
+        The list is empty if this Textual version stores them elsewhere or cannot dismiss them. They then only
+        expire on their own.
+        """
         return [*getattr(self, "_notifications", ())] if hasattr(self, "_unnotify") else []

@@ -1,4 +1,4 @@
-"""Tells the feed which topics and groups are in sight: those it asks for more often, or at all."""
+"""Reporting of the visible topics and groups to the feed, which polls them more often or only while they are visible."""
 
 from __future__ import annotations
 
@@ -8,13 +8,17 @@ from ktui.tui.views.view import View
 
 
 class VisibleTopics:
+    """A tracker that reports changes in the visible topics and groups to the feed."""
+
     def __init__(self, state: ConsoleState) -> None:
         self._state = state
         self._topics: frozenset[str] = frozenset()
         self._groups = NOTHING
 
     def follow(self, view: View) -> None:
-        """The view that is shown, as it is now."""
+        """Report the view's visible topics and groups to the feed if they have changed. No groups are requested
+        while paused.
+        """
         topics = frozenset(view.looked_at())
         if topics != self._topics:
             self._topics = topics

@@ -1,4 +1,4 @@
-"""Whether a command works here and now, and if not, why: one answer for its key, the palette and its word."""
+"""The rules for whether a command can run and why not, shared by keys, the palette and the command line."""
 
 from __future__ import annotations
 
@@ -16,12 +16,14 @@ READ_ONLY: Final = "This console is read-only."
 
 
 class HasView(Protocol):
+    """A page container that exposes the current view."""
+
     @property
     def view(self) -> View: ...
 
 
 class Shown(Protocol):
-    """Where the user is in the console."""
+    """The console state, navigation history and current view that determine which commands are available."""
 
     @property
     def state(self) -> ConsoleState: ...
@@ -32,12 +34,12 @@ class Shown(Protocol):
 
 
 def leads_to(shown: Shown, command: Command) -> Place | None:
-    """Where it leads from here."""
+    """Return the location that the command opens from the current view, or None."""
     return None if command.leads is None else command.leads(shown.pages.view)
 
 
 def offered(shown: Shown) -> frozenset[str]:
-    """The commands that work here and now."""
+    """Return the names of the commands that can run in the current context."""
     offers = shown.pages.view.offers()
     return frozenset(
         command.name
@@ -47,23 +49,23 @@ def offered(shown: Shown) -> frozenset[str]:
 
 
 def why_not(shown: Shown, command: Command) -> str | None:
-    """None: it works here and now."""
+    """Return the reason that the command cannot run in the current context, or None if it can."""
     return why_never(shown, command) or _why_not_here(shown, command, shown.pages.view.offers())
 
 
 def is_heard(shown: Shown, command: Command) -> bool:
-    """Whether its key does something: it works, or is answered with why it may not be."""
+    """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
     is_here = _why_not_here(shown, command, shown.pages.view.offers()) is None
     return is_here and _why_elsewhere(shown, command) is None
 
 
 def why_never(shown: Shown, command: Command) -> str | None:
-    """Why it does not work on any page, also where its word is followed by what it is about."""
+    """Return the reason that the command cannot run on any screen, even with an explicit argument, or None if it can."""
     return _why_elsewhere(shown, command) or _why_forbidden(shown, command)
 
 
 def _why_elsewhere(shown: Shown, command: Command) -> str | None:
-    """Why this console cannot run the command at all."""
+    """Return the reason that this kind of console (live, replay or web) cannot run the command, or None if it can."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
     if is_replay and command.needs_cluster:
         return "Not available in a replay. This command needs a live cluster."
@@ -83,6 +85,7 @@ def _why_elsewhere(shown: Shown, command: Command) -> str | None:
 
 
 def _why_forbidden(shown: Shown, command: Command) -> str | None:
+    """Return the reason that a change is blocked by read-only mode or the lock, or None if it is allowed."""
     settings = shown.state.settings
     if not command.changes_cluster or settings.may_change:
         return None
@@ -92,7 +95,7 @@ def _why_forbidden(shown: Shown, command: Command) -> str | None:
 
 
 def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str | None:
-    """Why the command does not apply to what is shown or under the cursor."""
+    """Return the reason that the command does not apply to the current view or selection, or None if it applies."""
     is_missing = (
         (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.topic_here() is None)
@@ -102,7 +105,7 @@ def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str
 
 
 def not_here(shown: Shown, command: Command) -> str:
-    """Say that the command does not apply here, and where it does."""
+    """Return a message that says the command is not available here and where to find it."""
     sentence, where = f"{command.spoken} is not available here.", command.where
     if where is None:
         return sentence
@@ -113,7 +116,7 @@ def not_here(shown: Shown, command: Command) -> str:
 
 
 def instructions(command: Command, keymap: Mapping[str, str]) -> str:
-    """Say how to run the command on the screen that offers it."""
+    """Return a message that explains how to run the command on the screen that offers it."""
     how = how_to_run(command, keymap)
     action = f"{'type' if how == command.spoken else 'press'} {how} to {command.help}."
     if command.where is not None and command.where.first_step:
@@ -122,7 +125,11 @@ def instructions(command: Command, keymap: Mapping[str, str]) -> str:
 
 
 def _leads_away(shown: Shown, command: Command) -> bool:
-    """To another screen than this one, to another order of a list, or within a screen that has a choice."""
+    """Return whether the command would navigate away from the current location.
+
+    The target can be another screen, another sort order of a list, or another subject on a screen with a
+    picker.
+    """
     place, here = leads_to(shown, command), shown.page_stack.here
     is_choosing = here.subject is None and SCREENS[here.screen].choice
     if place is not None and (is_choosing or (command.name in SCREENS and SCREENS[command.name].choice)):

@@ -1,4 +1,4 @@
-"""Bytes per second as a cell and in words, marked when they are an estimate."""
+"""Formatting of byte rates as cells and text, with a suffix for estimates."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ ESTIMATED: Final = " est."
 
 
 def bytes_cell(told: BytesRate | None) -> Cell:
-    """`1.2M est.`; the brokers' own counters carry no mark, and neither does a known zero."""
+    """Format a byte rate as a cell, such as `1.2M est.`.
+
+    Rates from the brokers' own counters and known zeros have no `est.` suffix.
+    """
     if told is None:
         return Run(UNKNOWN, Tone.MUTED)
     if not told.per_s:
@@ -22,7 +25,7 @@ def bytes_cell(told: BytesRate | None) -> Cell:
 
 
 def bytes_words(told: BytesRate | None) -> str:
-    """`1.9 MiB/s est.`; empty when it is not known or nothing."""
+    """Format a byte rate as text, such as `1.9 MiB/s est.`, or return an empty string if it is unknown or zero."""
     if told is None or not told.per_s:
         return ""
     text = size(round(told.per_s))

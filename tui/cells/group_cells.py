@@ -1,4 +1,4 @@
-"""The state, type and member count of a group, as cells."""
+"""Table cells for a consumer group's state, type and member count."""
 
 from __future__ import annotations
 
@@ -10,11 +10,12 @@ from ktui.widgets.text.cells import Run, Tone
 
 
 def state_of(group: GroupListed, detail: GroupDetail | None) -> str | None:
-    """The newer of what the list and the coordinator say."""
+    """Return the group's state from the coordinator's description if available, or else from the group listing."""
     return group.state if detail is None or detail.seen is None else detail.seen.state
 
 
 def state_cell(state: str | None) -> Run:
+    """Format a group state as a cell, highlighted unless the group is stable or empty."""
     if state is None:
         return Run(UNKNOWN, Tone.MUTED)
     is_calm = state == "Stable" or state in EMPTY_STATES
@@ -22,7 +23,7 @@ def state_cell(state: str | None) -> Run:
 
 
 def type_word(group: GroupListed) -> str:
-    """The type; for a classic group that is not a consumer group, what it is for."""
+    """Return the group's type, or its protocol if it is a classic group that is not a consumer group."""
     if group.type is None:
         return UNKNOWN
     if group.protocol not in ("", "consumer", group.type.value) and group.type.value == "classic":
@@ -31,6 +32,7 @@ def type_word(group: GroupListed) -> str:
 
 
 def members_cell(detail: GroupDetail | None) -> Run:
+    """Format a group's member count as a cell, with `…` while it loads and `?` if it is unknown."""
     if detail is None or (detail.seen is None and detail.reason is None):
         return Run(READING, Tone.MUTED)
     if detail.seen is None:

@@ -1,4 +1,4 @@
-"""Lag, how old it is, its trend, when it is caught up, and the status: as cells, wherever groups are shown."""
+"""Table cells for consumer lag, time lag, trend, catch-up time and status."""
 
 from __future__ import annotations
 
@@ -11,12 +11,14 @@ from ktui.widgets.charts.sparklines import Values, coloured, spark
 from ktui.widgets.text.cells import Cell, Run, Tone
 
 READING: Final = "…"
-"""Asked for, or not watched long enough to say."""
+"""The placeholder for a value that is still loading or has not been observed for long enough."""
 NONE: Final = "-"
 STANDS_STILL: Final = 0.05
-"""Records a second below which a lag neither grows nor shrinks."""
+"""The rate in records per second below which lag counts as neither growing nor shrinking."""
 HELD_STEPS: Final = 9
-"""For how many steps an old value stands until the next: groups out of sight are polled once in three steps."""
+"""The number of steps for which a lag sample is carried forward. Groups that are not visible are polled once
+every three steps.
+"""
 
 STATUS_TONE: Final = {
     LagStatus.OK: Tone.MUTED,
@@ -42,7 +44,7 @@ NO_MEMBERS: Final = "no members"
 
 
 def lag_cell(detail: GroupDetail | None) -> Run:
-    """Records to read; `-` where nothing was committed, `?` where that is not told."""
+    """Format a group's total lag as a cell, with `-` if nothing was committed and `?` if the lag is unknown."""
     if detail is None or (detail.parts is None and detail.reason is None):
         return Run(READING, Tone.MUTED)
     if detail.parts is None or detail.is_partial:
@@ -53,26 +55,31 @@ def lag_cell(detail: GroupDetail | None) -> Run:
 
 
 def part_lag_cell(part: GroupPart) -> Run:
+    """Format one partition's lag as a cell, or a placeholder if it has no committed offset."""
     return committed_cell(part) if part.committed is None else _lag(part.lag)
 
 
 def committed_cell(part: GroupPart) -> Run:
-    """The next offset to read; `-` where nothing was committed, `?` where that is not told."""
+    """Format a partition's committed offset as a cell, with `-` if nothing was committed and `?` if it is hidden."""
     nothing = UNKNOWN if part.is_hidden else NONE
     return Run(nothing if part.committed is None else number(part.committed), Tone.MUTED)
 
 
 def _lag(lag: int | None) -> Run:
+    """Format a lag value as a cell, muted if it is zero or unknown."""
     return Run(number(lag), Tone.MUTED if not lag else Tone.NORMAL)
 
 
 def is_late(seen: GroupDetail | GroupPart) -> bool:
-    """Whether its first unread record is older than the time between two commits."""
+    """Return whether the first unread record is older than the interval between two commits."""
     return seen.behind_s is not None and seen.behind_s >= LATE_S
 
 
 def is_behind(detail: GroupDetail) -> bool:
-    """What is counted as behind wherever groups are counted: in trouble, or late while it is watched for longer."""
+    """Return whether a group counts as lagging: its status is not OK, its time lag is high or it has lost records.
+
+    Every count of lagging groups uses this definition.
+    """
     return detail.status not in (None, LagStatus.OK) or is_late(detail) or bool(detail.lost)
 
 
@@ -83,7 +90,7 @@ def keeps_up(detail: GroupDetail) -> bool:
 
 
 def behind_cell(seen: GroupDetail | GroupPart | None) -> Run:
-    """The age of the first unread record; `?` where there is one and its age is not known."""
+    """Format the age of the first unread record as a cell, with `?` if there is such a record but its age is unknown."""
     if isinstance(seen, GroupDetail) and seen.is_partial:
         return Run(UNKNOWN, Tone.MUTED)
     if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):
@@ -97,7 +104,7 @@ def behind_cell(seen: GroupDetail | GroupPart | None) -> Run:
 
 
 def trend_cell(trend: float | None, lag: int | None) -> Run:
-    """`+12/s` grows, `-3.4/s` shrinks."""
+    """Format the rate at which lag changes as a cell: `+12/s` if it grows, `-3.4/s` if it shrinks."""
     if lag is None or trend is None:
         return Run(READING if lag is not None else "", Tone.MUTED)
     if abs(trend) < STANDS_STILL:
@@ -106,7 +113,10 @@ def trend_cell(trend: float | None, lag: int | None) -> Run:
 
 
 def pace_cells(detail: GroupDetail | None) -> tuple[Run, Run]:
-    """What it reads and what is written for it, a second; nothing where nothing was committed."""
+    """Return the cells for a group's consume rate and the produce rate of its partitions, per second.
+
+    The cells are blank if nothing was committed.
+    """
     pace = None if detail is None else detail.pace
     if pace is None:
         unknown = Run(READING if detail is not None and detail.lag is not None else "", Tone.MUTED)
@@ -118,7 +128,10 @@ def pace_cells(detail: GroupDetail | None) -> tuple[Run, Run]:
 
 
 def catch_up_cell(detail: GroupDetail | None) -> Run:
-    """Until nothing is left at this pace; `never` while it grows, `-` while it stays or the group keeps up."""
+    """Format the estimated time until the lag reaches zero as a cell.
+
+    The cell shows `never` while the lag grows, and `-` while it is steady or the group is keeping up.
+    """
     if detail is None or not detail.lag:
         return Run("", Tone.MUTED)
     trend, seconds = detail.trend, detail.catch_up_s
@@ -132,7 +145,10 @@ def catch_up_cell(detail: GroupDetail | None) -> Run:
 
 
 def status_cell(seen: GroupDetail | GroupPart | None, *, is_empty: bool = False) -> Run:
-    """Whether it keeps up, in words. `is_empty`: for a partition, whether its group has no members."""
+    """Format the lag status of a group or partition as a cell, such as `keeping up` or `STUCK`.
+
+    For a partition, `is_empty` says whether its group has no members.
+    """
     status = None if seen is None else seen.status
     if seen is None or (status is None and seen.lag is None):
         return Run("", Tone.MUTED)
@@ -152,7 +168,7 @@ def status_cell(seen: GroupDetail | GroupPart | None, *, is_empty: bool = False)
 
 
 def past_cell(past: Past, width: int) -> Cell:
-    """The lag of the last ten minutes; nothing before it was looked at twice."""
+    """Render the last ten minutes of lag as a sparkline cell, which is blank until there are two samples."""
     if len(past) < 2 or width <= 0:
         return Run("", Tone.MUTED)
     (first, _), (newest, _) = past[0], past[-1]
@@ -162,7 +178,7 @@ def past_cell(past: Past, width: int) -> Cell:
 
 
 def _values(past: Past) -> Values:
-    """One for each step from the first on."""
+    """Return one lag value per step, carrying each sample forward for a limited time and using None for longer gaps."""
     known = dict(past)
     values: list[float | None] = []
     held, until = 0, 0

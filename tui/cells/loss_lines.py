@@ -1,4 +1,4 @@
-"""What trouble costs, a line a kind of loss with its topics."""
+"""Lines that summarize the impact of replica failures, one per impact level with its affected topics."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ _HAS_MEANINGS: Final = 120
 
 
 def loss_line(damage: Damage, loss: Loss, width: int) -> Line:
-    """`one loss from no writes   9   orders ×6   payments ×3          just as many copies in sync as min ISR`."""
+    """Format one impact level as a line with its label, partition count, affected topics and consequence.
+
+    For example: `at min ISR   9   orders ×6   payments ×3   one more failure blocks acks=all writes`.
+    """
     words, tone, meaning = LOSSES[loss]
     start = (
         Run(fit(words, _WORDS), tone),
@@ -38,7 +41,7 @@ def loss_line(damage: Damage, loss: Loss, width: int) -> Line:
 
 
 def _names(several: Sequence[DamagedTopic], room: int) -> Iterator[Run]:
-    """As many as fit, then how many more."""
+    """Yield as many affected topic names as fit in the width, followed by a count of the rest."""
     for number, lost in enumerate(several):
         name = safe(lost.topic.name)
         is_one = lost.count == 1

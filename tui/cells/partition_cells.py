@@ -1,4 +1,4 @@
-"""The cells of one partition: leader, replicas with the ones out of sync marked, health."""
+"""Table cells for a partition's leader, replicas, ISR and health."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from ktui.tui.text.words import CLASS_TONE, CLASS_WORD, NOT_LOADED_WORD
 from ktui.widgets.text.cells import Cell, Run, Tone
 
 GONE = "✕"
-"""Behind a replica that is out of sync and whose broker is not up."""
+"""The suffix for an out-of-sync replica whose broker is not up."""
 LAGS = "!"
-"""Behind a replica that is out of sync though its broker is up."""
+"""The suffix for an out-of-sync replica whose broker is up."""
 
 
 class ChangedPart(StrEnum):
-    """What of a partition can be seen to change."""
+    """A partition attribute that is highlighted when it changes."""
 
     LEADER = "leader"
     REPLICAS = "replicas"
@@ -33,39 +33,43 @@ class ChangedPart(StrEnum):
 
 @frozen
 class BrokerStates:
-    """Which brokers are up; None: not known."""
+    """The broker liveness and leader candidates needed to describe partitions. `up` is None if liveness is unknown."""
 
     up: frozenset[int] | None = None
     candidates: CandidatesByTopic = field(default_factory=dict, hash=False)
-    """Which brokers may lead the partitions that have an empty ISR."""
+    """The brokers that may lead the partitions that have an empty ISR."""
 
     @staticmethod
     def in_snapshot(snapshot: ClusterSnapshot) -> BrokerStates:
+        """Build the broker states and leader candidates from a cluster snapshot."""
         states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
         return replace(states, candidates=snapshot.leader_candidates)
 
     @staticmethod
     def of(brokers: Collection[Broker], *, is_loaded: bool) -> BrokerStates:
+        """Build the states from a list of brokers. Liveness is unknown unless `is_loaded` is set."""
         if not is_loaded:
             return BrokerStates()
         return BrokerStates(frozenset(broker.id for broker in brokers if broker.state is BrokerState.UP))
 
     def is_down(self, broker: int) -> bool:
+        """Return whether the broker is known not to be up."""
         return self.up is not None and broker not in self.up
 
 
 @frozen
 class RecentChanges:
-    """What changed a moment ago, by topic name and partition index."""
+    """The partition attributes that changed recently, keyed by topic name and partition index."""
 
     parts: Mapping[tuple[str, int], frozenset[ChangedPart]] = field(default_factory=dict)
 
     def of(self, topic: str, index: int) -> frozenset[ChangedPart]:
+        """Return the attributes of one partition that changed recently."""
         return self.parts.get((topic, index), frozenset())
 
 
 def changed_parts(before: Partition, now: Partition) -> frozenset[ChangedPart]:
-    """Which parts of a partition differ."""
+    """Return the attributes that differ between two states of a partition."""
     return frozenset(
         part
         for part, was, is_now in (
@@ -79,6 +83,7 @@ def changed_parts(before: Partition, now: Partition) -> frozenset[ChangedPart]:
 
 
 def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Run:
+    """Format a partition's leader ID as a cell, highlighted if it changed recently or there is no leader."""
     if not partition.is_loaded:
         return Run(UNKNOWN, Tone.MUTED)
     if partition.leader == NO_LEADER:
@@ -87,7 +92,9 @@ def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozense
 
 
 def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
-    """`1 2✕ 3!` in the order of assignment; all in sync is grey."""
+    """Format the replicas in assignment order, such as `1 2✕ 3!`. In-sync replicas are gray, and the others are
+    marked.
+    """
     if not partition.is_loaded or not partition.replicas:
         return Run(UNKNOWN, Tone.MUTED)
     runs: list[Run] = []
@@ -103,7 +110,7 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
 
 
 def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Run:
-    """`2/3`: replicas in sync of all."""
+    """Format the number of in-sync replicas out of all replicas as a cell, such as `2/3`."""
     if not partition.is_loaded or not partition.replicas:
         return Run(UNKNOWN, Tone.MUTED)
     short = len(partition.isr) < len(partition.replicas)
@@ -113,16 +120,19 @@ def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()
 
 
 def epoch_cell(partition: Partition) -> Run:
+    """Format a partition's leader epoch as a cell, with `?` if it is unknown."""
     if not partition.is_loaded or partition.leader_epoch < 0:
         return Run(UNKNOWN, Tone.MUTED)
     return Run(str(partition.leader_epoch), Tone.MUTED)
 
 
 def min_isr_cell(topic: Topic) -> Run:
+    """Format a topic's min ISR as a cell, with `?` if it is unknown."""
     return Run(UNKNOWN if topic.settings.min_isr is None else str(topic.settings.min_isr), Tone.MUTED)
 
 
 def health_cell(topic: Topic, partition: Partition) -> Run:
+    """Format a partition's health class as a cell, or show that it is being deleted, loaded or reassigned."""
     if topic.is_deleting:
         return Run("being deleted", Tone.WARN)
     if not partition.is_loaded:
@@ -134,7 +144,7 @@ def health_cell(topic: Topic, partition: Partition) -> Run:
 
 
 def blame(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
-    """Which broker is to blame, or must come back."""
+    """Describe which brokers are down or lagging, or which must return to bring an offline partition back."""
     if which is PartitionClass.OFFLINE:
         return _needed_brokers(partition, states, topic)
     out = [broker for broker in partition.replicas if broker not in partition.isr]
@@ -148,7 +158,7 @@ def blame(partition: Partition, which: PartitionClass, states: BrokerStates, top
 
 
 def consequence(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
-    """What a class means for those who read and write, and for the next loss."""
+    """Describe what a partition's health class means for clients now or after the next failure."""
     if which is PartitionClass.OFFLINE:
         return blame(partition, which, states, topic)
     if which is PartitionClass.UNDER_MIN_ISR:
@@ -159,7 +169,7 @@ def consequence(partition: Partition, which: PartitionClass, states: BrokerState
 
 
 def _needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> str:
-    """Name the brokers that can lead an offline partition cleanly, and the running ones that cannot."""
+    """Describe the brokers that can lead an offline partition cleanly, and the running brokers that cannot."""
     if not partition.replicas:
         return "no replica left"
     needed = partition.isr or (partition.replicas if len(partition.replicas) == 1 else ())
@@ -176,4 +186,5 @@ def _needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> s
 
 
 def _brokers(broker_ids: list[int]) -> str:
+    """Format broker IDs as `broker 3` for a single broker, or as a plain list for several."""
     return f"broker {broker_ids[0]}" if len(broker_ids) == 1 else ids(broker_ids)

@@ -1,4 +1,4 @@
-"""Partitions as lines below a table: who has them, and what their state means."""
+"""Detail lines below a table that list partitions with their leader, replicas and impact."""
 
 from __future__ import annotations
 
@@ -20,10 +20,12 @@ _START: Final = Run("   ")
 
 
 class _Column(NamedTuple):
+    """A column of the partition lines, with its widths in wide and narrow windows."""
+
     title: str
     width: int
     narrow: int
-    """0: left out of narrow windows."""
+    """The width in a narrow window, or 0 to omit the column."""
 
 
 _COLUMNS: Final = (
@@ -45,9 +47,10 @@ def partition_lines(
     is_cut: bool = False,
     means: Mapping[tuple[str, int], str] | None = None,
 ) -> Sequence[Line]:
-    """The worst first under their headings; those that fit of the total (0: there are no others).
+    """Return a header and one line per partition, worst first, followed by a count of those that do not fit.
 
-    `is_cut`: there are more than were found. `means`: what to say of some in place of how they are now.
+    `of` is the total number of partitions, or 0 if `found` has all of them. `is_cut` means that more exist than
+    were found. `means` overrides the impact text of individual partitions.
     """
     ranked = sorted(
         ((SEVERITY.index(_class_of(topic, index)), topic.name, index, topic) for topic, index in found),
@@ -71,15 +74,18 @@ def partition_lines(
 
 
 def _class_of(topic: Topic, index: int) -> PartitionClass:
+    """Return the health class of the topic's partition with this index."""
     return topic.class_of(partition_at(topic.table, index))
 
 
 def _header(width: int) -> Line:
+    """Return the line of column titles for this width."""
     titles = _row([Run(column.title, Tone.MUTED) for column in _COLUMNS], width)
     return (*titles, Run("IMPACT", Tone.MUTED))
 
 
 def _line(topic: Topic, index: int, states: BrokerStates, width: int, means: str | None) -> Line:
+    """Format one partition's name, leader, replicas, ISR, state and impact as a line."""
     partition, which = partition_at(topic.table, index), _class_of(topic, index)
     cells = (
         Run(f"{safe(topic.name)}-{index}"),
@@ -97,6 +103,7 @@ def _line(topic: Topic, index: int, states: BrokerStates, width: int, means: str
 
 
 def _row(cells: Sequence[Cell], width: int) -> Line:
+    """Fit the cells to their column widths, omitting the columns that a narrow window hides."""
     runs = [_START]
     for cell, column in zip(cells, _COLUMNS, strict=True):
         room = column.width if width >= WIDE else column.narrow

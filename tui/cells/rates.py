@@ -1,4 +1,4 @@
-"""Throughput as cells: the number with its sparkline."""
+"""Table cells and columns that show throughput as a number with a sparkline."""
 
 from __future__ import annotations
 
@@ -16,20 +16,21 @@ from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Run, Tone
 
 NUMBER_WIDTH: Final = 6
 RATE: Final = "rate"
-"""The key of the column."""
+"""The key of the message rate column."""
 BUSIEST_LOOKED_AT: Final = 10
-"""How many of the busiest topics decide the common scale."""
+"""The number of busiest topics that determine the shared sparkline scale."""
 
 
 @frozen
 class SparkWidths:
-    """Cells of a sparkline by the width of the screen."""
+    """The sparkline widths for narrow, normal and wide screens."""
 
     narrow: int
     usual: int
     wide: int
 
     def at(self, width: int) -> int:
+        """Return the sparkline width for a screen width."""
         if width < 100:
             return self.narrow
         return self.usual if width < 140 else self.wide
@@ -41,59 +42,62 @@ OF_PARTITIONS: Final = SparkWidths(0, 8, 12)
 
 @frozen
 class RateLook:
-    """The rates of now, and how they are drawn."""
+    """A renderer that turns the current rates into cells with a number and a sparkline."""
 
     rates: RatesView = EMPTY_VIEW
     spark_width: int = 0
-    """0: no sparkline, only the number."""
+    """The sparkline width, or 0 to show only the number."""
     top: float | None = None
-    """The value of a full cell; None: the highest of each row."""
+    """The value of a full-height bar, or None to scale each row to its own peak."""
     ordered_by: RatesView | None = None
-    """The rates that the rows are in the order of, whose numbers are shown; None: those of now."""
+    """The rates that the rows were sorted by, which supply the displayed numbers. If None, the current rates
+    are used.
+    """
 
     def cell(self, key: Key) -> Cell:
-        """As wide as the column of the same sparkline."""
+        """Render the rate and sparkline for a key as a cell that matches the width of the rate column."""
         value = (self.ordered_by or self.rates).per_s(key)
         tone = Tone.NORMAL if value else Tone.MUTED
         if not self.spark_width:
             return Run(rate(value), tone)
         values = samples(self.rates, key, self.spark_width)
         if not any(values):
-            values = ()  # A line at the bottom says no more than the number does.
+            values = ()  # A flat line at zero adds nothing to the number.
         return rate_cell(
             rate(value), values, self.spark_width, top=self.top, number_width=NUMBER_WIDTH, tone=tone
         )
 
     def blank(self) -> Run:
-        """For a row of something that is gone."""
+        """Return the empty cell for a row whose resource no longer exists."""
         return Run("", Tone.MUTED)
 
 
 def samples(rates: RatesView, key: Key, count: int) -> Values:
-    """The newest; what was before the first known one is left out."""
+    """Return up to `count` of the newest rate samples, without leading unknown values."""
     return tuple(dropwhile(lambda value: value is None, rates.spark(key, count)))
 
 
 def common_top(rates: RatesView, keys: Iterable[Key], spark_width: int) -> float | None:
-    """The scale that all of them share; None when none of them moves."""
+    """Return the highest sparkline value across the keys, or None if all are idle or sparklines are off."""
     if not spark_width:
         return None
     return max((peak(samples(rates, key, spark_width), spark_width) for key in keys), default=0.0) or None
 
 
 def column(spark_width: int, rank: int = 0) -> ColumnSpec:
-    """Messages a second."""
+    """Return the specification of the messages-per-second column, with space for a sparkline if one is shown."""
     if not spark_width:
         return ColumnSpec(RATE, "MSG/S", NUMBER_WIDTH, Align.RIGHT, rank=rank)
     return rate_column(RATE, "MSG/S", number_width=NUMBER_WIDTH, spark_width=spark_width, rank=rank)
 
 
 def bytes_column(rank: int) -> ColumnSpec:
+    """Return the specification of the bytes-per-second column."""
     return ColumnSpec("bytes", "BYTES/S", 11, Align.RIGHT, rank=rank)
 
 
 def rates_order(rates: RatesView, key: str | int | Whole) -> int:
-    """What an order by rate goes by, the busiest first: nothing after the idle ones."""
+    """Return a sort key that puts the busiest first and unknown rates after idle ones."""
     value = rates.per_s(key)
     return 1 if value is None else -round(1_000 * value)
 

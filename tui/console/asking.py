@@ -1,4 +1,4 @@
-"""Work for the thread of the feed, awaited on the loop of the screen."""
+"""Running work on the feed's thread and awaiting the result on the UI's event loop."""
 
 from __future__ import annotations
 
@@ -15,5 +15,5 @@ T = TypeVar("T")
 
 
 async def on_feed(feed: FeedPort, work: Callable[[Cluster], Awaitable[T]]) -> T:
-    """The result of the work; it goes on to its end when nobody waits for it any more."""
+    """Run `work` on the feed's thread and return its result. The work continues even if the caller is cancelled."""
     return await asyncio.shield(asyncio.wrap_future(feed.submit(work)))

@@ -1,4 +1,4 @@
-"""What the console needs of the pipeline behind it."""
+"""The interfaces that the console requires of the live feed and the replay player."""
 
 from __future__ import annotations
 
@@ -18,60 +18,81 @@ T = TypeVar("T")
 
 
 class FeedPort(Protocol):
-    """One cluster, live; works on a thread of its own."""
+    """The interface to the feed of updates for one cluster, which runs on its own thread."""
 
     @property
     def screen(self) -> ScreenPriority:
-        """What its long work stands aside for."""
+        """Return the UI priority flag that the feed's long computations give way to."""
 
     def start(self, on_picture: OnPicture, say: Callable[[str], None]) -> None:
-        """Both are called on its thread: with each new picture, and with sentences for the user."""
+        """Start the feed. On its own thread, it calls `on_picture` with each new cluster state and `say` with
+        messages for the user.
+        """
 
-    def stop(self, limit_s: float = 1.0) -> None: ...
+    def stop(self, limit_s: float = 1.0) -> None:
+        """Stop the feed, waiting at most `limit_s` seconds."""
 
-    def look_at(self, topics: Collection[str]) -> None: ...
+    def look_at(self, topics: Collection[str]) -> None:
+        """Set the visible topics, which are polled more often."""
 
-    def pin(self, topics: Sequence[str]) -> None: ...
+    def pin(self, topics: Sequence[str]) -> None:
+        """Set the topics whose partitions retain their rate history while not visible."""
 
-    def refresh(self) -> None: ...
+    def refresh(self) -> None:
+        """Poll the cluster now."""
 
     def wish(self) -> None:
-        """Somebody wants to be connected now: a login that was refused is tried once more."""
+        """Reconnect immediately, retrying authentication once if it was rejected."""
 
     def login_wait_s(self) -> float:
-        """Until that is tried again by itself; 0: none was refused, inf: never."""
+        """Return the seconds until rejected authentication is retried: 0 if none was rejected, or infinity if never."""
 
-    def pace(self, factor: float) -> None: ...
+    def pace(self, factor: float) -> None:
+        """Set the polling intervals to `factor` times their defaults."""
 
-    def heard_at(self) -> float | None: ...
+    def heard_at(self) -> float | None:
+        """Return the monotonic time of the cluster's last response, or None if there was none."""
 
-    def last_error(self) -> str | None: ...
+    def last_error(self) -> str | None:
+        """Return the most recent connection error, or None."""
 
-    def period_s(self) -> float: ...
+    def period_s(self) -> float:
+        """Return the expected interval between updates, in seconds."""
 
-    def look_at_groups(self, wanted: Wanted) -> None: ...
+    def look_at_groups(self, wanted: Wanted) -> None:
+        """Set which consumer group data to poll for the current view."""
 
-    def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]: ...
+    def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
+        """Schedule `work` on the feed's thread with the connected cluster, and return a future for its result."""
 
 
 class PlayerPort(Protocol):
-    """The buttons of a replay, whose feed it is too. Moments are seconds since the epoch."""
+    """The playback controls of a replay. The same object is also the feed, and times are seconds since the epoch."""
 
     @property
-    def playing(self) -> Playing: ...
+    def playing(self) -> Playing:
+        """Return the playback status, including the position and the time range of the recording."""
 
-    def clock(self) -> float: ...
+    def clock(self) -> float:
+        """Return the current playback time."""
 
-    def toggle(self) -> None: ...
+    def toggle(self) -> None:
+        """Pause or resume playback."""
 
-    def play_at(self, factor: float) -> float: ...
+    def play_at(self, factor: float) -> float:
+        """Multiply the playback speed by `factor` and return the new speed."""
 
-    def step(self) -> None: ...
+    def step(self) -> None:
+        """Step to the next change in the recording."""
 
-    def step_back(self) -> None: ...
+    def step_back(self) -> None:
+        """Step to the previous change in the recording."""
 
-    def next_problem(self) -> None: ...
+    def next_problem(self) -> None:
+        """Jump to the next problem and pause."""
 
-    def seek(self, at: float) -> None: ...
+    def seek(self, at: float) -> None:
+        """Jump to a timestamp."""
 
-    def leap(self, seconds: float) -> None: ...
+    def leap(self, seconds: float) -> None:
+        """Skip forward by this many seconds, or backward if the number is negative."""

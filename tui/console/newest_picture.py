@@ -1,4 +1,7 @@
-"""Pictures on their way from the feed's thread to the screen: newest wins, fewer when the screen is slow."""
+"""The handoff of cluster states from the feed's thread to the UI.
+
+Only the newest state is kept, and updates are throttled while the UI is slow.
+"""
 
 from __future__ import annotations
 
@@ -9,23 +12,24 @@ from ktui.adapters.cluster.model import is_same_but_quorum
 from ktui.adapters.live.picture import ClusterPicture
 
 SLOW_S: Final = 0.15
-"""A loop that is late by this much is told less often."""
+"""The event loop lag above which updates are throttled."""
 LEAST_GAP_S: Final = 0.125
 MOST_GAP_S: Final = 2.0
 
 
 class Arrived(NamedTuple):
-    """A picture that was not taken yet."""
+    """A cluster state that the UI has not taken yet."""
 
     picture: ClusterPicture
     is_only_later: bool
-    """Nothing has moved since the last one that was taken."""
+    """Whether only the time has changed since the last state that was taken."""
 
 
 class NewestPicture:
-    """`put` is called on the feed's thread, `take` on the screen's; `wake` must be safe in any thread.
+    """A single-slot mailbox that passes the newest cluster state from the feed's thread to the UI thread.
 
-    While nothing moves the screen is not woken: it takes the picture when it writes the time.
+    `wake` must be thread-safe. While the cluster is idle, the UI is not woken and takes the state on its next
+    tick.
     """
 
     def __init__(self, wake: Callable[[], object], *, wakes_always: bool = False) -> None:
@@ -33,10 +37,13 @@ class NewestPicture:
         self._wakes_always = wakes_always
         self._newest: Arrived | None = None
         self._last = ClusterPicture()
-        """That was put, taken or not."""
+        """The last state that was put, whether or not it was taken."""
         self._is_woken = False
 
     def put(self, picture: ClusterPicture) -> None:
+        """Replace the pending state, and wake the UI if more than the time has changed. Call this on the feed's
+        thread.
+        """
         last, self._last, waiting = self._last, picture, self._newest
         is_calm = is_same_but_quorum(last.snapshot, picture.snapshot) and picture.is_only_later(last)
         is_calm = is_calm and not self._wakes_always
@@ -46,20 +53,20 @@ class NewestPicture:
             self._wake()
 
     def take(self) -> Arrived | None:
-        """The newest, if it was not taken yet."""
+        """Remove and return the pending state, or None if there is none. Call this on the UI thread."""
         self._is_woken = False
         arrived, self._newest = self._newest, None
         return arrived
 
 
 class PictureGap:
-    """How long to wait between two pictures: nothing, until the loop of the screen is late."""
+    """An adaptive delay between screen updates, which is zero until the UI's event loop lags."""
 
     def __init__(self) -> None:
         self.seconds = 0.0
 
     def judge(self, late_s: float) -> None:
-        """Told once a second by how much the loop was late."""
+        """Double the delay if the event loop lagged, or halve it otherwise. Call this once per second."""
         if late_s > SLOW_S:
             self.seconds = min(MOST_GAP_S, max(LEAST_GAP_S, self.seconds * 2))
         elif self.seconds:

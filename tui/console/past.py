@@ -1,4 +1,4 @@
-"""What a recorder wrote down before this console came."""
+"""Finding and opening the recording of the cluster that a live console shows."""
 
 from __future__ import annotations
 
@@ -18,15 +18,18 @@ if TYPE_CHECKING:
 
 @frozen
 class Past:
-    """A recording that stands at the moment that was asked for."""
+    """A recording that is positioned at the requested time and ready to replay."""
 
     player: Player
     remark: str = ""
-    """What to say if the recording lacks that moment."""
+    """The message to show if the recording does not cover the requested time."""
 
 
 def folder_of(name: str) -> Path | None:
-    """Where the cluster of this name is recorded; None: nowhere that is known here. ConfigError for config.toml."""
+    """Return the directory where the named cluster is recorded, or None if none is known.
+
+    Raises ConfigError if `config.toml` is invalid.
+    """
     from ktui.adapters.recordings.folders.places import recorded_folder
     from ktui.tui.profiles.config import read_config
 
@@ -34,6 +37,7 @@ def folder_of(name: str) -> Path | None:
 
 
 def is_recorded(name: str) -> bool:
+    """Return whether a recording directory is known for the named cluster. An invalid config counts as no recording."""
     try:
         return folder_of(name) is not None
     except ConfigError:
@@ -41,7 +45,11 @@ def is_recorded(name: str) -> bool:
 
 
 def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: float, times: Times) -> Past:
-    """Takes up to a second. AdapterError when it cannot be played, ValueError for a text that is not a moment."""
+    """Open the recording in `folder` and seek to a timestamp or typed time. This can take up to a second.
+
+    Raises AdapterError if the recording cannot be played or is of another cluster, and ValueError if the time
+    is invalid.
+    """
     from ktui.adapters.recordings.folders.tape import FolderTape
     from ktui.adapters.recordings.player import Player
 
@@ -50,7 +58,7 @@ def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: floa
     at = moment_of(moment, playing, times) if isinstance(moment, str) else moment
     player = Player(tape)
     player.seek(at, with_past=False)
-    recorded = player.snapshot.cluster_id  # one folder may hold several clusters, one after the other
+    recorded = player.snapshot.cluster_id  # One directory can hold several clusters in succession.
     if None not in (recorded, cluster_id) and recorded != cluster_id:
         raise ConfigError(
             f"At that time, the recording is of cluster {recorded}, not of this cluster ({cluster_id}). "

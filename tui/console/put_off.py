@@ -1,4 +1,4 @@
-"""Problems that somebody leaves for later: kept by key in the state folder, until they heal or get worse."""
+"""Snoozed problems, stored by key in the state directory until they resolve or get worse."""
 
 from __future__ import annotations
 
@@ -19,30 +19,34 @@ from ktui.adapters.problems.model import Problem, Severity
 log = logging.getLogger(__name__)
 
 Kept = dict[str, dict[str, Any]]
-"""By key: how severe the problem was, when it was put off, and until when, if that was said."""
+"""The snoozes by problem key, each with the problem's severity, the time of the snooze and an optional end time."""
 UNDATED_S: Final = 86_400.0
-"""For this long an amber problem of unknown age is taken for the one that was put off."""
+"""The time for which a warning of unknown age is assumed to be the problem that was snoozed."""
 
 
 def default_path() -> Path:
+    """Return the path of the file that stores snoozed problems."""
     return default_state_folder() / "not-now.json"
 
 
 class PutOff:
-    """Of one cluster; the file has those of all."""
+    """The snoozed problems of one cluster, persisted in a file that all clusters share."""
 
     def __init__(self, path: Path | None = None, clock: Callable[[], float] = time.time) -> None:
         self._clock = clock
         self._path = path
-        """None: nothing is kept."""
+        """The file that stores the snoozes, or None to keep them only in memory."""
         self._cluster: str | None = None
         self._kept: Kept = {}
         self._seen: set[str] = set()
-        """Those that were there since we look: one that is not any more has healed."""
+        """The keys of the problems seen in this session. A problem that then disappears has resolved."""
         self._made: tuple[ProblemsView, ProblemsView] = (NOT_LOOKED, NOT_LOOKED)
 
     def of(self, view: ProblemsView, cluster: str) -> ProblemsView:
-        """The list, with marks on those that are put off; the same object where none is."""
+        """Return the problems with the snoozed ones marked, or the same object if none is snoozed.
+
+        This also drops snoozes that have expired or whose problem has resolved.
+        """
         if cluster != self._cluster:
             self._cluster, self._kept = cluster, dict(self._read().get(cluster, {}))
         elif self._made[0] is view and not self._run_out():
@@ -52,11 +56,11 @@ class PutOff:
         return self._made[1]
 
     def until(self, key: str) -> float:
-        """When it counts again at the latest; infinite where no time was said."""
+        """Return the time when a problem's snooze expires, or infinity if it has no end time."""
         return float(self._kept.get(key, {}).get("until", inf))
 
     def turn(self, problem: Problem, now: float, for_s: float | None = None) -> None:
-        """Put it off, or take it up again. With a time it is put off, whatever it was before."""
+        """Snooze or unsnooze a problem. If `for_s` is given, always snooze it for that many seconds."""
         if self._kept.pop(problem.key, None) is None or not problem.is_put_off or for_s:
             end = {"until": now + for_s} if for_s else {}
             self._kept[problem.key] = {"severity": str(problem.severity), "at": now, **end}
@@ -64,11 +68,12 @@ class PutOff:
         self._write({problem.key})
 
     def _marked(self, view: ProblemsView) -> ProblemsView:
+        """Return the problems with `is_put_off` set on those that are snoozed or explained by a snoozed problem."""
         if not self._kept:
             return view
         marked: set[str] = set()
         problems: list[Problem] = []
-        for problem in view.problems:  # A cause stands before what it explains.
+        for problem in view.problems:  # A cause comes before the problems that it explains.
             if self._is_put_off(problem) or problem.explained_by in marked:
                 marked.add(problem.key)
                 problem = replace(problem, is_put_off=True)
@@ -76,18 +81,22 @@ class PutOff:
         return ProblemsView(tuple(problems), view.not_known) if marked else view
 
     def _is_put_off(self, problem: Problem) -> bool:
-        """One that got worse, or healed and came back, is asked for anew."""
+        """Return whether a snooze still covers the problem. It does not if the problem got worse, or resolved
+        and came back.
+        """
         kept = self._kept.get(problem.key)
         if kept is None or (problem.severity is Severity.RED and kept.get("severity") != Severity.RED):
             return False
-        # It may have healed and come back while nobody looked: a red one must not hide behind that doubt.
+        # The problem may have resolved and come back unobserved. That doubt must not hide a critical problem.
         may_be_the_same = problem.is_at_least and problem.severity is not Severity.RED
         return (problem.since or 0.0) <= float(kept["at"]) + (UNDATED_S if may_be_the_same else 0.0)
 
     def _run_out(self) -> set[str]:
+        """Return the keys of the snoozes whose end time has passed."""
         return {key for key in self._kept if self.until(key) <= self._clock()}
 
     def _forget_ended(self, view: ProblemsView) -> None:
+        """Delete and persist the removal of snoozes that have expired or whose problem has resolved."""
         there = view.by_key.keys()
         healed = set() if view.not_known else self._kept.keys() & (self._seen - there)
         self._seen = (self._seen | set(there)) - healed
@@ -96,6 +105,9 @@ class PutOff:
             self._write(ended)
 
     def _read(self) -> Mapping[str, Kept]:
+        """Read the valid snoozes of all clusters from the file, or return an empty mapping if it is missing or
+        unreadable.
+        """
         if self._path is None:
             return {}
         try:
@@ -113,7 +125,10 @@ class PutOff:
         }
 
     def _write(self, changed: set[str]) -> None:
-        """Write only these keys: other consoles share the file. If that fails, they hold until this one ends."""
+        """Persist only the changed keys, because other consoles share the file.
+
+        If the write fails, the snoozes last until this console exits.
+        """
         if self._path is None or self._cluster is None:
             return
         clusters = dict(self._read())
@@ -131,5 +146,6 @@ class PutOff:
 
 
 def _is_whole(entry: object) -> bool:
+    """Return whether a stored snooze is a dictionary with finite timestamps."""
     times = (entry.get("at"), entry.get("until", 0)) if isinstance(entry, dict) else (None,)
     return all(isinstance(at, int | float) and isfinite(at) for at in times)

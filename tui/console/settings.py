@@ -1,4 +1,4 @@
-"""What the console is started with."""
+"""The settings that the console starts with."""
 
 from __future__ import annotations
 
@@ -19,60 +19,60 @@ from ktui.tui.tty.charset import Charset
 
 @frozen
 class ConsoleLook:
-    """How the program looks on this terminal."""
+    """The theme, character set and color support for this terminal."""
 
     theme: str | None = None
-    """Its name; None: the usual one."""
+    """The theme name, or None for the default."""
     charset: Charset = Charset.UNICODE
     is_colourless: bool = False
-    """Whether no colours may be sent, as NO_COLOR says."""
+    """Whether colors are disabled by NO_COLOR."""
 
 
 @frozen
 class ConsoleSettings:
-    """One value, made by the command line."""
+    """The startup settings of the console, built by the command line."""
 
     name: str
-    """What the cluster is called: the profile's name, or its address as it was typed."""
+    """The display name of the cluster: the profile name, or the address as it was typed."""
     environment: str | None = None
     color: str | None = None
-    """Of the badge with the name, as the profile says."""
+    """The color of the name badge, from the profile."""
     is_read_only: bool = False
     lock: Lock = field(default_factory=lambda: Lock(is_locked=False))
-    """Of the changes to this cluster; the feed obeys the same one."""
+    """The lock on changes to this cluster, shared with the feed."""
     first_screen: str = "overview"
     first_topic: str | None = None
     linked: Place | None = None
-    """What the address in a browser names: it opens there instead."""
+    """The location from the browser's URL, which overrides the first screen."""
     uses_utc: bool = False
     connection_words: tuple[str, ...] = ()
-    """The options that reach the same cluster from a shell."""
+    """The command-line options that connect to the same cluster from a shell."""
     keymap: Mapping[str, str] = field(default_factory=dict)
-    """Keys by the name of a command, where they differ from the usual ones."""
+    """The user's custom keys, by command name."""
     mask_rules: tuple[MaskRule, ...] = ()
-    """What of records must not be shown, copied or exported."""
+    """The rules for the parts of records that must not be shown, copied or exported."""
     schema_registry: str | None = None
-    """Its address; None: records are read without it."""
+    """The Schema Registry URL, or None to read records without a registry."""
     registry_trust: TlsSettings | None = None
-    """Authorities for it beside those of the system."""
+    """The CAs to trust for the registry, in addition to the system's."""
     schema_files: tuple[SchemaFile, ...] = ()
-    """The same for topics without a registry."""
+    """The local schema files for topics that do not use a registry."""
     via: Route | None = None
-    """What leads to the registry and all else, where that is not reached directly."""
+    """The tunnel to the registry and all other services, if they are not reached directly."""
     look: ConsoleLook = ConsoleLook()
     can_switch: bool = False
-    """Whether another cluster can be chosen from inside."""
+    """Whether the user can switch to another cluster from the console."""
     leads_back: bool = False
-    """Of a replay: whether leaving it goes back to the live console from which it was opened."""
+    """Whether leaving this replay returns to the live console that opened it."""
 
     @property
     def may_change(self) -> bool:
-        """Whether changes are offered now."""
+        """Return whether changes are currently allowed: the console is neither read-only nor locked."""
         return not self.is_read_only and not self.lock.is_locked
 
     @property
     def first_place(self) -> Place:
-        """ValueError for a screen that does not exist."""
+        """Return the location that the console opens at. Raises ValueError if the screen does not exist."""
         if self.linked is not None:
             return self.linked
         if self.first_screen not in SCREENS:
