@@ -97,7 +97,7 @@ def test_the_second_frame_needs_one_view_and_no_change() -> None:
 def test_what_is_loaded_behind_the_first_frame_is_all_that_keys_open() -> None:
     _, loaded = loaded_by(
         "import ktui.tui.application.app\nfrom ktui.adapters.common.yield_to_screen import ScreenPriority\n"
-        f"from ktui.tui.application import preload; preload._load(ScreenPriority())\n{REPORT}"
+        f"from ktui.tui.application import preload; preload._import_modules(ScreenPriority())\n{REPORT}"
     )
     screens = {name for name in modules("tui") if name.startswith("ktui.tui.views.")}
     assert screens <= loaded

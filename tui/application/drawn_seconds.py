@@ -18,23 +18,23 @@ class DrawnSeconds:
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
         self._drawn_at = -FRESH_S
-        self._is_calm = False
+        self._is_idle = False
 
     def draw(self) -> None:
         """Record that the screen is being redrawn now, and leave idle mode."""
-        self._drawn_at, self._is_calm = self._clock(), False
+        self._drawn_at, self._is_idle = self._clock(), False
 
     def rest(self) -> None:
         """Record that an update arrived in which only the time had changed."""
-        self._is_calm = True
+        self._is_idle = True
 
     def are_due(self) -> bool:
         """Return whether this tick should redraw.
 
         A redraw also ends idle mode, so the normal interval applies again if updates stop arriving.
         """
-        if self._clock() - self._drawn_at < (CALM_S if self._is_calm else FRESH_S):
+        if self._clock() - self._drawn_at < (CALM_S if self._is_idle else FRESH_S):
             return False
-        if self._is_calm:
+        if self._is_idle:
             self.draw()
         return True

@@ -15,31 +15,31 @@ def run_with_its_past(app: KtuiApp) -> KtuiApp:
     """Run the console and every replay that it opens, and return the application that was shown last."""
     app.run()
     while app.failure is None and app.state.wanted_past is not None:
-        replay = _replay_of(app, app.state.wanted_past)
+        replay = _create_replay_app(app, app.state.wanted_past)
         replay.run()
         replay.state.feed.stop()
         if replay.failure is not None or not replay.wants_another_cluster:
             return replay
-        app = _again(app)
+        app = _recreate_app(app)
         app.run()
     return app
 
 
-def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
+def _create_replay_app(live: KtuiApp, past: Past) -> KtuiApp:
     """Create a read-only replay application for a recording, with the live console's current settings."""
     from ktui.adapters.groups.view import NOTHING
     from ktui.adapters.recordings.replay_feed import ReplayFeed
     from ktui.tui.actions.screens import BY_NAME as SCREENS
     from ktui.tui.application.app import KtuiApp
 
-    state, screen = live.state, _first_screen(live)
+    state, screen = live.state, _root_screen(live)
     state.feed.look_at_groups(NOTHING)
     keys = f"Press {state.key('pause')} to play or {state.key('quit')} to go back to live. :seek jumps to a time."
     feed = ReplayFeed(
         past.player, is_running=False, greeting=f"{past.remark or 'This is a recording.'} {keys}"
     )
     settings = replace(
-        _settings_now(live),
+        _current_settings(live),
         is_read_only=True,
         first_screen=screen if SCREENS[screen].in_replay is None else "events",
         leads_back=True,
@@ -47,28 +47,28 @@ def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
     return KtuiApp(feed, settings, player=feed)
 
 
-def _settings_now(app: KtuiApp) -> ConsoleSettings:
+def _current_settings(app: KtuiApp) -> ConsoleSettings:
     """Return the application's settings with the theme and time zone that the user has chosen since startup."""
     settings = app.state.settings
     look = replace(settings.look, theme=app.theme)
     return replace(settings, look=look, uses_utc=app.state.times.is_utc, first_topic=None)
 
 
-def _first_screen(app: KtuiApp) -> str:
+def _root_screen(app: KtuiApp) -> str:
     """Return the screen at the bottom of the page stack, or the topic list if that screen has a subject."""
     place = app.page_stack.places[0]
     return place.screen if place.subject is None else "topics"
 
 
-def _again(left: KtuiApp) -> KtuiApp:
+def _recreate_app(exited: KtuiApp) -> KtuiApp:
     """Create a new application that continues with the feed and state of one that has exited.
 
     A Textual application can run only once.
     """
     from ktui.tui.application.app import KtuiApp
 
-    state = left.state
-    app = KtuiApp(state.feed, replace(_settings_now(left), first_screen=_first_screen(left)))
+    state = exited.state
+    app = KtuiApp(state.feed, replace(_current_settings(exited), first_screen=_root_screen(exited)))
     app.state.times, app.state.pace = state.times, state.pace
     app.state.take(state.picture)
     return app

@@ -60,30 +60,30 @@ class FirstPicture:
 
     def take(self, picture: ClusterPicture) -> None:
         """Draw the first cluster state that has both topics and brokers. This runs on the feed's thread."""
-        is_whole = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
-        if is_whole and not self._is_drawn:
+        is_complete = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
+        if is_complete and not self._is_drawn:
             self._is_drawn = True
-            draw(self._drawn(picture))
+            draw(self._render_ansi(picture))
 
-    def _drawn(self, picture: ClusterPicture) -> str:
+    def _render_ansi(self, picture: ClusterPicture) -> str:
         """Render the preview as text with ANSI positioning and color codes."""
         return "".join(
             f"\x1b[{number};1H{escaped(line, has_colours=self._has_colours)}\x1b[K"
-            for number, line in enumerate(self._lines(picture), 1)
+            for number, line in enumerate(self._preview_lines(picture), 1)
         )
 
-    def _lines(self, picture: ClusterPicture) -> Iterator[Line]:
+    def _preview_lines(self, picture: ClusterPicture) -> Iterator[Line]:
         """Yield the header line and, if enabled, the topic list."""
         snapshot = picture.snapshot
-        around = replace(
+        surroundings = replace(
             self._surroundings, verdict=verdict(snapshot, picture.problems, now=snapshot.taken_at)
         )
-        yield arrange(segments(snapshot, around), self._columns)
+        yield arrange(segments(snapshot, surroundings), self._columns)
         if self._has_topics:
             yield ()
-            yield from self._topics(picture)
+            yield from self._topic_lines(picture)
 
-    def _topics(self, picture: ClusterPicture) -> Iterator[Line]:
+    def _topic_lines(self, picture: ClusterPicture) -> Iterator[Line]:
         """Yield the title, the column headers and as many topic rows as fit in the terminal."""
         topics, width = picture.snapshot.topics, self._columns - SCROLLBAR
         spark_width = IN_TABLES.at(self._columns)
@@ -111,10 +111,10 @@ def first_picture(
         size = os.get_terminal_size(2)
     except OSError:
         return None
-    has_room = size.columns >= LEAST[0] and size.lines >= LEAST[1]
-    if terminal.is_served() or charset is not Charset.UNICODE or not has_room:
+    is_large_enough = size.columns >= LEAST[0] and size.lines >= LEAST[1]
+    if terminal.is_served() or charset is not Charset.UNICODE or not is_large_enough:
         return None
-    around = Surroundings(
+    surroundings = Surroundings(
         name,
         target.environment,
         target.color,
@@ -122,4 +122,4 @@ def first_picture(
         is_locked,
         age=age_line(0.0, period_s=1.0),
     )
-    return FirstPicture(around, size, has_topics=has_topics, has_colours=not terminal.has_no_colour())
+    return FirstPicture(surroundings, size, has_topics=has_topics, has_colours=not terminal.has_no_colour())

@@ -39,30 +39,30 @@ class Heartbeat:
 
     def __init__(self, app: Watched, gap: PictureGap) -> None:
         self._app = app
-        self._gap = gap
+        self._throttle = gap
         self._due_at = time.monotonic() + PERIOD_S
-        self._timer = app.set_interval(PERIOD_S, self._round)
+        self._timer = app.set_interval(PERIOD_S, self._beat)
         self._loop = asyncio.get_running_loop()
         if not app.is_headless:
             for number, code in terminal.CODE_OF_SIGNAL.items():
                 # Without these handlers, Textual dies immediately and leaves the alternate screen on and echo off.
-                self._loop.add_signal_handler(number, self._signalled, code)
+                self._loop.add_signal_handler(number, self._handle_signal, code)
         unexpected_errors.watch(self._loop, app.say)
 
-    def _signalled(self, code: int) -> None:
+    def _handle_signal(self, code: int) -> None:
         """Exit the application with the signal's code, or end the process immediately if the terminal is gone."""
         if terminal.is_lost():
             terminal.abandon()
         self._app.leave(code)
 
-    def _round(self) -> None:
+    def _beat(self) -> None:
         """Check that the terminal is still there, report the event loop's lag to the throttle and tick the
         application.
         """
         if not self._app.is_headless and terminal.is_lost():
             terminal.abandon()
         now = time.monotonic()
-        self._gap.judge(now - self._due_at)
+        self._throttle.judge(now - self._due_at)
         self._due_at = now + PERIOD_S
         self._app.tick()
 

@@ -29,6 +29,6 @@ class KeptHistories:
             self._pinned = pinned
             self._state.feed.pin(pinned)
         left_out = left_out_words(self._state.newest_rates)
-        is_news = left_out is not None and left_out != self._left_out
+        is_new = left_out is not None and left_out != self._left_out
         self._left_out = left_out
-        return f"{left_out}." if is_news else None
+        return f"{left_out}." if is_new else None

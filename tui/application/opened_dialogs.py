@@ -31,15 +31,15 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
         """Start a worker that opens the dialog for a change to the selection."""
         from ktui.tui.dialogs.opening import open_change
 
-        self._open(open_change(cast("DialogHost", self), command, chosen), command.name)
+        self._start_dialog_worker(open_change(cast("DialogHost", self), command, chosen), command.name)
 
     def turn_lock(self) -> None:
         """Start a worker that locks changes or opens the dialog to unlock them."""
         from ktui.tui.dialogs.unlock import turn_lock
 
-        self._open(turn_lock(cast("DialogHost", self)), "lock")
+        self._start_dialog_worker(turn_lock(cast("DialogHost", self)), "lock")
 
-    def _open(self, work: Coroutine[Any, Any, None], group: str) -> None:
+    def _start_dialog_worker(self, work: Coroutine[Any, Any, None], group: str) -> None:
         """Run a coroutine that opens dialogs in a worker, and track it so that keys are buffered."""
         self._opening = self.run_worker(work, group=group, exit_on_error=False)
 

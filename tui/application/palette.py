@@ -52,7 +52,7 @@ class CommandsInPalette(Provider):
         """Yield the commands and themes that match the query. Loose matches appear only if there is no close match."""
         host = cast("HasDispatch", self.app)
         offered, is_replay = host.dispatch.offered(), host.state.player is not None
-        found = [each for each in search(query, offered) if is_replay or not each.command.in_replay]
+        found = [result for result in search(query, offered) if is_replay or not result.command.in_replay]
         has_close_match = bool(found) and found[0].match >= Match.DESCRIPTION
         for rank, (command, match) in enumerate(found):
             is_loose = match < Match.DESCRIPTION
@@ -86,10 +86,10 @@ def topics_with(snapshot: ClusterSnapshot, part: str) -> list[str]:
     if not part:
         return []
     first = islice(names_from(snapshot, part), MOST)
-    return list(islice(dict.fromkeys((*first, *_containing(snapshot, part.casefold()))), MOST))
+    return list(islice(dict.fromkeys((*first, *_topics_containing(snapshot, part.casefold()))), MOST))
 
 
-def _containing(snapshot: ClusterSnapshot, part: str) -> Iterator[str]:
+def _topics_containing(snapshot: ClusterSnapshot, part: str) -> Iterator[str]:
     """Return a limited number of topic names that contain the case-folded substring."""
     names = (topic.name for topic in islice(snapshot.topics, SEARCHED))
     return islice((name for name in names if part in name.casefold()), MOST)

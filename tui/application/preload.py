@@ -31,10 +31,10 @@ def load_behind(screen: ScreenPriority) -> None:
 
     Code that needs a module in the meantime imports it itself, or waits for that module's import to finish.
     """
-    threading.Thread(target=_load, args=(screen,), name="ktui-load", daemon=True).start()
+    threading.Thread(target=_import_modules, args=(screen,), name="ktui-load", daemon=True).start()
 
 
-def _load(screen: ScreenPriority) -> None:
+def _import_modules(screen: ScreenPriority) -> None:
     """Import each module to preload, giving way to the UI between imports."""
     for name in screen.before_each(MODULES):
         importlib.import_module(name)

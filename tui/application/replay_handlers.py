@@ -23,10 +23,10 @@ def replay_handlers(state: Callable[[], ConsoleState]) -> dict[str, Callable[[],
 
     def player() -> PlayerPort:
         """Return the replay player. Raises CommandError if the console is live."""
-        held = state().player
-        if held is None:
+        current_player = state().player
+        if current_player is None:
             raise NotUnderstood("This command works only in a replay.")
-        return held
+        return current_player
 
     return {
         "next-problem": lambda: player().next_problem(),
@@ -47,11 +47,11 @@ def seek(state: ConsoleState, text: str) -> str:
         raise NotUnderstood("This command works only in a replay.")
     playing = player.playing
     try:
-        moment = moment_of(text, playing, state.times)
+        timestamp = moment_of(text, playing, state.times)
     except ValueError as error:
         raise NotUnderstood(f"{error}.") from None
-    player.seek(moment)
-    return beyond(moment, playing, state.times) or f"Jumped to {state.times.full(moment)}."
+    player.seek(timestamp)
+    return beyond(timestamp, playing, state.times) or f"Jumped to {state.times.full(timestamp)}."
 
 
 async def open_past(state: ConsoleState, text: str) -> None:
@@ -62,15 +62,15 @@ async def open_past(state: ConsoleState, text: str) -> None:
     """
     name, now = state.settings.name, state.now()
     try:
-        folder = folder_of(name)
-        if folder is None:
+        directory = folder_of(name)
+        if directory is None:
             raise NotUnderstood(
                 f"No recording of {safe(name)} was found. Create one with ktui watch --record DIR. "
                 "On a controller, ktui replay --metadata-log DIR shows broker and topic history."
             )
-        moment = text or state.timeline.since or now
+        start = text or state.timeline.since or now
         cluster_id = state.newest.cluster_id
-        state.wanted_past = await asyncio.to_thread(past_at, folder, cluster_id, moment, now, state.times)
+        state.wanted_past = await asyncio.to_thread(past_at, directory, cluster_id, start, now, state.times)
     except (AdapterError, ValueError) as error:
         raise NotUnderstood(f"{safe(str(error))}.") from None
 

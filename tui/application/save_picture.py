@@ -17,8 +17,8 @@ _FONTS: Final = re.compile(r"@font-face\s*\{.*?\}\s*", re.DOTALL)
 
 def save_picture(app: App[Any], name: str, now: float) -> str:
     """Save the screen as SVG and text files, and return a message with their location or the error."""
-    picture = _FONTS.sub("", app.export_screenshot(title="ktui"))
-    files: dict[str, Iterable[str]] = {"svg": [picture]}
+    svg = _FONTS.sub("", app.export_screenshot(title="ktui"))
+    files: dict[str, Iterable[str]] = {"svg": [svg]}
     # A private Textual attribute that may be removed.
     compositor = getattr(app.screen, "_compositor", None)
     if compositor is not None:

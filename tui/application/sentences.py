@@ -23,12 +23,12 @@ UNFINISHED: Final = "▲ Needs attention"
 class SpeakingApp(App[Any]):
     """A Textual application that shows notifications without duplicating one that is still visible."""
 
-    _remarked = ""
+    _last_remark = ""
 
     def say(self, sentence: str) -> None:
         """Show a transient notification, unless the same text is already visible."""
         text = safe(sentence)
-        if not self._stands(text):
+        if not self._is_notification_visible(text):
             self.notify(text, timeout=SHOWN_S, markup=False)
 
     @contextmanager
@@ -40,20 +40,20 @@ class SpeakingApp(App[Any]):
             yield
         finally:
             # Queue this after the message that shows the notification.
-            self.call_later(self._take_back, text)
+            self.call_later(self._dismiss_notification, text)
 
-    def _take_back(self, text: str) -> None:
+    def _dismiss_notification(self, text: str) -> None:
         """Dismiss the visible notifications that have this text."""
-        for standing in self._standing():
-            if standing.message == text:
-                self._unnotify(standing)
+        for notification in self._visible_notifications():
+            if notification.message == text:
+                self._unnotify(notification)
 
     def remark(self, sentence: str) -> None:
         """Show brief feedback for a key press, replacing the previous feedback."""
         text = safe(sentence)
-        if self._remarked != text:
-            self._take_back(self._remarked)
-        self._remarked = text
+        if self._last_remark != text:
+            self._dismiss_notification(self._last_remark)
+        self._last_remark = text
         self.say(sentence)
 
     def refuse(self, sentence: str, *, was_made: bool = False) -> None:
@@ -62,30 +62,30 @@ class SpeakingApp(App[Any]):
         Set `was_made` if the change was applied but needs attention.
         """
         text = safe(sentence)
-        if not self._stands(text):
+        if not self._is_notification_visible(text):
             self.forget_refusals(younger_too=True)
-            stays_s = KEPT_S if hasattr(self, "_unnotify") else 2 * SHOWN_S
+            timeout_s = KEPT_S if hasattr(self, "_unnotify") else 2 * SHOWN_S
             title = UNFINISHED if was_made else REFUSED
-            self.notify(text, title=title, severity="error", timeout=stays_s, markup=False)
+            self.notify(text, title=title, severity="error", timeout=timeout_s, markup=False)
 
     def forget_refusals(self, *, younger_too: bool = False) -> None:
         """Dismiss the refusals and non-error notifications that have been visible long enough to be read.
 
         With `younger_too`, dismiss recent refusals as well.
         """
-        for standing in self._standing():
-            is_read = standing.timeout - standing.time_left >= READ_S
-            is_refusal = standing.title in (REFUSED, UNFINISHED)
+        for notification in self._visible_notifications():
+            is_read = notification.timeout - notification.time_left >= READ_S
+            is_refusal = notification.title in (REFUSED, UNFINISHED)
             # A change can fail while the user is busy elsewhere, so the next key press does not prove that the
             # error was seen.
-            if (is_read or younger_too) if is_refusal else (is_read and standing.severity != "error"):
-                self._unnotify(standing)
+            if (is_read or younger_too) if is_refusal else (is_read and notification.severity != "error"):
+                self._unnotify(notification)
 
-    def _stands(self, text: str) -> bool:
+    def _is_notification_visible(self, text: str) -> bool:
         """Return whether a notification with this text is visible."""
-        return any(standing.message == text for standing in self._standing())
+        return any(notification.message == text for notification in self._visible_notifications())
 
-    def _standing(self) -> list[Notification]:
+    def _visible_notifications(self) -> list[Notification]:
         """Return the visible notifications.
 
         The list is empty if this Textual version stores them elsewhere or cannot dismiss them. They then only

@@ -44,27 +44,27 @@ def offered(shown: Shown) -> frozenset[str]:
     return frozenset(
         command.name
         for command in COMMANDS
-        if why_never(shown, command) is None and _why_not_here(shown, command, offers) is None
+        if why_never(shown, command) is None and _inapplicable_reason(shown, command, offers) is None
     )
 
 
 def why_not(shown: Shown, command: Command) -> str | None:
     """Return the reason that the command cannot run in the current context, or None if it can."""
-    return why_never(shown, command) or _why_not_here(shown, command, shown.pages.view.offers())
+    return why_never(shown, command) or _inapplicable_reason(shown, command, shown.pages.view.offers())
 
 
 def is_heard(shown: Shown, command: Command) -> bool:
     """Return whether the command's key is active: it runs the command or explains why that is not allowed."""
-    is_here = _why_not_here(shown, command, shown.pages.view.offers()) is None
-    return is_here and _why_elsewhere(shown, command) is None
+    is_here = _inapplicable_reason(shown, command, shown.pages.view.offers()) is None
+    return is_here and _unsupported_reason(shown, command) is None
 
 
 def why_never(shown: Shown, command: Command) -> str | None:
     """Return the reason that the command cannot run on any screen, even with an explicit argument, or None if it can."""
-    return _why_elsewhere(shown, command) or _why_forbidden(shown, command)
+    return _unsupported_reason(shown, command) or _forbidden_reason(shown, command)
 
 
-def _why_elsewhere(shown: Shown, command: Command) -> str | None:
+def _unsupported_reason(shown: Shown, command: Command) -> str | None:
     """Return the reason that this kind of console (live, replay or web) cannot run the command, or None if it can."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
     if is_replay and command.needs_cluster:
@@ -84,7 +84,7 @@ def _why_elsewhere(shown: Shown, command: Command) -> str | None:
     return None
 
 
-def _why_forbidden(shown: Shown, command: Command) -> str | None:
+def _forbidden_reason(shown: Shown, command: Command) -> str | None:
     """Return the reason that a change is blocked by read-only mode or the lock, or None if it is allowed."""
     settings = shown.state.settings
     if not command.changes_cluster or settings.may_change:
@@ -94,25 +94,25 @@ def _why_forbidden(shown: Shown, command: Command) -> str | None:
     return f"Changes are locked. Press {shown.state.key('lock')} to unlock them."
 
 
-def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str | None:
+def _inapplicable_reason(shown: Shown, command: Command, offers: frozenset[str]) -> str | None:
     """Return the reason that the command does not apply to the current view or selection, or None if it applies."""
     is_missing = (
         (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.topic_here() is None)
-        or (command.leads is not None and not _leads_away(shown, command))
+        or (command.leads is not None and not _changes_location(shown, command))
     )
     return not_here(shown, command) if is_missing else None
 
 
 def not_here(shown: Shown, command: Command) -> str:
     """Return a message that says the command is not available here and where to find it."""
-    sentence, where = f"{command.spoken} is not available here.", command.where
+    message, where = f"{command.spoken} is not available here.", command.where
     if where is None:
-        return sentence
+        return message
     if where.screen == shown.page_stack.here.screen:
-        return f"{sentence} {where.first_step} first." if where.first_step else sentence
+        return f"{message} {where.first_step} first." if where.first_step else message
     step = f" and {where.first_step[0].lower()}{where.first_step[1:]}" if where.first_step else ""
-    return f"{sentence} Go to {SCREENS[where.screen].command.spoken}{step}."
+    return f"{message} Go to {SCREENS[where.screen].command.spoken}{step}."
 
 
 def instructions(command: Command, keymap: Mapping[str, str]) -> str:
@@ -124,7 +124,7 @@ def instructions(command: Command, keymap: Mapping[str, str]) -> str:
     return f"{action[0].upper()}{action[1:]}"
 
 
-def _leads_away(shown: Shown, command: Command) -> bool:
+def _changes_location(shown: Shown, command: Command) -> bool:
     """Return whether the command would navigate away from the current location.
 
     The target can be another screen, another sort order of a list, or another subject on a screen with a

@@ -18,8 +18,8 @@ def state_cell(state: str | None) -> Run:
     """Format a group state as a cell, highlighted unless the group is stable or empty."""
     if state is None:
         return Run(UNKNOWN, Tone.MUTED)
-    is_calm = state == "Stable" or state in EMPTY_STATES
-    return Run(safe(state), Tone.MUTED if is_calm else Tone.WARN)
+    is_settled = state == "Stable" or state in EMPTY_STATES
+    return Run(safe(state), Tone.MUTED if is_settled else Tone.WARN)
 
 
 def type_word(group: GroupListed) -> str:

@@ -51,21 +51,21 @@ def lag_cell(detail: GroupDetail | None) -> Run:
         return Run(UNKNOWN, Tone.MUTED)
     if not any(part.committed is not None for part in detail.parts):
         return Run(NONE, Tone.MUTED)
-    return _lag(detail.lag)
+    return _format_lag(detail.lag)
 
 
 def part_lag_cell(part: GroupPart) -> Run:
     """Format one partition's lag as a cell, or a placeholder if it has no committed offset."""
-    return committed_cell(part) if part.committed is None else _lag(part.lag)
+    return committed_cell(part) if part.committed is None else _format_lag(part.lag)
 
 
 def committed_cell(part: GroupPart) -> Run:
     """Format a partition's committed offset as a cell, with `-` if nothing was committed and `?` if it is hidden."""
-    nothing = UNKNOWN if part.is_hidden else NONE
-    return Run(nothing if part.committed is None else number(part.committed), Tone.MUTED)
+    placeholder = UNKNOWN if part.is_hidden else NONE
+    return Run(placeholder if part.committed is None else number(part.committed), Tone.MUTED)
 
 
-def _lag(lag: int | None) -> Run:
+def _format_lag(lag: int | None) -> Run:
     """Format a lag value as a cell, muted if it is zero or unknown."""
     return Run(number(lag), Tone.MUTED if not lag else Tone.NORMAL)
 
@@ -96,8 +96,8 @@ def behind_cell(seen: GroupDetail | GroupPart | None) -> Run:
     if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):
         return Run("", Tone.MUTED)
     if seen.behind_s is None:
-        is_asked = seen.lag is not None or seen.status is LagStatus.BEYOND_END
-        return Run(UNKNOWN if is_asked else "", Tone.MUTED)
+        has_lag_data = seen.lag is not None or seen.status is LagStatus.BEYOND_END
+        return Run(UNKNOWN if has_lag_data else "", Tone.MUTED)
     text = "<1s" if 0 < seen.behind_s < 1 else age(seen.behind_s)
     text += "+" if seen.is_behind_at_least else ""
     return Run(text, Tone.NORMAL if is_late(seen) else Tone.MUTED)
@@ -122,7 +122,8 @@ def pace_cells(detail: GroupDetail | None) -> tuple[Run, Run]:
         unknown = Run(READING if detail is not None and detail.lag is not None else "", Tone.MUTED)
         return unknown, unknown
     read, written = (
-        Run(f"{rate(one)}/s" if one else "0", Tone.NORMAL if one else Tone.MUTED) for one in pace
+        Run(f"{rate(per_second)}/s" if per_second else "0", Tone.NORMAL if per_second else Tone.MUTED)
+        for per_second in pace
     )
     return read, written
 
@@ -172,17 +173,17 @@ def past_cell(past: Past, width: int) -> Cell:
     if len(past) < 2 or width <= 0:
         return Run("", Tone.MUTED)
     (first, _), (newest, _) = past[0], past[-1]
-    values = _values(past)
-    seen = max(1, width * (newest - first + 1) // PAST_STEPS)
-    return coloured(spark(values, seen).rjust(width))
+    values = _resample_lag(past)
+    used_width = max(1, width * (newest - first + 1) // PAST_STEPS)
+    return coloured(spark(values, used_width).rjust(width))
 
 
-def _values(past: Past) -> Values:
+def _resample_lag(history: Past) -> Values:
     """Return one lag value per step, carrying each sample forward for a limited time and using None for longer gaps."""
-    known = dict(past)
+    known = dict(history)
     values: list[float | None] = []
     held, until = 0, 0
-    for step in range(past[0][0], past[-1][0] + 1):
+    for step in range(history[0][0], history[-1][0] + 1):
         if step in known:
             held, until = known[step], step + HELD_STEPS
         values.append(held if step < until else None)

@@ -18,9 +18,9 @@ LOSSES: Final = {
     Loss.LAST_COPY: ("at min ISR, last replica", Tone.WARN, "offline after one more failure"),
     Loss.COPY_MISSING: ("under-replicated", Tone.NORMAL, "still above min ISR"),
 }
-_WORDS: Final = 25
-_COUNT: Final = 7
-_HAS_MEANINGS: Final = 120
+_LABEL_WIDTH: Final = 25
+_COUNT_WIDTH: Final = 7
+_MIN_WIDTH_FOR_MEANING: Final = 120
 
 
 def loss_line(damage: Damage, loss: Loss, width: int) -> Line:
@@ -28,30 +28,32 @@ def loss_line(damage: Damage, loss: Loss, width: int) -> Line:
 
     For example: `at min ISR   9   orders ×6   payments ×3   one more failure blocks acks=all writes`.
     """
-    words, tone, meaning = LOSSES[loss]
+    label, tone, meaning = LOSSES[loss]
     start = (
-        Run(fit(words, _WORDS), tone),
-        Run(f"{damage.count(loss):>{_COUNT},}   ", Tone.TITLE),
+        Run(fit(label, _LABEL_WIDTH), tone),
+        Run(f"{damage.count(loss):>{_COUNT_WIDTH},}   ", Tone.TITLE),
     )
-    room = width - cell_width(start) - (text_width(meaning) + 3 if width >= _HAS_MEANINGS else 0)
-    names = tuple(_names(damage.of[loss], room))
+    available = (
+        width - cell_width(start) - (text_width(meaning) + 3 if width >= _MIN_WIDTH_FOR_MEANING else 0)
+    )
+    names = tuple(_topic_runs(damage.of[loss], available))
     if cell_width((*start, *names)) + text_width(meaning) > width:
         meaning = ""
     return (*start, *names, Run(fit(meaning, width - cell_width((*start, *names)), Align.RIGHT), Tone.MUTED))
 
 
-def _names(several: Sequence[DamagedTopic], room: int) -> Iterator[Run]:
+def _topic_runs(topics: Sequence[DamagedTopic], available: int) -> Iterator[Run]:
     """Yield as many affected topic names as fit in the width, followed by a count of the rest."""
-    for number, lost in enumerate(several):
-        name = safe(lost.topic.name)
-        is_one = lost.count == 1
-        times = f"-{lost.first}" if is_one else f" ×{lost.count}"
-        left = len(several) - number
+    for number, affected in enumerate(topics):
+        name = safe(affected.topic.name)
+        is_single = affected.count == 1
+        suffix = f"-{affected.first}" if is_single else f" ×{affected.count}"
+        left = len(topics) - number
         more = f"{counted(left, 'more topic')}"
-        size = text_width(name) + text_width(times) + 3
-        if size + (len(more) if left > 1 else -3) > room:
+        size = text_width(name) + text_width(suffix) + 3
+        if size + (len(more) if left > 1 else -3) > available:
             yield Run(more if number else counted(left, "topic"), Tone.MUTED)
             return
         yield Run(name)
-        yield Run(f"{times}   ", Tone.NORMAL if is_one else Tone.MUTED)
-        room -= size
+        yield Run(f"{suffix}   ", Tone.NORMAL if is_single else Tone.MUTED)
+        available -= size

@@ -72,13 +72,13 @@ def changed_parts(before: Partition, now: Partition) -> frozenset[ChangedPart]:
     """Return the attributes that differ between two states of a partition."""
     return frozenset(
         part
-        for part, was, is_now in (
+        for part, old, new in (
             (ChangedPart.LEADER, before.leader, now.leader),
             (ChangedPart.REPLICAS, before.replicas, now.replicas),
             (ChangedPart.ISR, frozenset(before.isr), frozenset(now.isr)),
             (ChangedPart.EPOCH, before.leader_epoch, now.leader_epoch),
         )
-        if was != is_now
+        if old != new
     )
 
 
@@ -137,24 +137,24 @@ def health_cell(topic: Topic, partition: Partition) -> Run:
         return Run("being deleted", Tone.WARN)
     if not partition.is_loaded:
         return Run(NOT_LOADED_WORD, Tone.MUTED)
-    which = topic.class_of(partition)
-    if which is PartitionClass.OK and partition.index in topic.moving:
+    partition_class = topic.class_of(partition)
+    if partition_class is PartitionClass.OK and partition.index in topic.moving:
         return Run("reassigning", Tone.MUTED)
-    return Run(CLASS_WORD[which], CLASS_TONE[which])
+    return Run(CLASS_WORD[partition_class], CLASS_TONE[partition_class])
 
 
 def blame(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
     """Describe which brokers are down or lagging, or which must return to bring an offline partition back."""
     if which is PartitionClass.OFFLINE:
-        return _needed_brokers(partition, states, topic)
-    out = [broker for broker in partition.replicas if broker not in partition.isr]
-    down = [broker for broker in out if states.is_down(broker)]
-    behind = [broker for broker in out if not states.is_down(broker)]
-    if not out:
+        return _describe_needed_brokers(partition, states, topic)
+    out_of_sync = [broker for broker in partition.replicas if broker not in partition.isr]
+    down = [broker for broker in out_of_sync if states.is_down(broker)]
+    lagging = [broker for broker in out_of_sync if not states.is_down(broker)]
+    if not out_of_sync:
         return "RF below min ISR"
-    if down and behind:
-        return f"{ids(down)} down, {ids(behind)} lagging"
-    return f"{_brokers(down)} down" if down else f"{_brokers(behind)} lagging"
+    if down and lagging:
+        return f"{ids(down)} down, {ids(lagging)} lagging"
+    return f"{_format_brokers(down)} down" if down else f"{_format_brokers(lagging)} lagging"
 
 
 def consequence(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
@@ -168,7 +168,7 @@ def consequence(partition: Partition, which: PartitionClass, states: BrokerState
     return "replica out of sync" if which is PartitionClass.UNDER_REPLICATED else ""
 
 
-def _needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> str:
+def _describe_needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> str:
     """Describe the brokers that can lead an offline partition cleanly, and the running brokers that cannot."""
     if not partition.replicas:
         return "no replica left"
@@ -178,13 +178,13 @@ def _needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> s
         needed = known.eligible or known.last_known
     if not needed:
         return "needs an eligible leader"
-    words = f"needs broker {needed[0]}" if len(needed) == 1 else f"needs {ids(needed[:-1])} or {needed[-1]}"
+    text = f"needs broker {needed[0]}" if len(needed) == 1 else f"needs {ids(needed[:-1])} or {needed[-1]}"
     stale = [broker for broker in partition.replicas if broker not in needed and broker in (states.up or ())]
     if not stale:
-        return words
-    return f"{words}; {ids(stale)} {'is' if len(stale) == 1 else 'are'} up but out of sync"
+        return text
+    return f"{text}; {ids(stale)} {'is' if len(stale) == 1 else 'are'} up but out of sync"
 
 
-def _brokers(broker_ids: list[int]) -> str:
+def _format_brokers(broker_ids: list[int]) -> str:
     """Format broker IDs as `broker 3` for a single broker, or as a plain list for several."""
     return f"broker {broker_ids[0]}" if len(broker_ids) == 1 else ids(broker_ids)

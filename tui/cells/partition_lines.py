@@ -16,7 +16,7 @@ from ktui.widgets.text.cells import Cell, Line, Run, Tone, as_line
 from ktui.widgets.text.fitting import fit_line
 
 WIDE: Final = 110
-_START: Final = Run("   ")
+_INDENT: Final = Run("   ")
 
 
 class _Column(NamedTuple):
@@ -53,60 +53,63 @@ def partition_lines(
     were found. `means` overrides the impact text of individual partitions.
     """
     ranked = sorted(
-        ((SEVERITY.index(_class_of(topic, index)), topic.name, index, topic) for topic, index in found),
+        (
+            (SEVERITY.index(_partition_class(topic, index)), topic.name, index, topic)
+            for topic, index in found
+        ),
         key=lambda entry: entry[:3],
     )
-    room = max(1, height - 1)
-    shown = ranked if max(len(ranked), of) <= room else ranked[: max(1, room - 1)]
+    max_rows = max(1, height - 1)
+    shown = ranked if max(len(ranked), of) <= max_rows else ranked[: max(1, max_rows - 1)]
     lines = [
-        _header(width),
+        _header_line(width),
         *(
-            _line(topic, index, states, width, (means or {}).get((name, index)))
+            _partition_line(topic, index, states, width, (means or {}).get((name, index)))
             for _, name, index, topic in shown
         ),
     ]
-    left = max(len(ranked), of) - len(shown)
+    remaining = max(len(ranked), of) - len(shown)
     return (
-        (*lines, (_START, Run(f"and {'over ' * is_cut}{number(left)} more", Tone.MUTED)))
-        if left > 0
+        (*lines, (_INDENT, Run(f"and {'over ' * is_cut}{number(remaining)} more", Tone.MUTED)))
+        if remaining > 0
         else lines
     )
 
 
-def _class_of(topic: Topic, index: int) -> PartitionClass:
+def _partition_class(topic: Topic, index: int) -> PartitionClass:
     """Return the health class of the topic's partition with this index."""
     return topic.class_of(partition_at(topic.table, index))
 
 
-def _header(width: int) -> Line:
+def _header_line(width: int) -> Line:
     """Return the line of column titles for this width."""
-    titles = _row([Run(column.title, Tone.MUTED) for column in _COLUMNS], width)
+    titles = _lay_out_row([Run(column.title, Tone.MUTED) for column in _COLUMNS], width)
     return (*titles, Run("IMPACT", Tone.MUTED))
 
 
-def _line(topic: Topic, index: int, states: BrokerStates, width: int, means: str | None) -> Line:
+def _partition_line(topic: Topic, index: int, states: BrokerStates, width: int, impact: str | None) -> Line:
     """Format one partition's name, leader, replicas, ISR, state and impact as a line."""
-    partition, which = partition_at(topic.table, index), _class_of(topic, index)
+    partition, partition_class = partition_at(topic.table, index), _partition_class(topic, index)
     cells = (
         Run(f"{safe(topic.name)}-{index}"),
         leader_cell(partition),
         replicas_cell(partition, states),
         isr_cell(partition),
-        class_run(which),
+        class_run(partition_class),
     )
-    tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[which]
-    otherwise = "in sync" if partition.replicas else "replicas unknown"
+    tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[partition_class]
+    fallback = "in sync" if partition.replicas else "replicas unknown"
     return (
-        *_row(cells, width),
-        Run(means or consequence(partition, which, states, topic.name) or otherwise, tone),
+        *_lay_out_row(cells, width),
+        Run(impact or consequence(partition, partition_class, states, topic.name) or fallback, tone),
     )
 
 
-def _row(cells: Sequence[Cell], width: int) -> Line:
+def _lay_out_row(cells: Sequence[Cell], width: int) -> Line:
     """Fit the cells to their column widths, omitting the columns that a narrow window hides."""
-    runs = [_START]
+    runs = [_INDENT]
     for cell, column in zip(cells, _COLUMNS, strict=True):
-        room = column.width if width >= WIDE else column.narrow
-        if room:
-            runs += [*fit_line(as_line(cell), room - 1), Run(" ")]
+        column_width = column.width if width >= WIDE else column.narrow
+        if column_width:
+            runs += [*fit_line(as_line(cell), column_width - 1), Run(" ")]
     return tuple(runs)

@@ -44,11 +44,11 @@ class NewestPicture:
         """Replace the pending state, and wake the UI if more than the time has changed. Call this on the feed's
         thread.
         """
-        last, self._last, waiting = self._last, picture, self._newest
-        is_calm = is_same_but_quorum(last.snapshot, picture.snapshot) and picture.is_only_later(last)
-        is_calm = is_calm and not self._wakes_always
-        self._newest = Arrived(picture, is_calm and (waiting is None or waiting.is_only_later))
-        if not self._is_woken and not is_calm:
+        last, self._last, pending = self._last, picture, self._newest
+        is_idle = is_same_but_quorum(last.snapshot, picture.snapshot) and picture.is_only_later(last)
+        is_idle = is_idle and not self._wakes_always
+        self._newest = Arrived(picture, is_idle and (pending is None or pending.is_only_later))
+        if not self._is_woken and not is_idle:
             self._is_woken = True
             self._wake()
 

@@ -37,10 +37,10 @@ class PutOff:
         self._path = path
         """The file that stores the snoozes, or None to keep them only in memory."""
         self._cluster: str | None = None
-        self._kept: Kept = {}
+        self._entries: Kept = {}
         self._seen: set[str] = set()
         """The keys of the problems seen in this session. A problem that then disappears has resolved."""
-        self._made: tuple[ProblemsView, ProblemsView] = (NOT_LOOKED, NOT_LOOKED)
+        self._cache: tuple[ProblemsView, ProblemsView] = (NOT_LOOKED, NOT_LOOKED)
 
     def of(self, view: ProblemsView, cluster: str) -> ProblemsView:
         """Return the problems with the snoozed ones marked, or the same object if none is snoozed.
@@ -48,60 +48,60 @@ class PutOff:
         This also drops snoozes that have expired or whose problem has resolved.
         """
         if cluster != self._cluster:
-            self._cluster, self._kept = cluster, dict(self._read().get(cluster, {}))
-        elif self._made[0] is view and not self._run_out():
-            return self._made[1]
-        self._forget_ended(view)
-        self._made = (view, self._marked(view))
-        return self._made[1]
+            self._cluster, self._entries = cluster, dict(self._read().get(cluster, {}))
+        elif self._cache[0] is view and not self._expired_keys():
+            return self._cache[1]
+        self._drop_ended(view)
+        self._cache = (view, self._mark_snoozed(view))
+        return self._cache[1]
 
     def until(self, key: str) -> float:
         """Return the time when a problem's snooze expires, or infinity if it has no end time."""
-        return float(self._kept.get(key, {}).get("until", inf))
+        return float(self._entries.get(key, {}).get("until", inf))
 
     def turn(self, problem: Problem, now: float, for_s: float | None = None) -> None:
         """Snooze or unsnooze a problem. If `for_s` is given, always snooze it for that many seconds."""
-        if self._kept.pop(problem.key, None) is None or not problem.is_put_off or for_s:
+        if self._entries.pop(problem.key, None) is None or not problem.is_put_off or for_s:
             end = {"until": now + for_s} if for_s else {}
-            self._kept[problem.key] = {"severity": str(problem.severity), "at": now, **end}
-        self._made = (NOT_LOOKED, NOT_LOOKED)
+            self._entries[problem.key] = {"severity": str(problem.severity), "at": now, **end}
+        self._cache = (NOT_LOOKED, NOT_LOOKED)
         self._write({problem.key})
 
-    def _marked(self, view: ProblemsView) -> ProblemsView:
+    def _mark_snoozed(self, view: ProblemsView) -> ProblemsView:
         """Return the problems with `is_put_off` set on those that are snoozed or explained by a snoozed problem."""
-        if not self._kept:
+        if not self._entries:
             return view
         marked: set[str] = set()
         problems: list[Problem] = []
         for problem in view.problems:  # A cause comes before the problems that it explains.
-            if self._is_put_off(problem) or problem.explained_by in marked:
+            if self._is_snoozed(problem) or problem.explained_by in marked:
                 marked.add(problem.key)
                 problem = replace(problem, is_put_off=True)
             problems.append(problem)
         return ProblemsView(tuple(problems), view.not_known) if marked else view
 
-    def _is_put_off(self, problem: Problem) -> bool:
+    def _is_snoozed(self, problem: Problem) -> bool:
         """Return whether a snooze still covers the problem. It does not if the problem got worse, or resolved
         and came back.
         """
-        kept = self._kept.get(problem.key)
-        if kept is None or (problem.severity is Severity.RED and kept.get("severity") != Severity.RED):
+        entry = self._entries.get(problem.key)
+        if entry is None or (problem.severity is Severity.RED and entry.get("severity") != Severity.RED):
             return False
         # The problem may have resolved and come back unobserved. That doubt must not hide a critical problem.
         may_be_the_same = problem.is_at_least and problem.severity is not Severity.RED
-        return (problem.since or 0.0) <= float(kept["at"]) + (UNDATED_S if may_be_the_same else 0.0)
+        return (problem.since or 0.0) <= float(entry["at"]) + (UNDATED_S if may_be_the_same else 0.0)
 
-    def _run_out(self) -> set[str]:
+    def _expired_keys(self) -> set[str]:
         """Return the keys of the snoozes whose end time has passed."""
-        return {key for key in self._kept if self.until(key) <= self._clock()}
+        return {key for key in self._entries if self.until(key) <= self._clock()}
 
-    def _forget_ended(self, view: ProblemsView) -> None:
+    def _drop_ended(self, view: ProblemsView) -> None:
         """Delete and persist the removal of snoozes that have expired or whose problem has resolved."""
-        there = view.by_key.keys()
-        healed = set() if view.not_known else self._kept.keys() & (self._seen - there)
-        self._seen = (self._seen | set(there)) - healed
-        if ended := healed | self._run_out():
-            self._kept = {key: kept for key, kept in self._kept.items() if key not in ended}
+        current_keys = view.by_key.keys()
+        resolved = set() if view.not_known else self._entries.keys() & (self._seen - current_keys)
+        self._seen = (self._seen | set(current_keys)) - resolved
+        if ended := resolved | self._expired_keys():
+            self._entries = {key: entry for key, entry in self._entries.items() if key not in ended}
             self._write(ended)
 
     def _read(self) -> Mapping[str, Kept]:
@@ -111,17 +111,17 @@ class PutOff:
         if self._path is None:
             return {}
         try:
-            found = json.loads(self._path.read_text(encoding="utf-8"))
+            document = json.loads(self._path.read_text(encoding="utf-8"))
         except FileNotFoundError:
             return {}
         except (OSError, ValueError) as error:
             log.warning("cannot read %s: %s", self._path, error)
             return {}
-        clusters = found.items() if isinstance(found, dict) else ()
+        clusters = document.items() if isinstance(document, dict) else ()
         return {
-            name: {key: entry for key, entry in kept.items() if _is_whole(entry)}
-            for name, kept in clusters
-            if isinstance(kept, dict)
+            name: {key: entry for key, entry in entries.items() if _is_valid_entry(entry)}
+            for name, entries in clusters
+            if isinstance(entries, dict)
         }
 
     def _write(self, changed: set[str]) -> None:
@@ -132,20 +132,20 @@ class PutOff:
         if self._path is None or self._cluster is None:
             return
         clusters = dict(self._read())
-        others = {key: kept for key, kept in clusters.get(self._cluster, {}).items() if key not in changed}
-        clusters[self._cluster] = others | {key: self._kept[key] for key in changed & self._kept.keys()}
-        new = self._path.with_suffix(f".{os.getpid()}")
+        others = {key: value for key, value in clusters.get(self._cluster, {}).items() if key not in changed}
+        clusters[self._cluster] = others | {key: self._entries[key] for key in changed & self._entries.keys()}
+        temporary = self._path.with_suffix(f".{os.getpid()}")
         try:
             self._path.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
-            new.write_text(
-                json.dumps({name: kept for name, kept in clusters.items() if kept}), encoding="utf-8"
+            temporary.write_text(
+                json.dumps({name: value for name, value in clusters.items() if value}), encoding="utf-8"
             )
-            new.replace(self._path)
+            temporary.replace(self._path)
         except OSError as error:
             log.warning("cannot write %s: %s", self._path, error)
 
 
-def _is_whole(entry: object) -> bool:
+def _is_valid_entry(entry: object) -> bool:
     """Return whether a stored snooze is a dictionary with finite timestamps."""
     times = (entry.get("at"), entry.get("until", 0)) if isinstance(entry, dict) else (None,)
     return all(isinstance(at, int | float) and isfinite(at) for at in times)
