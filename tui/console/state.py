@@ -1,4 +1,4 @@
-"""What all views share: the one picture of the cluster, the clock, and how times are written."""
+"""The state that all views share: the cluster state, the clock and the time format."""
 
 from __future__ import annotations
 
@@ -38,7 +38,10 @@ PACE_MOST = 16.0
 
 
 class ConsoleState:
-    """Holds the newest picture, and the one that is shown: the same, unless the screen is paused."""
+    """The state shared by all views: the feed, the settings, the clock and the cluster state.
+
+    It holds both the newest and the displayed cluster state, which differ only while the screen is paused.
+    """
 
     def __init__(
         self,
@@ -52,21 +55,23 @@ class ConsoleState:
     ) -> None:
         self.feed = feed
         self.player = player
-        """Of a replay; None: the cluster is live."""
+        """The replay player, or None if the cluster is live."""
         self.wanted_past: Past | None = None
-        """What is shown next, where the console is left for that."""
+        """The recording to replay next, if the console exits for that purpose."""
         self.settings = settings
         self.times = Times(settings.uses_utc, zone)
         self._newest = self._shown = ClusterPicture()
         self.has_common_scale = True
-        """Whether all sparklines of a table are drawn against the same value."""
+        """Whether all sparklines in a table share one scale."""
         self.pace = 1.0
         self.refreshes = 0
-        """How often everything was to be asked anew: what is asked beside the feed compares it with the last time."""
+        """The number of full refreshes requested. Readers outside the feed compare it with the value that they
+        last saw.
+        """
         self.changes_done = 0
-        """How many changes were made from here: marks end with the change that they were for."""
+        """The number of changes made from this console. Row marks are cleared when their change completes."""
         self.schemas_met: set[tuple[int | UUID, str]] = set()
-        """By which schemas records that were looked at were written, each with its topic."""
+        """The (schema ID, topic) pairs of the records that the user has viewed."""
         self._put_off = PutOff(default_path() if player is None and not is_served() else None, clock)
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
@@ -74,7 +79,7 @@ class ConsoleState:
         self._heard_when_paused: float | None = None
 
     def take(self, picture: ClusterPicture) -> bool:
-        """A new picture; tells whether it is shown now."""
+        """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
         self._newest = picture
         if self.is_paused:
             return False
@@ -83,20 +88,22 @@ class ConsoleState:
 
     @property
     def picture(self) -> ClusterPicture:
-        """What is shown."""
+        """Return the displayed cluster state."""
         return self._shown
 
     @property
     def newest(self) -> ClusterSnapshot:
+        """Return the newest metadata snapshot, even while the screen is paused."""
         return self._newest.snapshot
 
     @property
     def newest_rates(self) -> RatesView:
+        """Return the newest rates, even while the screen is paused."""
         return self._newest.rates
 
     @property
     def snapshot(self) -> ClusterSnapshot:
-        """The one that is shown, as are the rates, groups and timeline."""
+        """Return the displayed metadata snapshot. The rates, groups and timeline also come from the displayed state."""
         return self._shown.snapshot
 
     @property
@@ -117,24 +124,28 @@ class ConsoleState:
 
     @property
     def problems(self) -> ProblemsView:
-        """Those that were put off are marked."""
+        """Return the displayed problems, with the snoozed ones marked."""
         snapshot = self._shown.snapshot
         return self._put_off.of(self._shown.problems, snapshot.cluster_id or self.settings.name)
 
     def put_off(self, problem: Problem, for_s: float | None = None) -> None:
-        """Not now; without a time, one that was put off before counts again."""
+        """Snooze a problem for `for_s` seconds, or toggle its snooze if no duration is given."""
         self._put_off.turn(problem, self._clock(), for_s)
 
     def put_off_until(self, key: str) -> float:
+        """Return the time when a problem's snooze expires, or infinity if it has no end time."""
         return self._put_off.until(key)
 
     def rate_look(self, spark_width: int, keys: Callable[[], Iterable[Key]]) -> RateLook:
-        """How rates are drawn now; `keys` are those that share a scale, if they do."""
+        """Return a renderer for the displayed rates. `keys` supplies the rows that share a scale, if that
+        option is on.
+        """
         top = common_top(self.rates, keys(), spark_width) if self.has_common_scale else None
         return RateLook(self.rates, spark_width, top)
 
     @property
     def glyphs(self) -> Glyphs:
+        """Return the chart glyph set that the terminal supports: blocks or ASCII."""
         return Glyphs.BLOCKS if self.settings.look.charset is Charset.UNICODE else Glyphs.ASCII
 
     @property
@@ -142,6 +153,7 @@ class ConsoleState:
         return self._paused_at is not None
 
     def toggle_pause(self) -> None:
+        """Freeze the displayed state, or resume and catch up with the newest state."""
         if self.is_paused:
             self._paused_at = None
             self._shown = self._newest
@@ -150,34 +162,36 @@ class ConsoleState:
             self._heard_when_paused = self.feed.heard_at()
 
     def now(self) -> float:
-        """Seconds since the epoch; while the screen is paused, the moment when it was."""
+        """Return the current time in seconds since the epoch, or the time of the pause while the screen is paused."""
         return self._clock() if self._paused_at is None else self._paused_at
 
     def key(self, command: str) -> str:
-        """The one that works for it: the user's own where there is one."""
+        """Return the display form of a command's key, preferring the user's own binding."""
         return key_text(BY_NAME[command], self.settings.keymap)
 
     def hint(self, command: str) -> str | None:
-        """Its key, to advise it; None in a replay, if the command needs a cluster."""
+        """Return the key to suggest for a command, or None if this is a replay and the command needs a live cluster."""
         return None if self.player is not None and BY_NAME[command].needs_cluster else self.key(command)
 
     def clock_ms(self) -> int:
-        """Milliseconds since the epoch, also while the screen is paused: from here typed times are counted."""
+        """Return the current time in milliseconds since the epoch, even while paused. Typed relative times
+        count from it.
+        """
         return round(self._clock() * 1000)
 
     def refresh(self) -> None:
-        """Ask for everything that is looked at now: somebody wants it, or something was changed."""
+        """Reload all visible data, on the user's request or after a change."""
         self.refreshes += 1
         self.feed.refresh()
 
     def set_pace(self, factor: float) -> float:
-        """Multiply the periods of asking; gives what they are now, as a multiple of the usual."""
+        """Multiply the polling intervals by `factor`, within limits, and return their new multiple of the default."""
         self.pace = min(PACE_MOST, max(PACE_LEAST, self.pace * factor))
         self.feed.pace(self.pace)
         return self.pace
 
     def surroundings(self) -> Surroundings:
-        """What the header says besides the snapshot."""
+        """Return the header's data other than the snapshot: cluster name, lock state, data age, health and rates."""
         heard_at = self.feed.heard_at()
         heard_s = None if heard_at is None else self.monotonic() - heard_at
         period_s = self.feed.period_s()
@@ -202,11 +216,13 @@ class ConsoleState:
         )
 
     def _age(self, heard_s: float | None, period_s: float) -> Line:
+        """Return the header text for the age of the data, or for the playback position in a replay."""
         if self.player is not None:
             return replay_line(self.player.playing, self.now(), self.times)
         return age_line(heard_s, period_s, paused_s=self._paused_s())
 
     def _paused_s(self) -> float | None:
+        """Return the age of the frozen data in seconds, or None if the screen is not paused."""
         if self._paused_at is None:
             return None
         if self._heard_when_paused is not None:

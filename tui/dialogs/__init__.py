@@ -1,1 +1,5 @@
-"""Forms and dialogs of changes: what it should be, what it would do, what came of it."""
+"""The forms and dialogs for cluster changes: input, plan, confirmation and outcome.
+
+Start with `opening.py`, which collects input with `change_form.py` and then shows the plan with
+`change_dialog.py`.
+"""

@@ -1,4 +1,4 @@
-"""Asks in a form what a change should be, and shows it: a refusal leads back to the form as it was filled in."""
+"""The flow from a change's form to its plan. A rejected change returns to the form with its values intact."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ async def ask_and_show(
     title: str,
     action: str,
 ) -> None:
-    """Runs in a worker. AdapterError of `change_of` says what stands against it."""
+    """Show a form and then the plan for its change, reopening the filled-in form whenever the change is rejected.
+
+    Run this in a worker. An AdapterError from `change_of` is shown in the form as the reason for the rejection.
+    """
     form = make_form()
     while (values := await app.push_screen_wait(form)) is not None:
         refusal = ""

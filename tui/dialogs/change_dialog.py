@@ -1,4 +1,4 @@
-"""The dialog of a change: shows its plan, takes what must be typed, and watches until it is done."""
+"""The dialog that shows a change's plan, asks for confirmation and follows the change to its end."""
 
 from __future__ import annotations
 
@@ -40,19 +40,20 @@ _WANTED: Final = {
 
 
 LINE_S: Final = 3.0
-"""How long each line of what was done stays on the screen."""
+"""The time that a success notification stays visible, per line."""
 UNREAD_S: Final = 60.0
-"""What went wrong stands for longer: nobody may have looked."""
+"""The time that a failure notification stays visible. It is longer because the user may not be watching."""
 AGAIN_S: Final = 2.0
-"""Between two looks whether the members of a group are gone."""
+"""The interval between checks for whether a group's members have stopped."""
 _WAITING: Final = line(Run("Keep this dialog open. The plan appears once the group is empty.", Tone.ACCENT))
 _START_AGAIN: Final = (line("You can restart the group's members now."),)
 
 
 class ChangeDialog(ConfirmName):
-    """Closing it after it was confirmed does not stop the change; its end is told anyway.
+    """A dialog that shows a change's plan, asks for typed confirmation and applies the change.
 
-    It closes by itself when all went well. What did not stays until it was read.
+    Closing the dialog after confirmation does not stop the change, and the outcome is still reported. The
+    dialog closes itself on success and stays open on failure.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -60,6 +61,8 @@ class ChangeDialog(ConfirmName):
     ]
 
     class Progressed(Message):
+        """A message that carries a progress update for the running change."""
+
         def __init__(self, sentence: str) -> None:
             super().__init__()
             self.sentence = sentence
@@ -74,7 +77,7 @@ class ChangeDialog(ConfirmName):
         prompt: str = "",
         if_refused: str = "",
     ) -> None:
-        """`if_refused` says how to go on after a refusal."""
+        """Set up the dialog. `if_refused` is the hint shown if the change is rejected."""
         operation = operation_of(change)
         asked = operation.confirmation(change)
         subject = operation.subject(change)
@@ -99,18 +102,23 @@ class ChangeDialog(ConfirmName):
         self.is_done = False
         self._planning: asyncio.Task[Plan] | None = None
         self._has_waited = False
-        """For the members of a group to be stopped."""
+        """Whether the dialog had to wait for a group's members to stop."""
         self._command = ""
         self._refused: tuple[Line, ...] = ()
 
     def on_mount(self) -> None:
+        """Start planning the change in the background."""
         super().on_mount()
         self._planning = asyncio.create_task(self._plan_when_possible())
         self._planning.add_done_callback(_mark_as_seen)
         self.run_worker(self._show_plan(self._planning), exit_on_error=False)
 
     async def _plan_when_possible(self) -> Plan:
-        """Members of a group are waited for: whoever stops them need not ask again, and stops none in vain."""
+        """Plan the change, retrying while the consumer group still has members.
+
+        The user then does not have to request the change again after stopping them. Permissions are checked
+        before waiting, so that no member is stopped in vain.
+        """
         settings = self._state.settings
         while True:
             try:
@@ -124,18 +132,19 @@ class ChangeDialog(ConfirmName):
                 where = where_line(self._subject, settings.name, settings.environment)
                 why = re.sub(
                     r" was not \w+: it has ", " has ", str(refused), count=1
-                )  # Nothing was tried yet.
+                )  # Nothing has been attempted yet.
                 self.wait((where, line(Run(f"▲ {safe(why)}", Tone.WARN)), _WAITING))
                 await asyncio.sleep(AGAIN_S)
                 if not self.is_open:
                     raise
 
     async def _check_allowed(self, cluster: Cluster) -> None:
+        """Raise the first refusal as an error if the change is not allowed."""
         if refusals := await cluster.operator.refusals(self._change):
             raise refusals[0].as_error()
 
     async def _plan(self, cluster: Cluster) -> Plan:
-        """With the cluster's own word, where it can be tried without being done."""
+        """Build the plan, and have the cluster validate the change if the operation supports a dry run."""
         plan = await cluster.operator.plan(self._change)
         if not plan.refusals:
             with contextlib.suppress(NotSupported):
@@ -143,11 +152,12 @@ class ChangeDialog(ConfirmName):
         return plan
 
     def lines_of(self, plan: Plan) -> tuple[Line, ...]:
-        """What the plan says, for this dialog."""
+        """Format the plan as the lines of the dialog's body."""
         settings = self._state.settings
         return plan_lines(plan, settings.name, settings.environment)
 
     async def _show_plan(self, planning: asyncio.Task[Plan]) -> None:
+        """Wait for the plan and display it, or display the error that prevented planning."""
         settings = self._state.settings
         try:
             plan = await asyncio.shield(planning)
@@ -163,20 +173,24 @@ class ChangeDialog(ConfirmName):
             self.refuse()
 
     def refuse(self) -> None:
+        """Mark the change as rejected and show the hint on how to continue."""
         super().refuse()
         if self.is_refused and self._if_refused:
             self.set_status((line(Run(self._if_refused, Tone.MUTED)),))
 
     def action_copy_command(self) -> None:
+        """Copy the equivalent shell command to the clipboard."""
         if self._command:
             self.app.copy_to_clipboard(self._command)
             self.notify("Command copied.", markup=False)
 
     def confirmed(self) -> None:
-        # The application runs it: the change is watched to its end also when this dialog is closed.
+        """Start applying the change after the user has confirmed it."""
+        # The application owns the worker, so the change is followed to its end even if this dialog closes.
         self.app.run_worker(self._apply(), group="change", exit_on_error=False)
 
     async def _apply(self) -> None:
+        """Apply the planned change on the feed's thread and report the outcome."""
         try:
             assert self._planning is not None
             plan = await asyncio.shield(self._planning)
@@ -194,14 +208,20 @@ class ChangeDialog(ConfirmName):
             self._end(((Run(safe(str(error)), Tone.BAD),),), went_well=False)
 
     def _report(self, progress: ChangeProgress) -> None:
-        """Called on the feed's thread; posting is safe from any."""
+        """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
         self.post_message(self.Progressed(progress.sentence))
 
     def on_change_dialog_progressed(self, event: Progressed) -> None:
+        """Show a progress update in the status line."""
         event.stop()
         self.set_status((line(Run(safe(event.sentence), Tone.MUTED)),))
 
     def _end(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+        """Refresh the console and report the outcome.
+
+        A failure is shown in the dialog if it is still open. Otherwise, a notification is shown and the dialog
+        closes.
+        """
         self._state.refresh()
         if self.is_open and not went_well:
             self._refused = lines
@@ -212,11 +232,13 @@ class ChangeDialog(ConfirmName):
             self.action_leave()
 
     def make_way(self) -> None:
+        """Close the dialog, first moving any displayed failure to a notification."""
         if self._refused and self.is_open:
             self._tell(self._refused, went_well=False)
         super().make_way()
 
     def _tell(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+        """Show the outcome as a notification, which stays longer for a failure."""
         self.app.notify(
             "\n".join(map(plain, lines)),
             title=safe(self._subject),
@@ -227,6 +249,6 @@ class ChangeDialog(ConfirmName):
 
 
 def _mark_as_seen(planning: asyncio.Task[Plan]) -> None:
-    """An error of a plan that nobody waits for any more is not worth a word."""
+    """Retrieve a planning task's exception, so that asyncio does not log it when nobody awaits the plan."""
     if not planning.cancelled():
         planning.exception()

@@ -1,4 +1,6 @@
-"""The form of any change, made from the fields of its operation; what is under the cursor is not asked for."""
+"""The generic form for a change, built from its operation's fields. Values known from the selection are not
+requested.
+"""
 
 from __future__ import annotations
 
@@ -35,11 +37,14 @@ NO: Final = "no"
 NOTHING_OFFERED: Final[Mapping[str, str]] = {}
 NOTHING_KNOWN: Final[Values] = {}
 _AGAIN: Final = " again"
-"""Behind the name of a secret: the same once more. No field has a blank in its name."""
+"""The name suffix of the input that repeats a secret. It cannot collide, because no field name contains a space."""
 
 
 class ChangeForm(FormScreen):
-    """Its result is what was typed; `values_typed` reads it."""
+    """A form that collects and validates the fields of a change operation.
+
+    Its result is the raw text of the inputs, which `parse_form` converts.
+    """
 
     def __init__(
         self,
@@ -51,7 +56,9 @@ class ChangeForm(FormScreen):
         *,
         offered: Mapping[str, str] | None = None,
     ) -> None:
-        """`here`: values that are known; `offered`: texts that stand in the fields at first."""
+        """Set up the form. `here` holds the values that are already known, and `offered` the initial text of
+        the inputs.
+        """
         self._operation, self._here, self._now, self._snapshot = operation, here, now, snapshot
         self._asked = asked_for(operation, here)
         self._offered = offered or {}
@@ -66,7 +73,9 @@ class ChangeForm(FormScreen):
         )
 
     def faults(self, typed: Mapping[str, str]) -> Mapping[str, str]:
-        """What is wrong, a sentence by field; that of no single field stands below all."""
+        """Validate the input and return an error message per field. An error under the empty key appears below
+        all fields.
+        """
         values, found = read_all(self._asked, typed, self._now, self._offered)
         if found:
             return found
@@ -84,7 +93,7 @@ def read_all(
     now: Now,
     offered: Mapping[str, str] = NOTHING_OFFERED,
 ) -> tuple[dict[str, Any], dict[str, str]]:
-    """The values that can be read, and a sentence for each line that cannot."""
+    """Parse the typed text of the fields, and return the valid values and an error message for each invalid input."""
     values, faults = {}, {}
     for field in fields:
         try:
@@ -102,12 +111,17 @@ def values_typed(
     known: Values = NOTHING_KNOWN,
     offered: Mapping[str, str] = NOTHING_OFFERED,
 ) -> dict[str, Any]:
-    """Of all fields that a form asks for. FieldFault."""
+    """Parse the values of all fields that the operation's form asks for. Raises FieldFault for the first
+    invalid input.
+    """
     return {field.name: read_typed(field, typed, now, offered) for field in asked_for(operation, known)}
 
 
 def asked_for(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple[AnyField, ...]:
-    """What the console cannot take from under the cursor; `known`: what this time it can, by the names of fields."""
+    """Return the operation's fields that the form must ask for.
+
+    `known` holds the values that the selection supplies, by field name.
+    """
     said = {
         field.name: field.label_of(known[field.name])
         for field in operation.fields
@@ -115,6 +129,7 @@ def asked_for(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple
     }
 
     def is_asked(field: AnyField) -> bool:
+        """Return whether a field applies to the known choices and must be entered in the form."""
         if isinstance(field, OneOf):
             return True
         is_for_it = field.when is None or said.get(field.when[0]) in (None, *field.when[1])
@@ -126,7 +141,10 @@ def asked_for(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple
 def read_typed(
     field: AnyField, typed: Mapping[str, str], now: Now, offered: Mapping[str, str] = NOTHING_OFFERED
 ) -> Any:
-    """The value, or the chosen way with its value."""
+    """Parse one field's typed text into its value, or into the chosen option's name and value for a `OneOf` field.
+
+    Raises FieldFault if the text is invalid.
+    """
     text = typed.get(field.name, "")
     if isinstance(field, OneOf):
         if not field.is_needed and text == field.unset:
@@ -148,13 +166,16 @@ def read_typed(
     text, stood = text.strip(), offered.get(field.name, "")
     if (
         field.emptied and stood
-    ):  # By now somebody may have changed it: who leaves it alone does not set it back.
+    ):  # Someone may have changed the value since, so an untouched input must not set it back.
         text = "" if text == stood else text or field.emptied
     return value_of(field, _many(field, text) if field.is_many else text, now)
 
 
 def _many(field: Field, text: str) -> list[str]:
-    """Signs alone would be taken for nothing typed, which is all of them."""
+    """Split the text of a multi-value field into names.
+
+    Raises FieldFault if the text has only separators, because an empty list would mean "all".
+    """
     names = [*field.split(text)]
     if text.strip() and not names:
         raise FieldFault(field, "enter at least one name")
@@ -162,12 +183,14 @@ def _many(field: Field, text: str) -> list[str]:
 
 
 def _key(choice: OneOf, way: Field) -> str:
-    """Of the line in which the value of this way is typed."""
+    """Return the name of the input that holds the value for one option of a choice."""
     return f"{choice.name} {way.value_label.lower()}"
 
 
 def _choice(field: OneOf, offered: Mapping[str, str], hint: str, now: Now) -> Iterator[FieldSpec]:
-    """The choice, the offered one first, and below it the line that goes with what is chosen."""
+    """Yield the input for a choice, with the offered option first, followed by the value inputs that its
+    options need.
+    """
     ways = [way for way in field.ways if not _is_elsewhere(way)]
     labels = (*(() if field.is_needed else (field.unset,)), *(way.label for way in ways))
     first = labels.index(offered[field.name]) if offered.get(field.name) in labels else 0
@@ -189,6 +212,7 @@ def _choice(field: OneOf, offered: Mapping[str, str], hint: str, now: Now) -> It
 def _specs(
     field: AnyField, offered: Mapping[str, str], hints: Mapping[str, str], now: Now
 ) -> Iterator[FieldSpec]:
+    """Yield the form inputs for a field: several for a choice, two for a secret and one otherwise."""
     text, hint = offered.get(field.name, ""), hints.get(field.name, "")
     if isinstance(field, OneOf):
         yield from _choice(field, offered, hint, now)
@@ -202,7 +226,7 @@ def _specs(
 
 
 def line_of(field: Field, text: str = "", hint: str = "") -> FieldSpec:
-    """The line of a form that asks for this field; `text` stands in it at first."""
+    """Return the specification of the form input for a field, with `text` as its initial value."""
     choices = (NO, YES) if field.is_flag else field.choices
     is_number = field.read in (whole_number, positive_number) and not field.is_many
     kind = FieldKind.LINES if field.split is each_line else FieldKind.INT if is_number else FieldKind.TEXT
@@ -219,15 +243,16 @@ def line_of(field: Field, text: str = "", hint: str = "") -> FieldSpec:
 
 
 def _is_elsewhere(field: Field) -> bool:
-    """A page in a browser would read the files of the server."""
+    """Return whether this is a file field in the web view, where it would read the server's files."""
     return field.is_file and is_served()
 
 
 def _hint(field: Field, now: Now) -> str:
-    """With the zone that is meant where none is typed."""
+    """Return a field's hint. The hint of a time field names the default time zone."""
     return moment_hint(now.ms(), now.zone) if field.read is moment else field.hint or field.help
 
 
 def moment_hint(now_ms: int, zone: tzinfo | None) -> str:
+    """Return examples of the accepted time formats, with the name of the default time zone."""
     name = written(now_ms, zone).rpartition(" ")[2]
     return f"2026-01-31 12:00 ({name}), 12:00 or 2h ago"

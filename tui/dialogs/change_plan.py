@@ -1,4 +1,4 @@
-"""What a change would do, in lines, from its plan; and what became of it."""
+"""Formatting of a change's plan and outcome as dialog lines."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 
 READING = line(Run("Preparing the plan…", Tone.MUTED))
 _FEW: Final = 6
-"""This many facts leave room for the warnings in a terminal of 24 lines."""
+"""The maximum number of facts that still leaves space for the warnings in a 24-line terminal."""
 _GOOD = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 
 
 def where_line(subject: str, cluster: str, environment: str | None) -> Line:
-    """What is changed, and the cluster it is in."""
+    """Return the line that names the resource being changed, its cluster and the environment."""
     kind = f" ({safe(environment)})" if environment else ""
     return line(
         Run(safe(subject), Tone.TITLE),
@@ -26,36 +26,39 @@ def where_line(subject: str, cluster: str, environment: str | None) -> Line:
 
 
 def plan_lines(plan: Plan, cluster: str, environment: str | None) -> tuple[Line, ...]:
-    """Of any kind of change: what is and will be, what to know, and the way back."""
+    """Format any plan as lines: its target, refusals, facts, warnings and undo instructions."""
     return tuple(_lines(plan, cluster, environment))
 
 
 def _lines(plan: Plan, cluster: str, environment: str | None) -> Iterator[Line]:
+    """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
     yield where_line(plan.subject.text, cluster, environment)
     yield from refusal_lines(plan)
     facts = [line(safe(fact)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
-    # A long list would push what must be known out of sight.
+    # A long list of facts would push the warnings off the screen.
     yield from (*facts, *warnings) if len(facts) <= _FEW else (*warnings, *facts)
     yield line(Run(f"To undo: {safe(plan.undo)}", Tone.MUTED))
 
 
 def warning_lines(plan: Plan) -> Iterator[Line]:
-    """What to know before."""
+    """Return one line for each warning in the plan."""
     return ((Run(f"▲ {safe(warning)}", Tone.WARN),) for warning in plan.warnings)
 
 
 def refusal_lines(plan: Plan) -> Iterator[Line]:
-    """What stands against it."""
+    """Yield one line for each reason that the plan cannot be applied."""
     for refusal in plan.refusals:
         yield (Run(f"✕ {safe(refusal.sentence)}", Tone.BAD),)
 
 
 def went_well(outcome: Outcome) -> bool:
+    """Return whether the change completed or started successfully."""
     return outcome.state in _GOOD
 
 
 def outcome_lines(outcome: Outcome) -> tuple[Line, ...]:
+    """Format a change's outcome as lines: its summary, its notes and the paths of any saved definitions."""
     tone = Tone.GOOD if went_well(outcome) else Tone.WARN
     lines: list[Line] = [(Run(safe(outcome.sentence), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]

@@ -1,4 +1,4 @@
-"""What dialogs need of the application, and how a change is shown in one."""
+"""The interface that dialogs require of the application, and the function that shows a change's dialog."""
 
 from __future__ import annotations
 
@@ -14,30 +14,48 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 
 PATIENCE_S: Final = 3.0
-"""For what a form would like to know before it opens."""
+"""The time to wait for optional data before a form opens."""
 
 
 class DialogHost(Protocol):
-    """What is needed of the application."""
+    """The interface that dialogs require of the application."""
 
     @property
     def state(self) -> ConsoleState: ...
     @property
-    def inputs(self) -> int: ...
+    def inputs(self) -> int:
+        """Return a counter of user inputs, which reveals whether the user has acted in the meantime."""
 
     async def push_screen_wait(self, screen: Screen[Any]) -> Any: ...
-    def say(self, sentence: str) -> None: ...
-    def saying(self, sentence: str) -> AbstractContextManager[None]: ...
-    def remark(self, sentence: str) -> None: ...
-    def refuse(self, sentence: str, *, was_made: bool = False) -> None: ...
-    def opens_no_more(self) -> None: ...
-    def show_header(self) -> None: ...
-    def show_keys(self) -> None: ...
+    def say(self, sentence: str) -> None:
+        """Show a transient notification."""
+
+    def saying(self, sentence: str) -> AbstractContextManager[None]:
+        """Show a notification for the duration of the `with` block."""
+
+    def remark(self, sentence: str) -> None:
+        """Show brief feedback for a command, replacing the previous feedback."""
+
+    def refuse(self, sentence: str, *, was_made: bool = False) -> None:
+        """Show an error notification. Set `was_made` if the change was applied but needs attention."""
+
+    def opens_no_more(self) -> None:
+        """Stop buffering keys, because no more dialogs follow."""
+
+    def show_header(self) -> None:
+        """Update the header and the tab bar."""
+
+    def show_keys(self) -> None:
+        """Update the key bar."""
+
     def post_message(self, message: Any) -> bool: ...
 
 
 async def show_change(app: DialogHost, change: Change, title: str, action: str, if_refused: str = "") -> bool:
-    """The dialog of a change, unless it cannot be thought of at all; False: it was refused. Runs in a worker."""
+    """Validate a change and show its confirmation dialog. Run this in a worker.
+
+    Return False if the change is invalid or was rejected, and True otherwise.
+    """
     try:
         operation_of(change).check(change)
     except AdapterError as error:

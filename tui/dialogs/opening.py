@@ -1,4 +1,4 @@
-"""Opens the dialog of any change: its kind says how it is asked for, else what is here says all of it."""
+"""Opening the dialog for any change, through the command's own function or a generic form."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ from ktui.tui.text.sanitise import safe
 
 
 async def open_change(app: DialogHost, command: Command, chosen: Selection) -> None:
-    """Runs in a worker. What opens it may raise AdapterError: that is told as a refusal."""
+    """Open the form or dialog for a change command on the selection. Run this in a worker.
+
+    An AdapterError from the command's own function is shown as a refusal.
+    """
     if not app.state.newest.brokers_loaded:
         app.refuse("Not connected to the cluster yet.")
         return
@@ -41,7 +44,7 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
     if command.makes_new:
         chosen = Selection()
     elif (kind := kind_of(chosen.thing)) is not None and command not in kind.commands:
-        # The user of a quota is not a SCRAM user, though both say so by the same word.
+        # The user of a quota is not a SCRAM user, although both use the same field name.
         chosen = replace(chosen, thing=None)
     await ask(app, BY_NAME[command.operation], chosen)
 
@@ -49,7 +52,10 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
 async def ask(
     app: DialogHost, operation: Operation[Any], chosen: Selection, offered: Mapping[str, str] | None = None
 ) -> None:
-    """What is not known from under the cursor is asked for in a form. `offered`: texts that stand in it at first."""
+    """Take an operation's values from the selection, ask for the rest in a form and show the plan.
+
+    `offered` holds the initial text of the inputs.
+    """
     known, thing = chosen.values, chosen.thing
     told = {} if thing is None else thing.values
     offered = offered or ({} if thing is None else thing.offered)
@@ -81,9 +87,9 @@ async def fill_in(
     offered: Mapping[str, str] = NOTHING_OFFERED,
     finish: Callable[[Any], Awaitable[Change]] | None = None,
 ) -> None:
-    """A form with the title `about` for all fields but those `here`, then the plan.
+    """Show a form titled `about` for the fields that are not in `here`, then show the plan.
 
-    `finish` adds to the change what only the cluster can tell.
+    The form is skipped if no fields remain. `finish` completes the change with data that only the cluster has.
     """
     title = _title(operation)
     action = operation.action or title.partition(" ")[0].capitalize()
@@ -93,9 +99,11 @@ async def fill_in(
     now = Now(app.state.clock_ms, app.state.times.shown_zone)
 
     def form() -> ChangeForm:
+        """Create a fresh form for the operation."""
         return ChangeForm(operation, about, here, now, app.state.newest, offered=offered)
 
     async def change_of(typed: Mapping[str, str]) -> Change:
+        """Build the change from the form's text, reading any files that it refers to."""
         read = values_typed(operation, typed, now, known=here, offered=offered)
         change: Change = await asyncio.to_thread(operation.with_files, operation.asked({**here, **read}))
         return change if finish is None else await finish(change)
@@ -104,5 +112,6 @@ async def fill_in(
 
 
 def _title(operation: Operation[Any]) -> str:
+    """Return the operation's description, capitalized for use as a dialog title."""
     what = operation.uses[0].what
     return what[:1].upper() + what[1:]

@@ -1,4 +1,4 @@
-"""What a broker says of a setting, for forms in which it is typed. Pure."""
+"""Help text for config keys in forms, built from the broker's own documentation. This module does no I/O."""
 
 from __future__ import annotations
 
@@ -20,9 +20,10 @@ Known = Mapping[str, "ConfigValue"]
 
 
 def about(key: str, known: Known, *, tells_value: bool = True) -> str:
-    """Its value of now, its type and the broker's words; or the names that begin so; empty where nothing is known.
+    """Describe a config key's current value, type and documentation.
 
-    `tells_value`: not where several are meant, each with its own.
+    For an incomplete key, list the names that start with it. Return an empty string if nothing is known. Turn
+    off `tells_value` when several resources are selected, each with its own value.
     """
     value = known.get(key)
     if value is None:
@@ -39,13 +40,17 @@ def about(key: str, known: Known, *, tells_value: bool = True) -> str:
 
 
 def _kind(value: ConfigValue, before: str) -> str:
+    """Return the prefix followed by the config's type, such as `, an int`, or an empty string if the type is unknown."""
     if value.type is None:
         return ""
     return f"{before} {'an' if value.type.value == 'int' else 'a'} {value.type.value}"
 
 
 def whole_sentences(words: str) -> str:
-    """As many as are read at a glance; a first one that is longer ends with `…` behind a word."""
+    """Shorten long text to the whole sentences that fit the length limit.
+
+    If even the first sentence is too long, cut it after a word and append `…`.
+    """
     if len(words) <= _MOST:
         return words
     ends = [end.end() for end in _END.finditer(words) if end.end() <= _MOST]

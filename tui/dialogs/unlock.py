@@ -1,4 +1,4 @@
-"""The dialog that unlocks changes for a while; nothing is sent by it."""
+"""The dialog that temporarily unlocks changes. It sends nothing to the cluster."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ UNLOCKED_S: Final = 15 * 60
 
 
 class UnlockDialog(ConfirmName):
+    """A dialog that unlocks changes for 15 minutes once the user types the cluster name."""
+
     def __init__(self, lock: Lock, cluster: str, environment: str | None, *, key: str = "L") -> None:
         kind = f" ({safe(environment)})" if environment else ""
         body = (
@@ -34,12 +36,13 @@ class UnlockDialog(ConfirmName):
         self._lock = lock
 
     def confirmed(self) -> None:
+        """Unlock changes temporarily after the user has confirmed."""
         self._lock.unlock(UNLOCKED_S)
         super().confirmed()
 
 
 async def turn_lock(app: DialogHost) -> None:
-    """Lock at once, or unlock behind a typed name. Runs in a worker."""
+    """Lock changes immediately, or unlock them after the user types the cluster name. Run this in a worker."""
     settings, key = app.state.settings, app.state.key("lock")
     dialog = UnlockDialog(settings.lock, settings.name, settings.environment, key=key)
     if not settings.lock.is_locked:

@@ -1,4 +1,4 @@
-"""Entries of the timeline as JSON objects: the shape of `ktui events --json`."""
+"""Serialization of timeline entries in the format of `ktui events --json`."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from typing import Any
 from ktui.adapters.timeline.entries import Entry, Value
 
 OBSERVED = "observed"
-"""Stands in `detail` where a change was found by comparing two answers."""
+"""The marker in `detail` for a change that was detected by comparing two responses."""
 
 
 def entry_line(entry: Entry) -> str:
-    """One line, without its end."""
+    """Serialize a timeline entry as one line of JSON, without a trailing newline."""
     return json.dumps(entry_document(entry), ensure_ascii=False)
 
 
 def entry_document(entry: Entry) -> dict[str, Any]:
-    """Fields that are not known or do not apply are left out."""
+    """Convert a timeline entry to a JSON object, omitting fields that are unknown or do not apply."""
     cause = entry.cause
     happened_at = entry.stamp.happened_at
     detail = [entry.detail] if entry.detail else []
@@ -43,12 +43,15 @@ def entry_document(entry: Entry) -> dict[str, Any]:
 
 
 def _given(document: dict[str, Any]) -> dict[str, Any]:
+    """Return the dictionary without its None values."""
     return {name: value for name, value in document.items() if value is not None}
 
 
 def _plain(value: Value) -> Any:
+    """Convert a tuple to a list, and return any other value unchanged."""
     return list(value) if isinstance(value, tuple) else value
 
 
 def _iso(at: float) -> str:
+    """Format seconds since the epoch as an ISO 8601 UTC timestamp with milliseconds."""
     return datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -1,4 +1,4 @@
-"""New files in the current directory, and what became of them."""
+"""Writing export files to the current directory without overwriting existing ones."""
 
 from __future__ import annotations
 
@@ -9,9 +9,10 @@ from ktui.tui.text.sanitise import safe
 
 
 def write_new(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") -> str:
-    """One file for each ending; one that is there already is left alone, and nothing more is written.
+    """Write one file per extension in `contents`, and return a message with the file names or the error.
 
-    `what` stands before their names in the sentence.
+    An existing file is never overwritten, and writing stops at the first error. `what` precedes the file names
+    in the message.
     """
     written: list[str] = []
     for ending, parts in contents.items():

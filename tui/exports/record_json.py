@@ -1,4 +1,4 @@
-"""Records as JSON, for scripts and for files: what `ktui tail --json` writes and `ktui produce --json` reads."""
+"""Serialization of records in the format that `ktui tail --json` writes and `ktui produce --json` reads."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ _BEYOND_ASCII: Final = re.compile(r"[^\x00-\x7f]+")
 
 
 def record_line(record: Record, decoder: Decoder | None = None) -> str:
-    """One line with its break; only ASCII: what records hold can neither steer a terminal nor split a line."""
+    """Serialize a record as one line of JSON with a trailing newline.
+
+    The output is pure ASCII, so record contents can neither control a terminal nor split the line.
+    """
     document, decoded = _told(record, decoder)
     line = json.dumps(document)
     if decoded:
@@ -29,10 +32,10 @@ def record_line(record: Record, decoder: Decoder | None = None) -> str:
 
 
 def record_document(record: Record, decoder: Decoder | None = None) -> Json:
-    """Byte for byte, with bytes that are not UTF-8 as `{"base64": …}`; what is masked is text, and `masked` names it.
+    """Convert a record to a JSON object without loss, using `{"base64": …}` for bytes that are not UTF-8.
 
-    `decoded` stands besides where a schema was used for the bytes, with its JSON and the name of its type, or why there
-    is none. A timestamp that there is none of is null.
+    Masked parts are text and are listed in `masked`. If a schema applies, `decoded` holds the decoded JSON and
+    type name, or the reason that decoding failed. A missing timestamp is null.
     """
     document, decoded = _told(record, decoder)
     if decoded:
@@ -41,7 +44,10 @@ def record_document(record: Record, decoder: Decoder | None = None) -> Json:
 
 
 def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]]:
-    """All but `decoded`, and the fields of that as JSON text: to parse and write it again would take twice the time."""
+    """Return a record's JSON object without `decoded`, and the fields of `decoded` as serialized JSON.
+
+    Those fields stay serialized because parsing and serializing them again would take twice as long.
+    """
     headers = record.headers if decoder is None else decoder.headers_of(record)
     document: Json = {
         "topic": record.topic,
@@ -73,14 +79,14 @@ def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]
         if decoder.is_decoded(record, part):
             decoded |= _decoded(decoder.part_of(record, part), part)
     if headers != record.headers and "value" not in masked:
-        masked.append("value")  # Its copy in a header.
+        masked.append("value")  # A header holds a copy of the value.
     if masked:
         document["masked"] = masked
     return document, decoded
 
 
 def plain_json(data: bytes | None) -> str | Json | None:
-    """UTF-8 as a string, other bytes in base64."""
+    """Convert bytes to a string if they are UTF-8, or to `{"base64": …}` otherwise. None stays None."""
     if data is None:
         return None
     try:
@@ -90,6 +96,9 @@ def plain_json(data: bytes | None) -> str | Json | None:
 
 
 def _decoded(reading: Reading, part: RecordPart) -> dict[str, str]:
+    """Return the `decoded` fields for a key or value as serialized JSON: its data and type, or why it was not
+    decoded.
+    """
     told = {f"{part}_type": reading.type_name, f"{part}_fingerprint": reading.fingerprint}
     try:
         found = {str(part): _in_ascii(reading)} if reading.is_by_schema else {}
@@ -101,8 +110,11 @@ def _decoded(reading: Reading, part: RecordPart) -> dict[str, str]:
 
 
 def _in_ascii(reading: Reading) -> str:
-    """The same JSON on one line, with each field once. RecursionError."""
+    """Return the decoded JSON as one ASCII line without duplicate fields.
+
+    Raises RecursionError if the data is nested too deeply.
+    """
     text = reading.text
-    if reading.form is TextForm.JSON_SCHEMA:  # As its producer wrote it.
+    if reading.form is TextForm.JSON_SCHEMA:  # This text is still exactly as the producer wrote it.
         text = exact_text(last_of_each(text))
     return text if text.isascii() else _BEYOND_ASCII.sub(lambda found: json.dumps(found[0])[1:-1], text)

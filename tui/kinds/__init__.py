@@ -1,4 +1,7 @@
-"""What can be seen of each kind of thing, and done with one: one file for each kind."""
+"""The screens, commands and required permissions of each resource type, with one module per type.
+
+Each module exports a `ResourceType` as `KIND`. `users.py` is a short example to start with.
+"""
 
 from typing import Final
 
@@ -6,4 +9,4 @@ FILES: Final = (
     "cluster", "topics", "partitions", "brokers", "records", "groups", "acls", "users", "quotas", "connectors",
     "schemas", "dead_letters",
 )  # fmt: skip
-"""Their commands stand in the help in this order."""
+"""The modules that define resource types, in the order that the help lists their commands."""

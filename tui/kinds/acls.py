@@ -1,4 +1,4 @@
-"""Access rules: who may do what."""
+"""The screen, commands and required permissions for ACLs."""
 
 from __future__ import annotations
 
@@ -19,17 +19,19 @@ if TYPE_CHECKING:
 
 @frozen
 class RuleHere(Thing):
-    """The access rule under the cursor."""
+    """The ACL under the cursor."""
 
     kind = "rule"
     entry: AclEntry
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return this ACL as the `entries` field of a change."""
         return {"entries": (self.entry,)}
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view ACLs."""
     from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
     return (

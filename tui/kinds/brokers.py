@@ -1,4 +1,4 @@
-"""Brokers: their screens, and what can be done with one."""
+"""The screens, commands and required permissions for brokers."""
 
 from __future__ import annotations
 
@@ -21,35 +21,39 @@ if TYPE_CHECKING:
 
 @frozen
 class BrokerHere(Thing):
-    """The broker under the cursor, or the one that a screen is about."""
+    """The broker under the cursor or shown on the current screen."""
 
     kind = "broker"
     id: int
     topic: str | None = None
-    """Of the partition under the cursor, on the screen of that broker."""
+    """The topic of the partition under the cursor on the broker's screen."""
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the broker ID as the `broker` field of a change."""
         return {"broker": self.id}
 
 
 def _ids(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+    """Return the broker IDs that start with the prefix."""
     return (str(broker.id) for broker in snapshot.brokers if str(broker.id).startswith(start))
 
 
 def _id(text: str) -> int:
+    """Parse a broker ID. Raises ValueError unless the text consists of ASCII digits."""
     if not (text.isascii() and text.isdigit()):
         raise ValueError(text)
     return int(text)
 
 
 def _may_stop(view: Shown) -> Place:
+    """Return the location of the safe-to-stop screen, for the selected broker if there is one."""
     here = view.chosen().one(BrokerHere)
     return Place(ScreenName.MAY_STOP, None if here is None else here.id)
 
 
 def _nodes(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
-    """Brokers, and the racks that they are in."""
+    """Yield the broker IDs and rack names that start with the prefix."""
     yield from _ids(snapshot, start)
     racks = {broker.rack for broker in snapshot.brokers if broker.rack}
     yield from (rack for rack in sorted(racks) if rack.startswith(start))
@@ -64,6 +68,7 @@ NODES: Final = Argument("[ID...|RACK]", names=_nodes)
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view brokers, the quorum and broker configs."""
     from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
     return (

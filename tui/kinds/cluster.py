@@ -1,4 +1,4 @@
-"""The cluster as a whole."""
+"""The cluster-wide screens: overview, problems and events."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ if TYPE_CHECKING:
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permission required to follow the live metadata log."""
     from ktui.tui.actions.rights import FOLLOW_LOG, Seen
 
     return (

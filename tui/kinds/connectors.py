@@ -1,4 +1,4 @@
-"""Connectors of Kafka Connect: their screens, and what can be done with one."""
+"""The screens, commands and required permissions for Kafka Connect connectors."""
 
 from __future__ import annotations
 
@@ -25,20 +25,24 @@ CONNECTOR: Final = Argument("CONNECTOR", "a connector name")
 
 @frozen
 class ConnectorHere(Thing):
-    """The connector under the cursor, or the one that a screen is about."""
+    """The connector under the cursor or shown on the current screen."""
 
     kind = "connector"
     name: str
     connect: str | None = None
-    """The address of the workers that told of it."""
+    """The URL of the Connect cluster that reported the connector."""
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the connector name as the `connector` field of a change."""
         return {"connector": self.name}
 
 
 def connected(view: Shown) -> Place | None:
-    """None: nothing of the kind is here."""
+    """Return the location of the selected connector's group, or of the connectors for the selected group or topic.
+
+    Return None if there is no related resource.
+    """
     chosen, topic, known = view.chosen(), view.topic_here(), view.picture.connectors.by_name
     if (connector := chosen.one(ConnectorHere)) is not None:
         here = connector.name, connector.connect
@@ -54,15 +58,18 @@ def connected(view: Shown) -> Place | None:
 
 
 def _at(key: str, picture: ClusterPicture) -> ConnectorHere | None:
+    """Return the connector with this key as a selectable resource, or None if it is unknown."""
     found = picture.connectors.by_name.get(key)
     return None if found is None else ConnectorHere(found.name, found.connect)
 
 
 def _are_asked(picture: ClusterPicture) -> bool:
+    """Return whether the cluster state comes from a console or recorder that polls Kafka Connect."""
     return picture.connectors.is_asked
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the access requirements for viewing connectors."""
     from ktui.tui.actions.rights import Seen
 
     return (
@@ -80,7 +87,7 @@ _SELECT: Final = Where("connectors", "Select a connector")
 def _change(
     name: str, what: str, *, stands_for: str = "", keywords: str = "", where: Where = _SELECT
 ) -> Command:
-    """Of the connector here; its operation and its function are called like the command."""
+    """Create a change command for the selected connector. The operation and dialog function are derived from `name`."""
     return Command(name, "", name.replace("-", " "), what, HelpGroup.CHANGING, words=(name,), operation=name,
                    opens=f"views.connectors.changes.{name.partition('-')[0]}", stands_for=stands_for, is_local=True,
                    where=where, keywords=keywords)  # fmt: skip

@@ -1,4 +1,4 @@
-"""Dead letters: their screen, and sending them back."""
+"""The screen, send-back command and required permissions for dead-letter records."""
 
 from __future__ import annotations
 
@@ -21,23 +21,24 @@ SCREEN: Final = "dlq"
 
 @frozen
 class LettersHere(Thing):
-    """The cause under the cursor, or one letter of it."""
+    """The dead-letter records of the cause under the cursor, or a single one of those records."""
 
     kind = "dead letter"
     topic: str
     cause: str
     only: tuple[int, int] | None = None
-    """Partition and offset."""
+    """The partition and offset, if a single record is selected."""
     to: str = ""
-    """Where they probably came from, if no header says it."""
+    """The probable source topic, for records whose headers do not name one."""
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the topic, cause and optional single record as the fields of a change."""
         return {"topic": self.topic, "causes": (self.cause,), "only": self.only}
 
 
 def _of_topic_here(view: Shown) -> Place:
-    """Of the topic here if it may hold some; else the list of those that may."""
+    """Return the dead-letter screen for the selected topic if it may hold dead letters, or else the topic picker."""
     from ktui.adapters.dead_letters.names import is_worth_a_look
 
     topic = view.topic_here()
@@ -49,6 +50,7 @@ def _of_topic_here(view: Shown) -> Place:
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view dead-letter records."""
     from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
 
     return (Seen("dead letters", (READ_TOPIC,), "dead-letters", ("dlq causes",), without=THE_SCREEN_SAYS_IT),)

@@ -1,4 +1,4 @@
-"""What is typed into the form of a new record, as a record."""
+"""Validation of the produce form's input, and its conversion to a record."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ Values = Mapping[str, str]
 
 
 def record_of(values: Values, encoders: TopicEncoders | None = None) -> NewRecord:
-    """ConfigError or ValueError for what `check` finds fault with, and for what does not fit a schema."""
+    """Build a record from the form's values, encoding the key and value if encoders are given.
+
+    Raises ConfigError or ValueError if the input is invalid or does not match a schema.
+    """
     partition = values["partition"].strip()
     key = values["key"].encode("utf-8", "surrogateescape") or None
     value = None if values["kind"] == TOMBSTONE else values["value"].encode("utf-8", "surrogateescape")
@@ -33,7 +36,10 @@ def record_of(values: Values, encoders: TopicEncoders | None = None) -> NewRecor
 
 
 def check(values: Values, partitions: int | None) -> dict[str, str]:
-    """What is wrong with each field, as the end of a sentence. `partitions`: how many there are, if known."""
+    """Validate the produce form's values and return an error message per invalid field.
+
+    `partitions` is the topic's partition count, if known.
+    """
     errors: dict[str, str] = {}
     try:
         list(_headers(values["headers"]))
@@ -52,7 +58,7 @@ def check(values: Values, partitions: int | None) -> dict[str, str]:
 
 
 def landed_words(topic: str, tally: Tally) -> str:
-    """`Written to orders: partition 4, offset 182,712.`"""
+    """Return the confirmation message, such as `Written to orders: partition 4, offset 182,712.`"""
     for partition, landed in tally.landed.items():
         if landed.last is not None:
             return f"Written to {topic}: partition {partition}, offset {landed.last:,}."
@@ -60,4 +66,5 @@ def landed_words(topic: str, tally: Tally) -> str:
 
 
 def _headers(text: str) -> Iterator[Header]:
+    """Parse the text of the headers input into record headers."""
     return map(parse_header, HEADERS.split(text))

@@ -1,4 +1,4 @@
-"""The form of a new record: sent by the one gate for changes; says where it landed."""
+"""The form that produces one record through the change executor and reports its partition and offset."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 @frozen
 class SingleRecord:
-    """A single record as a stream of records."""
+    """An asynchronous record stream that yields exactly one record."""
 
     record: NewRecord
 
@@ -39,11 +39,13 @@ class SingleRecord:
 
 
 class ProduceForm(FormScreen):
+    """A form that produces one record to a topic."""
+
     def __init__(self, state: ConsoleState, topic: str, *, key: str = "") -> None:
         self._state = state
         self._topic = topic
         self.sentence = ""
-        """Where it landed."""
+        """The confirmation message with the record's partition and offset, set after a successful send."""
         known = state.newest.topics.get(topic)
         partitions = known.partition_count if known is not None else None
         again = f"To resend a record, select it in Records ({state.key('tail-here')}) and press {state.key('produce')}."
@@ -61,6 +63,7 @@ class ProduceForm(FormScreen):
         )
 
     async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
+        """Build the record from the form's values and produce it, returning success or the error message."""
         try:
             record = new_record.record_of(values, await self._encoders())
             change = Produce(self._topic, SingleRecord(record), origin="the console")
@@ -71,10 +74,13 @@ class ProduceForm(FormScreen):
         return FormOutcome(True)
 
     def _schema_of(self, part: RecordPart) -> SchemaFile | None:
-        """The file that the profile names for them."""
+        """Return the schema file that the profile configures for this topic's keys or values, or None."""
         return file_of(self._state.settings.schema_files, self._topic, part)
 
     async def _encoders(self) -> TopicEncoders | None:
+        """Load the topic's encoders from the configured schema files in a thread, or return None if there are
+        no files.
+        """
         files = self._state.settings.schema_files
         if not files:
             return None
@@ -85,12 +91,14 @@ class ProduceForm(FormScreen):
 
 
 async def write(cluster: Cluster, change: Produce) -> None:
+    """Plan a produce change and apply it immediately."""
     await cluster.operator.apply(await cluster.operator.plan(change))
 
 
 def _fields(
     key: str, partitions: int | None, key_schema: SchemaFile | None, schema: SchemaFile | None
 ) -> tuple[FieldSpec, ...]:
+    """Return the produce form's inputs: key, value type, value, headers and partition."""
     span = "" if partitions is None else f", 0 to {partitions - 1}"
     by = "" if key_schema is None else f"; encoded with {key_schema}"
     return (
