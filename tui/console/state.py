@@ -72,11 +72,11 @@ class ConsoleState:
         """The number of changes made from this console. Row marks are cleared when their change completes."""
         self.schemas_met: set[tuple[int | UUID, str]] = set()
         """The (schema ID, topic) pairs of the records that the user has viewed."""
-        self._put_off = PutOff(default_path() if player is None and not is_served() else None, clock)
+        self._snoozed = PutOff(default_path() if player is None and not is_served() else None, clock)
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
         self._paused_at: float | None = None
-        self._heard_when_paused: float | None = None
+        self._last_response_before_pause: float | None = None
 
     def take(self, picture: ClusterPicture) -> bool:
         """Store a new cluster state, and return whether it is displayed, which it is unless the screen is paused."""
@@ -126,15 +126,15 @@ class ConsoleState:
     def problems(self) -> ProblemsView:
         """Return the displayed problems, with the snoozed ones marked."""
         snapshot = self._shown.snapshot
-        return self._put_off.of(self._shown.problems, snapshot.cluster_id or self.settings.name)
+        return self._snoozed.of(self._shown.problems, snapshot.cluster_id or self.settings.name)
 
     def put_off(self, problem: Problem, for_s: float | None = None) -> None:
         """Snooze a problem for `for_s` seconds, or toggle its snooze if no duration is given."""
-        self._put_off.turn(problem, self._clock(), for_s)
+        self._snoozed.turn(problem, self._clock(), for_s)
 
     def put_off_until(self, key: str) -> float:
         """Return the time when a problem's snooze expires, or infinity if it has no end time."""
-        return self._put_off.until(key)
+        return self._snoozed.until(key)
 
     def rate_look(self, spark_width: int, keys: Callable[[], Iterable[Key]]) -> RateLook:
         """Return a renderer for the displayed rates. `keys` supplies the rows that share a scale, if that
@@ -159,7 +159,7 @@ class ConsoleState:
             self._shown = self._newest
         else:
             self._paused_at = self._clock()
-            self._heard_when_paused = self.feed.heard_at()
+            self._last_response_before_pause = self.feed.heard_at()
 
     def now(self) -> float:
         """Return the current time in seconds since the epoch, or the time of the pause while the screen is paused."""
@@ -193,7 +193,7 @@ class ConsoleState:
     def surroundings(self) -> Surroundings:
         """Return the header's data other than the snapshot: cluster name, lock state, data age, health and rates."""
         heard_at = self.feed.heard_at()
-        heard_s = None if heard_at is None else self.monotonic() - heard_at
+        response_age_s = None if heard_at is None else self.monotonic() - heard_at
         period_s = self.feed.period_s()
         settings = self.settings
         return Surroundings(
@@ -203,28 +203,28 @@ class ConsoleState:
             settings.is_read_only and self.player is None,
             settings.lock.is_locked,
             settings.lock.left_s,
-            self._age(heard_s, period_s),
+            self._age_line(response_age_s, period_s),
             verdict(
                 self.snapshot,
                 self.problems,
                 times=self.times,
                 now=self.now(),
-                silence_s=None if self.is_paused else silence(heard_s, period_s),
+                silence_s=None if self.is_paused else silence(response_age_s, period_s),
                 error=self.feed.last_error(),
             ),
             self.rates,
         )
 
-    def _age(self, heard_s: float | None, period_s: float) -> Line:
+    def _age_line(self, response_age_s: float | None, period_s: float) -> Line:
         """Return the header text for the age of the data, or for the playback position in a replay."""
         if self.player is not None:
             return replay_line(self.player.playing, self.now(), self.times)
-        return age_line(heard_s, period_s, paused_s=self._paused_s())
+        return age_line(response_age_s, period_s, paused_s=self._paused_data_age_s())
 
-    def _paused_s(self) -> float | None:
+    def _paused_data_age_s(self) -> float | None:
         """Return the age of the frozen data in seconds, or None if the screen is not paused."""
         if self._paused_at is None:
             return None
-        if self._heard_when_paused is not None:
-            return self.monotonic() - self._heard_when_paused
+        if self._last_response_before_pause is not None:
+            return self.monotonic() - self._last_response_before_pause
         return self._clock() - self._paused_at

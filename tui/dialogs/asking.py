@@ -11,7 +11,7 @@ from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormScreen, Values
 
-_ASK_AGAIN: Final = "Press esc to return to the form, then ctrl+s to try again."
+_RETRY_HINT: Final = "Press esc to return to the form, then ctrl+s to try again."
 
 
 async def ask_and_show(
@@ -34,7 +34,7 @@ async def ask_and_show(
         except AdapterError as error:
             refusal = safe(str(error))
         else:
-            if await show_change(app, change, title, action, _ASK_AGAIN):
+            if await show_change(app, change, title, action, _RETRY_HINT):
                 return
         form = make_form()
         form.refill(values, refusal)

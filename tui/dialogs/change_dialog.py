@@ -32,7 +32,7 @@ _PROMPTS: Final = {
     ConfirmKind.NAME: "Type the name to confirm",
     ConfirmKind.PHRASE: "Type this phrase to confirm",
 }
-_WANTED: Final = {
+_EXPECTED_INPUT: Final = {
     ConfirmKind.YES: "yes",
     ConfirmKind.NAME: "the full name",
     ConfirmKind.PHRASE: "the full phrase",
@@ -46,7 +46,7 @@ UNREAD_S: Final = 60.0
 AGAIN_S: Final = 2.0
 """The interval between checks for whether a group's members have stopped."""
 _WAITING: Final = line(Run("Keep this dialog open. The plan appears once the group is empty.", Tone.ACCENT))
-_START_AGAIN: Final = (line("You can restart the group's members now."),)
+_RESTART_HINT: Final = (line("You can restart the group's members now."),)
 
 
 class ChangeDialog(ConfirmName):
@@ -79,38 +79,38 @@ class ChangeDialog(ConfirmName):
     ) -> None:
         """Set up the dialog. `if_refused` is the hint shown if the change is rejected."""
         operation = operation_of(change)
-        asked = operation.confirmation(change)
+        confirmation = operation.confirmation(change)
         subject = operation.subject(change)
         self._subject = subject.text
         names = (line(safe(", ".join(subject.names[:MOST]))),) if len(subject.names) > 1 else ()
         settings = state.settings
-        blanks = ", including leading and trailing spaces:" if asked.has_blanks_at_ends else ":"
+        suffix = ", including leading and trailing spaces:" if confirmation.has_blanks_at_ends else ":"
         super().__init__(
             title,
             (where_line(self._subject, settings.name, settings.environment), *names, READING),
-            expected=safe(asked.expected),
+            expected=safe(confirmation.expected),
             action=action,
-            prompt=prompt or f"{_PROMPTS[asked.kind]}{blanks}",
-            wanted=_WANTED[asked.kind],
+            prompt=prompt or f"{_PROMPTS[confirmation.kind]}{suffix}",
+            wanted=_EXPECTED_INPUT[confirmation.kind],
             keep_open=True,
             awaits_body=True,
         )
         self._state = state
         self._change = change
         self._if_refused = if_refused
-        self._typed_text = asked.expected
+        self._typed_text = confirmation.expected
         self.is_done = False
         self._planning: asyncio.Task[Plan] | None = None
         self._has_waited = False
         """Whether the dialog had to wait for a group's members to stop."""
         self._command = ""
-        self._refused: tuple[Line, ...] = ()
+        self._failure_lines: tuple[Line, ...] = ()
 
     def on_mount(self) -> None:
         """Start planning the change in the background."""
         super().on_mount()
         self._planning = asyncio.create_task(self._plan_when_possible())
-        self._planning.add_done_callback(_mark_as_seen)
+        self._planning.add_done_callback(_consume_exception)
         self.run_worker(self._show_plan(self._planning), exit_on_error=False)
 
     async def _plan_when_possible(self) -> Plan:
@@ -123,17 +123,17 @@ class ChangeDialog(ConfirmName):
         while True:
             try:
                 return await on_feed(self._state.feed, self._plan)
-            except RequestError as refused:
-                if refused.code != ErrorCode.NON_EMPTY_GROUP:
+            except RequestError as error:
+                if error.code != ErrorCode.NON_EMPTY_GROUP:
                     raise
                 if not self._has_waited:
                     await on_feed(self._state.feed, self._check_allowed)
                     self._has_waited = True
                 where = where_line(self._subject, settings.name, settings.environment)
-                why = re.sub(
-                    r" was not \w+: it has ", " has ", str(refused), count=1
+                reason = re.sub(
+                    r" was not \w+: it has ", " has ", str(error), count=1
                 )  # Nothing has been attempted yet.
-                self.wait((where, line(Run(f"▲ {safe(why)}", Tone.WARN)), _WAITING))
+                self.wait((where, line(Run(f"▲ {safe(reason)}", Tone.WARN)), _WAITING))
                 await asyncio.sleep(AGAIN_S)
                 if not self.is_open:
                     raise
@@ -196,18 +196,20 @@ class ChangeDialog(ConfirmName):
             plan = await asyncio.shield(self._planning)
             outcome = await on_feed(
                 self._state.feed,
-                lambda cluster: cluster.operator.apply(plan, typed=self._typed_text, report=self._report),
+                lambda cluster: cluster.operator.apply(
+                    plan, typed=self._typed_text, report=self._post_progress
+                ),
             )
             self.is_done = outcome.is_done
             self._state.changes_done += outcome.is_done
             may_start = outcome.is_done and self._has_waited and isinstance(self._change, ResetOffsets)
-            self._end(
-                (*outcome_lines(outcome), *(_START_AGAIN if may_start else ())), went_well=went_well(outcome)
+            self._show_outcome(
+                (*outcome_lines(outcome), *(_RESTART_HINT if may_start else ())), went_well=went_well(outcome)
             )
         except AdapterError as error:
-            self._end(((Run(safe(str(error)), Tone.BAD),),), went_well=False)
+            self._show_outcome(((Run(safe(str(error)), Tone.BAD),),), went_well=False)
 
-    def _report(self, progress: ChangeProgress) -> None:
+    def _post_progress(self, progress: ChangeProgress) -> None:
         """Post a progress update to the dialog. This runs on the feed's thread, where posting is safe."""
         self.post_message(self.Progressed(progress.sentence))
 
@@ -216,7 +218,7 @@ class ChangeDialog(ConfirmName):
         event.stop()
         self.set_status((line(Run(safe(event.sentence), Tone.MUTED)),))
 
-    def _end(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+    def _show_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
         """Refresh the console and report the outcome.
 
         A failure is shown in the dialog if it is still open. Otherwise, a notification is shown and the dialog
@@ -224,20 +226,20 @@ class ChangeDialog(ConfirmName):
         """
         self._state.refresh()
         if self.is_open and not went_well:
-            self._refused = lines
+            self._failure_lines = lines
             self.finish(lines)
             return
-        self._tell(lines, went_well=went_well)
+        self._notify_outcome(lines, went_well=went_well)
         if self.is_open:
             self.action_leave()
 
     def make_way(self) -> None:
         """Close the dialog, first moving any displayed failure to a notification."""
-        if self._refused and self.is_open:
-            self._tell(self._refused, went_well=False)
+        if self._failure_lines and self.is_open:
+            self._notify_outcome(self._failure_lines, went_well=False)
         super().make_way()
 
-    def _tell(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
+    def _notify_outcome(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
         """Show the outcome as a notification, which stays longer for a failure."""
         self.app.notify(
             "\n".join(map(plain, lines)),
@@ -248,7 +250,7 @@ class ChangeDialog(ConfirmName):
         )
 
 
-def _mark_as_seen(planning: asyncio.Task[Plan]) -> None:
+def _consume_exception(planning: asyncio.Task[Plan]) -> None:
     """Retrieve a planning task's exception, so that asyncio does not log it when nobody awaits the plan."""
     if not planning.cancelled():
         planning.exception()

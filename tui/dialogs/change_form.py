@@ -36,7 +36,7 @@ YES: Final = "yes"
 NO: Final = "no"
 NOTHING_OFFERED: Final[Mapping[str, str]] = {}
 NOTHING_KNOWN: Final[Values] = {}
-_AGAIN: Final = " again"
+_REPEAT_SUFFIX: Final = " again"
 """The name suffix of the input that repeats a secret. It cannot collide, because no field name contains a space."""
 
 
@@ -59,11 +59,13 @@ class ChangeForm(FormScreen):
         """Set up the form. `here` holds the values that are already known, and `offered` the initial text of
         the inputs.
         """
-        self._operation, self._here, self._now, self._snapshot = operation, here, now, snapshot
-        self._asked = asked_for(operation, here)
+        self._operation, self._known, self._now, self._snapshot = operation, here, now, snapshot
+        self._asked_fields = asked_for(operation, here)
         self._offered = offered or {}
         hints = operation.hints(snapshot, here)
-        specs = tuple(spec for field in self._asked for spec in _specs(field, self._offered, hints, now))
+        specs = tuple(
+            spec for field in self._asked_fields for spec in _input_specs(field, self._offered, hints, now)
+        )
         super().__init__(
             title,
             specs,
@@ -76,11 +78,11 @@ class ChangeForm(FormScreen):
         """Validate the input and return an error message per field. An error under the empty key appears below
         all fields.
         """
-        values, found = read_all(self._asked, typed, self._now, self._offered)
-        if found:
-            return found
+        values, errors = read_all(self._asked_fields, typed, self._now, self._offered)
+        if errors:
+            return errors
         try:
-            change = self._operation.asked({**self._here, **values})
+            change = self._operation.asked({**self._known, **values})
             self._operation.check(change)
         except ConfigError as error:
             return {"": safe(str(error))}
@@ -94,13 +96,13 @@ def read_all(
     offered: Mapping[str, str] = NOTHING_OFFERED,
 ) -> tuple[dict[str, Any], dict[str, str]]:
     """Parse the typed text of the fields, and return the valid values and an error message for each invalid input."""
-    values, faults = {}, {}
+    values, errors = {}, {}
     for field in fields:
         try:
             values[field.name] = read_typed(field, typed, now, offered)
-        except FieldFault as fault:
-            faults[fault.field.name] = safe(fault.sentence)
-    return values, faults
+        except FieldFault as error:
+            errors[error.field.name] = safe(error.sentence)
+    return values, errors
 
 
 def values_typed(
@@ -122,20 +124,20 @@ def asked_for(operation: Operation[Any], known: Values = NOTHING_KNOWN) -> tuple
 
     `known` holds the values that the selection supplies, by field name.
     """
-    said = {
+    known_choices = {
         field.name: field.label_of(known[field.name])
         for field in operation.fields
         if isinstance(field, OneOf) and field.name in known
     }
 
-    def is_asked(field: AnyField) -> bool:
+    def needs_input(field: AnyField) -> bool:
         """Return whether a field applies to the known choices and must be entered in the form."""
         if isinstance(field, OneOf):
             return True
-        is_for_it = field.when is None or said.get(field.when[0]) in (None, *field.when[1])
-        return is_for_it and not (field.is_here or field.is_for_shell or _is_elsewhere(field))
+        applies = field.when is None or known_choices.get(field.when[0]) in (None, *field.when[1])
+        return applies and not (field.is_here or field.is_for_shell or _is_server_file(field))
 
-    return tuple(field for field in operation.fields if field.name not in known and is_asked(field))
+    return tuple(field for field in operation.fields if field.name not in known and needs_input(field))
 
 
 def read_typed(
@@ -149,29 +151,31 @@ def read_typed(
     if isinstance(field, OneOf):
         if not field.is_needed and text == field.unset:
             return None
-        way = next(way for way in field.ways if way.label == text)
-        if way.is_flag:
-            return way.name, True
-        way_name, way = way.name, replace(way, name=_key(field, way))
-        beside = typed.get(way.name, "").strip()
-        if not beside:
-            raise FieldFault(way, "is required")
-        return way_name, value_of(way, _many(way, beside) if way.is_many else beside, now)
+        option = next(option for option in field.ways if option.label == text)
+        if option.is_flag:
+            return option.name, True
+        option_name, option = option.name, replace(option, name=_option_input_name(field, option))
+        option_text = typed.get(option.name, "").strip()
+        if not option_text:
+            raise FieldFault(option, "is required")
+        return option_name, value_of(
+            option, _split_names(option, option_text) if option.is_many else option_text, now
+        )
     if field.is_flag:
         return text == YES
     if field.is_secret:
-        if text and typed.get(field.name + _AGAIN, "") != text:
-            raise FieldFault(replace(field, name=field.name + _AGAIN), "the two entries do not match")
+        if text and typed.get(field.name + _REPEAT_SUFFIX, "") != text:
+            raise FieldFault(replace(field, name=field.name + _REPEAT_SUFFIX), "the two entries do not match")
         return value_of(field, text, now)
-    text, stood = text.strip(), offered.get(field.name, "")
+    text, initial_text = text.strip(), offered.get(field.name, "")
     if (
-        field.emptied and stood
+        field.emptied and initial_text
     ):  # Someone may have changed the value since, so an untouched input must not set it back.
-        text = "" if text == stood else text or field.emptied
-    return value_of(field, _many(field, text) if field.is_many else text, now)
+        text = "" if text == initial_text else text or field.emptied
+    return value_of(field, _split_names(field, text) if field.is_many else text, now)
 
 
-def _many(field: Field, text: str) -> list[str]:
+def _split_names(field: Field, text: str) -> list[str]:
     """Split the text of a multi-value field into names.
 
     Raises FieldFault if the text has only separators, because an empty list would mean "all".
@@ -182,47 +186,47 @@ def _many(field: Field, text: str) -> list[str]:
     return names
 
 
-def _key(choice: OneOf, way: Field) -> str:
+def _option_input_name(choice: OneOf, option: Field) -> str:
     """Return the name of the input that holds the value for one option of a choice."""
-    return f"{choice.name} {way.value_label.lower()}"
+    return f"{choice.name} {option.value_label.lower()}"
 
 
-def _choice(field: OneOf, offered: Mapping[str, str], hint: str, now: Now) -> Iterator[FieldSpec]:
+def _choice_specs(field: OneOf, offered: Mapping[str, str], hint: str, now: Now) -> Iterator[FieldSpec]:
     """Yield the input for a choice, with the offered option first, followed by the value inputs that its
     options need.
     """
-    ways = [way for way in field.ways if not _is_elsewhere(way)]
-    labels = (*(() if field.is_needed else (field.unset,)), *(way.label for way in ways))
+    options = [option for option in field.ways if not _is_server_file(option)]
+    labels = (*(() if field.is_needed else (field.unset,)), *(option.label for option in options))
     first = labels.index(offered[field.name]) if offered.get(field.name) in labels else 0
     labels = labels[first:] + labels[:first]
     yield FieldSpec(
         field.name, field.label, kind=FieldKind.CHOICE, choices=labels, value=labels[0], hint=hint or field.help,
         lists_choices=not (hint or field.help),
     )  # fmt: skip
-    lines: dict[str, list[Field]] = {}
-    for way in ways:
-        if not way.is_flag:
-            lines.setdefault(_key(field, way), []).append(way)
-    for key, alike in lines.items():
-        when = field.name, frozenset(way.label for way in alike)
-        text, told = offered.get(key, ""), _hint(alike[0], now)
-        yield FieldSpec(key, alike[0].value_label, value=text, hint=told, when=when, required=True)
+    inputs: dict[str, list[Field]] = {}
+    for option in options:
+        if not option.is_flag:
+            inputs.setdefault(_option_input_name(field, option), []).append(option)
+    for key, sharing in inputs.items():
+        when = field.name, frozenset(option.label for option in sharing)
+        text, option_hint = offered.get(key, ""), _field_hint(sharing[0], now)
+        yield FieldSpec(key, sharing[0].value_label, value=text, hint=option_hint, when=when, required=True)
 
 
-def _specs(
+def _input_specs(
     field: AnyField, offered: Mapping[str, str], hints: Mapping[str, str], now: Now
 ) -> Iterator[FieldSpec]:
     """Yield the form inputs for a field: several for a choice, two for a secret and one otherwise."""
     text, hint = offered.get(field.name, ""), hints.get(field.name, "")
     if isinstance(field, OneOf):
-        yield from _choice(field, offered, hint, now)
+        yield from _choice_specs(field, offered, hint, now)
         return
     if field.is_secret:
-        hint = hint or _hint(field, now)
+        hint = hint or _field_hint(field, now)
         yield FieldSpec(field.name, field.label, kind=FieldKind.SECRET, hint=hint, required=field.is_needed)
-        yield FieldSpec(field.name + _AGAIN, f"{field.label} again", kind=FieldKind.SECRET)
+        yield FieldSpec(field.name + _REPEAT_SUFFIX, f"{field.label} again", kind=FieldKind.SECRET)
         return
-    yield line_of(field, text, hint or _hint(field, now))
+    yield line_of(field, text, hint or _field_hint(field, now))
 
 
 def line_of(field: Field, text: str = "", hint: str = "") -> FieldSpec:
@@ -242,12 +246,12 @@ def line_of(field: Field, text: str = "", hint: str = "") -> FieldSpec:
     )
 
 
-def _is_elsewhere(field: Field) -> bool:
+def _is_server_file(field: Field) -> bool:
     """Return whether this is a file field in the web view, where it would read the server's files."""
     return field.is_file and is_served()
 
 
-def _hint(field: Field, now: Now) -> str:
+def _field_hint(field: Field, now: Now) -> str:
     """Return a field's hint. The hint of a time field names the default time zone."""
     return moment_hint(now.ms(), now.zone) if field.read is moment else field.hint or field.help
 

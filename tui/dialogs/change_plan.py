@@ -10,34 +10,34 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
 READING = line(Run("Preparing the plan…", Tone.MUTED))
-_FEW: Final = 6
+_MAX_FACTS_BEFORE_WARNINGS: Final = 6
 """The maximum number of facts that still leaves space for the warnings in a 24-line terminal."""
-_GOOD = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
+_SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 
 
 def where_line(subject: str, cluster: str, environment: str | None) -> Line:
     """Return the line that names the resource being changed, its cluster and the environment."""
-    kind = f" ({safe(environment)})" if environment else ""
+    suffix = f" ({safe(environment)})" if environment else ""
     return line(
         Run(safe(subject), Tone.TITLE),
         "   in  ",
-        Run(f"{safe(cluster)}{kind}", Tone.BAD if kind else Tone.NORMAL),
+        Run(f"{safe(cluster)}{suffix}", Tone.BAD if suffix else Tone.NORMAL),
     )
 
 
 def plan_lines(plan: Plan, cluster: str, environment: str | None) -> tuple[Line, ...]:
     """Format any plan as lines: its target, refusals, facts, warnings and undo instructions."""
-    return tuple(_lines(plan, cluster, environment))
+    return tuple(_iter_plan_lines(plan, cluster, environment))
 
 
-def _lines(plan: Plan, cluster: str, environment: str | None) -> Iterator[Line]:
+def _iter_plan_lines(plan: Plan, cluster: str, environment: str | None) -> Iterator[Line]:
     """Yield the lines of a plan, putting the warnings before the facts if there are many facts."""
     yield where_line(plan.subject.text, cluster, environment)
     yield from refusal_lines(plan)
     facts = [line(safe(fact)) for fact in plan.facts]
     warnings = list(warning_lines(plan))
     # A long list of facts would push the warnings off the screen.
-    yield from (*facts, *warnings) if len(facts) <= _FEW else (*warnings, *facts)
+    yield from (*facts, *warnings) if len(facts) <= _MAX_FACTS_BEFORE_WARNINGS else (*warnings, *facts)
     yield line(Run(f"To undo: {safe(plan.undo)}", Tone.MUTED))
 
 
@@ -54,7 +54,7 @@ def refusal_lines(plan: Plan) -> Iterator[Line]:
 
 def went_well(outcome: Outcome) -> bool:
     """Return whether the change completed or started successfully."""
-    return outcome.state in _GOOD
+    return outcome.state in _SUCCESS_STATES
 
 
 def outcome_lines(outcome: Outcome) -> tuple[Line, ...]:

@@ -31,8 +31,10 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
         app.refuse("Not connected to the cluster yet.")
         return
     if command.is_for_one and len(chosen.topics) > 1:
-        unmarks = f"Press {app.state.key('unmark')} to unmark all"
-        app.refuse(f"{len(chosen.topics)} topics are marked, but this command accepts only one. {unmarks}.")
+        unmark_hint = f"Press {app.state.key('unmark')} to unmark all"
+        app.refuse(
+            f"{len(chosen.topics)} topics are marked, but this command accepts only one. {unmark_hint}."
+        )
         return
     if command.opens:
         module, _, name = command.opens.rpartition(".")
@@ -56,25 +58,27 @@ async def ask(
 
     `offered` holds the initial text of the inputs.
     """
-    known, thing = chosen.values, chosen.thing
-    told = {} if thing is None else thing.values
-    offered = offered or ({} if thing is None else thing.offered)
+    known, resource = chosen.values, chosen.thing
+    resource_values = {} if resource is None else resource.values
+    offered = offered or ({} if resource is None else resource.offered)
     here = {
         field.name: known.get(field.name)
         for field in operation.fields
-        if field.name in told or (isinstance(field, Field) and field.is_here)
+        if field.name in resource_values or (isinstance(field, Field) and field.is_here)
     }
     for field in operation.fields:
-        if field.name not in told and here.get(field.name, True) in (None, (), ""):
+        if field.name not in resource_values and here.get(field.name, True) in (None, (), ""):
             app.refuse(f"No {field.label.lower()} is selected.")
             return
     topic, newest = here.get("topic"), app.state.newest
     if topic is not None and newest.knows_topics and newest.topics.get(topic) is None:
         app.refuse(f"Topic {topic} does not exist in this cluster.")
         return
-    is_all = thing is not None and here.keys() <= told.keys()
-    subject = thing.text if thing is not None and is_all else ", ".join(map(str, here.values()))
-    title = _title(operation)
+    is_resource_only = resource is not None and here.keys() <= resource_values.keys()
+    subject = (
+        resource.text if resource is not None and is_resource_only else ", ".join(map(str, here.values()))
+    )
+    title = _operation_title(operation)
     await fill_in(app, operation, here, f"{title}: {safe(subject)}" if subject else title, offered=offered)
 
 
@@ -91,27 +95,27 @@ async def fill_in(
 
     The form is skipped if no fields remain. `finish` completes the change with data that only the cluster has.
     """
-    title = _title(operation)
+    title = _operation_title(operation)
     action = operation.action or title.partition(" ")[0].capitalize()
     if not asked_for(operation, here):
         await show_change(app, operation.asked(here), title, action)
         return
     now = Now(app.state.clock_ms, app.state.times.shown_zone)
 
-    def form() -> ChangeForm:
+    def create_form() -> ChangeForm:
         """Create a fresh form for the operation."""
         return ChangeForm(operation, about, here, now, app.state.newest, offered=offered)
 
-    async def change_of(typed: Mapping[str, str]) -> Change:
+    async def build_change(typed: Mapping[str, str]) -> Change:
         """Build the change from the form's text, reading any files that it refers to."""
-        read = values_typed(operation, typed, now, known=here, offered=offered)
-        change: Change = await asyncio.to_thread(operation.with_files, operation.asked({**here, **read}))
+        parsed = values_typed(operation, typed, now, known=here, offered=offered)
+        change: Change = await asyncio.to_thread(operation.with_files, operation.asked({**here, **parsed}))
         return change if finish is None else await finish(change)
 
-    await ask_and_show(app, form, change_of, title=title, action=action)
+    await ask_and_show(app, create_form, build_change, title=title, action=action)
 
 
-def _title(operation: Operation[Any]) -> str:
+def _operation_title(operation: Operation[Any]) -> str:
     """Return the operation's description, capitalized for use as a dialog title."""
-    what = operation.uses[0].what
-    return what[:1].upper() + what[1:]
+    description = operation.uses[0].what
+    return description[:1].upper() + description[1:]

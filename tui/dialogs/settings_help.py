@@ -13,9 +13,9 @@ if TYPE_CHECKING:
     from ktui.adapters.client.requests.config_values import ConfigValue
 
 _TAG: Final = re.compile(r"<[^>]{1,200}>")
-_END: Final = re.compile(r"[.!?](?= [A-Z`'\"]|$)")
-_MOST: Final = 300
-_MOST_NAMES: Final = 6
+_SENTENCE_END: Final = re.compile(r"[.!?](?= [A-Z`'\"]|$)")
+_MAX_LENGTH: Final = 300
+_MAX_NAMES: Final = 6
 Known = Mapping[str, "ConfigValue"]
 
 
@@ -27,23 +27,25 @@ def about(key: str, known: Known, *, tells_value: bool = True) -> str:
     """
     value = known.get(key)
     if value is None:
-        near = [name for name in known if key and name.startswith(key)]
-        if not near:
+        matches = [name for name in known if key and name.startswith(key)]
+        if not matches:
             return f"No config name starts with {safe(key)}." if key and known else ""
-        more = ", …" if len(near) > _MOST_NAMES else ""
-        return f"{', '.join(map(safe, near[:_MOST_NAMES]))}{more}"
-    words = whole_sentences(safe(" ".join(_TAG.sub("", value.documentation or "").split())))
+        more = ", …" if len(matches) > _MAX_NAMES else ""
+        return f"{', '.join(map(safe, matches[:_MAX_NAMES]))}{more}"
+    documentation = whole_sentences(safe(" ".join(_TAG.sub("", value.documentation or "").split())))
     if not tells_value:
-        return f"{safe(key)}{_kind(value, ' is')}. {words}".strip()
-    now = "***" if value.is_sensitive else safe(for_people(key, value.value or "(none)"))
-    return f"{safe(key)} is {now} ({value.source.value}){_kind(value, ',')}. {words}".strip()
+        return f"{safe(key)}{_type_phrase(value, ' is')}. {documentation}".strip()
+    current = "***" if value.is_sensitive else safe(for_people(key, value.value or "(none)"))
+    return (
+        f"{safe(key)} is {current} ({value.source.value}){_type_phrase(value, ',')}. {documentation}".strip()
+    )
 
 
-def _kind(value: ConfigValue, before: str) -> str:
+def _type_phrase(value: ConfigValue, prefix: str) -> str:
     """Return the prefix followed by the config's type, such as `, an int`, or an empty string if the type is unknown."""
     if value.type is None:
         return ""
-    return f"{before} {'an' if value.type.value == 'int' else 'a'} {value.type.value}"
+    return f"{prefix} {'an' if value.type.value == 'int' else 'a'} {value.type.value}"
 
 
 def whole_sentences(words: str) -> str:
@@ -51,7 +53,7 @@ def whole_sentences(words: str) -> str:
 
     If even the first sentence is too long, cut it after a word and append `…`.
     """
-    if len(words) <= _MOST:
+    if len(words) <= _MAX_LENGTH:
         return words
-    ends = [end.end() for end in _END.finditer(words) if end.end() <= _MOST]
-    return words[: ends[-1]] if ends else f"{words[:_MOST].rpartition(' ')[0]} …"
+    ends = [end.end() for end in _SENTENCE_END.finditer(words) if end.end() <= _MAX_LENGTH]
+    return words[: ends[-1]] if ends else f"{words[:_MAX_LENGTH].rpartition(' ')[0]} …"

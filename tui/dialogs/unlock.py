@@ -18,9 +18,9 @@ class UnlockDialog(ConfirmName):
     """A dialog that unlocks changes for 15 minutes once the user types the cluster name."""
 
     def __init__(self, lock: Lock, cluster: str, environment: str | None, *, key: str = "L") -> None:
-        kind = f" ({safe(environment)})" if environment else ""
+        suffix = f" ({safe(environment)})" if environment else ""
         body = (
-            line("Changes to  ", Run(f"{safe(cluster)}{kind}", Tone.BAD), "  are locked."),
+            line("Changes to  ", Run(f"{safe(cluster)}{suffix}", Tone.BAD), "  are locked."),
             line(
                 f"Changes stay unlocked for {duration_ms(UNLOCKED_S * 1000)}. Press {key} to lock them earlier."
             ),

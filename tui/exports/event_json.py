@@ -26,32 +26,32 @@ def entry_document(entry: Entry) -> dict[str, Any]:
         detail.append(OBSERVED)
     document = {
         "seq": entry.seq,
-        "at": None if happened_at is None else _iso(happened_at),
-        "seen_at": _iso(entry.stamp.seen_at),
+        "at": None if happened_at is None else _format_timestamp(happened_at),
+        "seen_at": _format_timestamp(entry.stamp.seen_at),
         "kind": str(entry.kind),
         "broker": entry.broker,
         "topic": entry.topic,
         "partition": entry.partition,
         "connector": entry.connector,
         "tasks": list(entry.tasks) or None,
-        "from": _plain(entry.before),
-        "to": _plain(entry.after),
-        "cause": None if cause is None else _given({"seq": cause.seq, "kind": str(cause.kind), "broker": cause.broker}),
+        "from": _to_json_value(entry.before),
+        "to": _to_json_value(entry.after),
+        "cause": None if cause is None else _drop_none({"seq": cause.seq, "kind": str(cause.kind), "broker": cause.broker}),
         "detail": ", ".join(detail) or None,
     }  # fmt: skip
-    return _given(document)
+    return _drop_none(document)
 
 
-def _given(document: dict[str, Any]) -> dict[str, Any]:
+def _drop_none(document: dict[str, Any]) -> dict[str, Any]:
     """Return the dictionary without its None values."""
     return {name: value for name, value in document.items() if value is not None}
 
 
-def _plain(value: Value) -> Any:
+def _to_json_value(value: Value) -> Any:
     """Convert a tuple to a list, and return any other value unchanged."""
     return list(value) if isinstance(value, tuple) else value
 
 
-def _iso(at: float) -> str:
+def _format_timestamp(at: float) -> str:
     """Format seconds since the epoch as an ISO 8601 UTC timestamp with milliseconds."""
     return datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

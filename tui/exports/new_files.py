@@ -15,8 +15,8 @@ def write_new(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") 
     in the message.
     """
     written: list[str] = []
-    for ending, parts in contents.items():
-        path = Path(f"{stem}.{ending}")
+    for extension, parts in contents.items():
+        path = Path(f"{stem}.{extension}")
         try:
             with path.open("x", encoding="utf-8") as file:
                 file.writelines(parts)

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
 
 Json = dict[str, Any]
-_BEYOND_ASCII: Final = re.compile(r"[^\x00-\x7f]+")
+_NON_ASCII: Final = re.compile(r"[^\x00-\x7f]+")
 
 
 def record_line(record: Record, decoder: Decoder | None = None) -> str:
@@ -23,7 +23,7 @@ def record_line(record: Record, decoder: Decoder | None = None) -> str:
 
     The output is pure ASCII, so record contents can neither control a terminal nor split the line.
     """
-    document, decoded = _told(record, decoder)
+    document, decoded = _build_document(record, decoder)
     line = json.dumps(document)
     if decoded:
         fields = ", ".join(f'"{name}": {text}' for name, text in decoded.items())
@@ -37,13 +37,13 @@ def record_document(record: Record, decoder: Decoder | None = None) -> Json:
     Masked parts are text and are listed in `masked`. If a schema applies, `decoded` holds the decoded JSON and
     type name, or the reason that decoding failed. A missing timestamp is null.
     """
-    document, decoded = _told(record, decoder)
+    document, decoded = _build_document(record, decoder)
     if decoded:
         document["decoded"] = {name: last_of_each(text) for name, text in decoded.items()}
     return document
 
 
-def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]]:
+def _build_document(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]]:
     """Return a record's JSON object without `decoded`, and the fields of `decoded` as serialized JSON.
 
     Those fields stay serialized because parsing and serializing them again would take twice as long.
@@ -77,7 +77,7 @@ def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]
                 masked.append(str(part))
                 continue
         if decoder.is_decoded(record, part):
-            decoded |= _decoded(decoder.part_of(record, part), part)
+            decoded |= _decoded_fields(decoder.part_of(record, part), part)
     if headers != record.headers and "value" not in masked:
         masked.append("value")  # A header holds a copy of the value.
     if masked:
@@ -95,21 +95,21 @@ def plain_json(data: bytes | None) -> str | Json | None:
         return {"base64": b64encode(data).decode()}
 
 
-def _decoded(reading: Reading, part: RecordPart) -> dict[str, str]:
+def _decoded_fields(reading: Reading, part: RecordPart) -> dict[str, str]:
     """Return the `decoded` fields for a key or value as serialized JSON: its data and type, or why it was not
     decoded.
     """
-    told = {f"{part}_type": reading.type_name, f"{part}_fingerprint": reading.fingerprint}
+    metadata = {f"{part}_type": reading.type_name, f"{part}_fingerprint": reading.fingerprint}
     try:
-        found = {str(part): _in_ascii(reading)} if reading.is_by_schema else {}
+        data = {str(part): _to_ascii_json(reading)} if reading.is_by_schema else {}
     except RecursionError:
-        found = {}
-    if not found:
-        told = {f"{part}_not_decoded": reading.note or "the data is nested too deeply"}
-    return {**found, **{name: json.dumps(text) for name, text in told.items() if text}}
+        data = {}
+    if not data:
+        metadata = {f"{part}_not_decoded": reading.note or "the data is nested too deeply"}
+    return {**data, **{name: json.dumps(text) for name, text in metadata.items() if text}}
 
 
-def _in_ascii(reading: Reading) -> str:
+def _to_ascii_json(reading: Reading) -> str:
     """Return the decoded JSON as one ASCII line without duplicate fields.
 
     Raises RecursionError if the data is nested too deeply.
@@ -117,4 +117,4 @@ def _in_ascii(reading: Reading) -> str:
     text = reading.text
     if reading.form is TextForm.JSON_SCHEMA:  # This text is still exactly as the producer wrote it.
         text = exact_text(last_of_each(text))
-    return text if text.isascii() else _BEYOND_ASCII.sub(lambda found: json.dumps(found[0])[1:-1], text)
+    return text if text.isascii() else _NON_ASCII.sub(lambda match: json.dumps(match[0])[1:-1], text)

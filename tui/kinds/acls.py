@@ -30,7 +30,7 @@ class RuleHere(Thing):
         return {"entries": (self.entry,)}
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view ACLs."""
     from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
@@ -65,5 +65,5 @@ KIND: Final = Kind(
                 stands_for="delete", is_local=True, where=Where("acls", "Select an ACL"),
                 keywords="revoke access, revoke permission"),
     ),
-    _seen,
+    _read_access,
 )  # fmt: skip

@@ -34,40 +34,40 @@ class BrokerHere(Thing):
         return {"broker": self.id}
 
 
-def _ids(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+def _complete_broker_id(snapshot: ClusterSnapshot, prefix: str) -> Iterator[str]:
     """Return the broker IDs that start with the prefix."""
-    return (str(broker.id) for broker in snapshot.brokers if str(broker.id).startswith(start))
+    return (str(broker.id) for broker in snapshot.brokers if str(broker.id).startswith(prefix))
 
 
-def _id(text: str) -> int:
+def _parse_broker_id(text: str) -> int:
     """Parse a broker ID. Raises ValueError unless the text consists of ASCII digits."""
     if not (text.isascii() and text.isdigit()):
         raise ValueError(text)
     return int(text)
 
 
-def _may_stop(view: Shown) -> Place:
+def _safe_to_stop_location(view: Shown) -> Place:
     """Return the location of the safe-to-stop screen, for the selected broker if there is one."""
-    here = view.chosen().one(BrokerHere)
-    return Place(ScreenName.MAY_STOP, None if here is None else here.id)
+    broker = view.chosen().one(BrokerHere)
+    return Place(ScreenName.MAY_STOP, None if broker is None else broker.id)
 
 
-def _nodes(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
+def _complete_broker_or_rack(snapshot: ClusterSnapshot, prefix: str) -> Iterator[str]:
     """Yield the broker IDs and rack names that start with the prefix."""
-    yield from _ids(snapshot, start)
+    yield from _complete_broker_id(snapshot, prefix)
     racks = {broker.rack for broker in snapshot.brokers if broker.rack}
-    yield from (rack for rack in sorted(racks) if rack.startswith(start))
+    yield from (rack for rack in sorted(racks) if rack.startswith(prefix))
 
 
 BROKER: Final = Argument(
-    "ID", "a broker ID, for example 1", read=_id, about=lambda text: Selection(thing=BrokerHere(_id(text))),
-    names=_ids,
+    "ID", "a broker ID, for example 1", read=_parse_broker_id, about=lambda text: Selection(thing=BrokerHere(_parse_broker_id(text))),
+    names=_complete_broker_id,
 )  # fmt: skip
 
-NODES: Final = Argument("[ID...|RACK]", names=_nodes)
+NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view brokers, the quorum and broker configs."""
     from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
@@ -86,7 +86,7 @@ _PROBLEMS: Final = (
     ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL, ProblemKind.CERTIFICATE_ENDS,
     ProblemKind.INTERNAL_TOPIC_MISSING, ProblemKind.CLUSTER_MISMATCH,
 )  # fmt: skip
-_OF_QUORUM: Final = (
+_QUORUM_PROBLEMS: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,
 )  # fmt: skip
 _OPEN_BROKER: Final = Where("brokers", "Open a broker")
@@ -99,14 +99,14 @@ KIND: Final = Kind(
                keywords="nodes, servers, hosts, disk, disk usage, disk space, disk full, storage, capacity, log dirs, "
                "log directories, racks, fenced, broker down, broker config, listeners, leader skew, versions"),
         Screen("quorum", "quorum.view.QuorumView", "9", "show the controller quorum", ("controller",),
-               words=("controllers",), tab=("Quorum", "Quor"), problems=_OF_QUORUM,
+               words=("controllers",), tab=("Quorum", "Quor"), problems=_QUORUM_PROBLEMS,
                keywords="active controller, kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
                "metadata log, epoch, migration"),
         Screen("broker", "partitions.view.BrokerView", "", "show the partitions on one broker", ("brokers", "topics"),
                argument=BROKER, under="brokers", keywords="describe broker, broker details"),
         Screen("may-stop", "may_stop.view.MayStopView", "B", "check whether a broker is safe to stop",
                ("brokers", "topics", "topic-settings", "controller"), title="safe to stop", short="safe to stop",
-               word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_may_stop,
+               word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_safe_to_stop_location,
                keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
                "maintenance, upgrade, patch, bounce, roll, ok to stop"),
         Screen("broker-settings", "brokers.settings_view.BrokerSettingsView", "", "", ("broker-settings",),
@@ -125,6 +125,6 @@ KIND: Final = Kind(
                 where=Where("brokers", "Select a stopped broker"),
                 keywords="decommission node, remove broker, deregister, retire broker"),
     ),
-    _seen,
+    _read_access,
     page=ScreenName.BROKER,
 )  # fmt: skip

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from ktui.tui.actions.rights import Seen
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permission required to follow the live metadata log."""
     from ktui.tui.actions.rights import FOLLOW_LOG, Seen
 
@@ -39,5 +39,5 @@ KIND: Final = Kind(
                keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
                "unclean election, failover"),
     ),
-    seen=_seen,
+    seen=_read_access,
 )  # fmt: skip

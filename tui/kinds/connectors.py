@@ -43,32 +43,43 @@ def connected(view: Shown) -> Place | None:
 
     Return None if there is no related resource.
     """
-    chosen, topic, known = view.chosen(), view.topic_here(), view.picture.connectors.by_name
+    chosen, topic, connectors = view.chosen(), view.topic_here(), view.picture.connectors.by_name
     if (connector := chosen.one(ConnectorHere)) is not None:
-        here = connector.name, connector.connect
-        found = next((each for each in known.values() if (each.name, each.connect) == here), None)
+        identity = connector.name, connector.connect
+        found = next(
+            (
+                candidate
+                for candidate in connectors.values()
+                if (candidate.name, candidate.connect) == identity
+            ),
+            None,
+        )
         return None if found is None or found.group is None else Place(ScreenName.GROUP, found.group)
     if (group := chosen.one(GroupHere)) is not None:
-        names = [each.key for each in known.values() if each.group == group.name]
+        names = [candidate.key for candidate in connectors.values() if candidate.group == group.name]
     else:
-        names = [] if topic is None else [each.key for each in known.values() if each.has(topic)]
+        names = (
+            []
+            if topic is None
+            else [candidate.key for candidate in connectors.values() if candidate.has(topic)]
+        )
     if len(names) > 1:
         return Place(ScreenName.CONNECTORS, topic)
     return Place(ScreenName.CONNECTOR, names[0]) if names else None
 
 
-def _at(key: str, picture: ClusterPicture) -> ConnectorHere | None:
+def _find_connector(key: str, picture: ClusterPicture) -> ConnectorHere | None:
     """Return the connector with this key as a selectable resource, or None if it is unknown."""
     found = picture.connectors.by_name.get(key)
     return None if found is None else ConnectorHere(found.name, found.connect)
 
 
-def _are_asked(picture: ClusterPicture) -> bool:
+def _is_connect_polled(picture: ClusterPicture) -> bool:
     """Return whether the cluster state comes from a console or recorder that polls Kafka Connect."""
     return picture.connectors.is_asked
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the access requirements for viewing connectors."""
     from ktui.tui.actions.rights import Seen
 
@@ -84,11 +95,11 @@ def _seen() -> tuple[Seen, ...]:
 _SELECT: Final = Where("connectors", "Select a connector")
 
 
-def _change(
-    name: str, what: str, *, stands_for: str = "", keywords: str = "", where: Where = _SELECT
+def _connector_command(
+    name: str, help_text: str, *, stands_for: str = "", keywords: str = "", where: Where = _SELECT
 ) -> Command:
     """Create a change command for the selected connector. The operation and dialog function are derived from `name`."""
-    return Command(name, "", name.replace("-", " "), what, HelpGroup.CHANGING, words=(name,), operation=name,
+    return Command(name, "", name.replace("-", " "), help_text, HelpGroup.CHANGING, words=(name,), operation=name,
                    opens=f"views.connectors.changes.{name.partition('-')[0]}", stands_for=stands_for, is_local=True,
                    where=where, keywords=keywords)  # fmt: skip
 
@@ -99,26 +110,26 @@ KIND: Final = Kind(
         Screen("connectors", "connectors.view.ConnectorListView", "0", "list connectors and failed tasks",
                ("connectors",), argument=FILTER, tab=("Connectors", "Conn"),
                problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
-               is_useful=_are_asked, is_recorded=_are_asked,
+               is_useful=_is_connect_polled, is_recorded=_is_connect_polled,
                keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker"),
         Screen("connector", "connectors.connector_view.ConnectorView", "",
                "show a connector's tasks, errors and offsets", ("connectors",), argument=CONNECTOR, under="connectors",
-               is_recorded=_are_asked, keywords="describe connector, stack trace, connector offsets"),
+               is_recorded=_is_connect_polled, keywords="describe connector, stack trace, connector offsets"),
     ),
     (
         Command("connected", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
                 words=("related",), leads=connected, where=Where("connectors", "Select a sink connector")),
-        replace(_change("restart-connector", "restart a failed connector or its tasks"),
+        replace(_connector_command("restart-connector", "restart a failed connector or its tasks"),
                 keys="A", words=("restart-connector", "restart"), helps=True, skips_plan=True),
-        replace(_change("pause-connector", "pause the selected connector"), skips_plan=True),
-        replace(_change("resume-connector", "resume the selected connector"), skips_plan=True),
-        _change("stop-connector", "stop the connector and shut down its tasks"),
-        _change("edit-connector", "edit the connector's config", stands_for="edit-config",
+        replace(_connector_command("pause-connector", "pause the selected connector"), skips_plan=True),
+        replace(_connector_command("resume-connector", "resume the selected connector"), skips_plan=True),
+        _connector_command("stop-connector", "stop the connector and shut down its tasks"),
+        _connector_command("edit-connector", "edit the connector's config", stands_for="edit-config",
                 keywords="connector config, reconfigure connector"),
-        _change("create-connector", "create a connector", where=Where("connectors"), keywords="deploy connector"),
-        _change("delete-connector", "delete the selected connector", stands_for="delete"),
+        _connector_command("create-connector", "create a connector", where=Where("connectors"), keywords="deploy connector"),
+        _connector_command("delete-connector", "delete the selected connector", stands_for="delete"),
     ),
-    _seen,
+    _read_access,
     page=ScreenName.CONNECTOR,
-    at=_at,
+    at=_find_connector,
 )  # fmt: skip

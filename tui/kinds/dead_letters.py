@@ -37,19 +37,19 @@ class LettersHere(Thing):
         return {"topic": self.topic, "causes": (self.cause,), "only": self.only}
 
 
-def _of_topic_here(view: Shown) -> Place:
+def _dead_letters_location(view: Shown) -> Place:
     """Return the dead-letter screen for the selected topic if it may hold dead letters, or else the topic picker."""
     from ktui.adapters.dead_letters.names import is_worth_a_look
 
     topic = view.topic_here()
     connectors = view.picture.connectors.connectors or ()
     may_hold = topic is not None and (
-        is_worth_a_look(topic) or any(one.dead_letters == topic for one in connectors)
+        is_worth_a_look(topic) or any(connector.dead_letters == topic for connector in connectors)
     )
     return Place(SCREEN, topic if may_hold else None)
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view dead-letter records."""
     from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
 
@@ -62,7 +62,7 @@ KIND: Final = Kind(
         Screen(SCREEN, "dead_letters.view.DeadLettersView", "Q", "group dead-letter records by cause",
                ("dead-letters",), title="dead letters", short="causes", words=("dead-letters",),
                argument=Argument("[TOPIC]", names=names_from), in_replay=False,
-               choice="dead_letters.choice.DeadLetterTopics", under="topics", leads=_of_topic_here,
+               choice="dead_letters.choice.DeadLetterTopics", under="topics", leads=_dead_letters_location,
                keywords="dlt, dead-letter queue, dead-letter topic, failed records, error topic"),
     ),
     (
@@ -71,5 +71,5 @@ KIND: Final = Kind(
                 is_local=True, where=Where(SCREEN, "Open a dead-letter topic and select a cause"),
                 keywords="redrive, requeue, replay dlq, retry dlq, reprocess dead letters"),
     ),
-    _seen,
+    _read_access,
 )  # fmt: skip

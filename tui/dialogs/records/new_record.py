@@ -31,7 +31,7 @@ def record_of(values: Values, encoders: TopicEncoders | None = None) -> NewRecor
     if encoders is not None:
         key = encoders.key_of_text(key)
         value = None if value is None else encoders.value_of_line(value)
-    headers = tuple(_headers(values["headers"]))
+    headers = tuple(_parse_headers(values["headers"]))
     return NewRecord(value, key, headers, int(partition) if partition else None, number=0)
 
 
@@ -42,7 +42,7 @@ def check(values: Values, partitions: int | None) -> dict[str, str]:
     """
     errors: dict[str, str] = {}
     try:
-        list(_headers(values["headers"]))
+        list(_parse_headers(values["headers"]))
     except ConfigError as error:
         errors["headers"] = str(error)
     partition = values["partition"].strip()
@@ -59,12 +59,12 @@ def check(values: Values, partitions: int | None) -> dict[str, str]:
 
 def landed_words(topic: str, tally: Tally) -> str:
     """Return the confirmation message, such as `Written to orders: partition 4, offset 182,712.`"""
-    for partition, landed in tally.landed.items():
-        if landed.last is not None:
-            return f"Written to {topic}: partition {partition}, offset {landed.last:,}."
+    for partition, result in tally.landed.items():
+        if result.last is not None:
+            return f"Written to {topic}: partition {partition}, offset {result.last:,}."
     return f"Written to {topic}."
 
 
-def _headers(text: str) -> Iterator[Header]:
+def _parse_headers(text: str) -> Iterator[Header]:
     """Parse the text of the headers input into record headers."""
     return map(parse_header, HEADERS.split(text))

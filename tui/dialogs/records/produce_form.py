@@ -46,26 +46,28 @@ class ProduceForm(FormScreen):
         self._topic = topic
         self.sentence = ""
         """The confirmation message with the record's partition and offset, set after a successful send."""
-        known = state.newest.topics.get(topic)
-        partitions = known.partition_count if known is not None else None
-        again = f"To resend a record, select it in Records ({state.key('tail-here')}) and press {state.key('produce')}."
+        topic_state = state.newest.topics.get(topic)
+        partitions = topic_state.partition_count if topic_state is not None else None
+        resend_hint = f"To resend a record, select it in Records ({state.key('tail-here')}) and press {state.key('produce')}."
         super().__init__(
             "Produce a record",
-            _fields(key, partitions, self._schema_of(RecordPart.KEY), self._schema_of(RecordPart.VALUE)),
+            _input_specs(
+                key, partitions, self._schema_file(RecordPart.KEY), self._schema_file(RecordPart.VALUE)
+            ),
             check=lambda values: new_record.check(values, partitions),
-            submit=self._send_off,
+            submit=self._produce_record,
             action="Send",
             intro=(
                 where_line(topic, state.settings.name, state.settings.environment),
                 line(Run("The record is produced with acks=all. This cannot be undone.", Tone.MUTED)),
-                line(Run(again, Tone.MUTED)),
+                line(Run(resend_hint, Tone.MUTED)),
             ),
         )
 
-    async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
+    async def _produce_record(self, values: Mapping[str, str]) -> FormOutcome:
         """Build the record from the form's values and produce it, returning success or the error message."""
         try:
-            record = new_record.record_of(values, await self._encoders())
+            record = new_record.record_of(values, await self._load_encoders())
             change = Produce(self._topic, SingleRecord(record), origin="the console")
             await on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except (AdapterError, ValueError) as error:
@@ -73,11 +75,11 @@ class ProduceForm(FormScreen):
         self.sentence = new_record.landed_words(self._topic, change.tally)
         return FormOutcome(True)
 
-    def _schema_of(self, part: RecordPart) -> SchemaFile | None:
+    def _schema_file(self, part: RecordPart) -> SchemaFile | None:
         """Return the schema file that the profile configures for this topic's keys or values, or None."""
         return file_of(self._state.settings.schema_files, self._topic, part)
 
-    async def _encoders(self) -> TopicEncoders | None:
+    async def _load_encoders(self) -> TopicEncoders | None:
         """Load the topic's encoders from the configured schema files in a thread, or return None if there are
         no files.
         """
@@ -95,14 +97,14 @@ async def write(cluster: Cluster, change: Produce) -> None:
     await cluster.operator.apply(await cluster.operator.plan(change))
 
 
-def _fields(
+def _input_specs(
     key: str, partitions: int | None, key_schema: SchemaFile | None, schema: SchemaFile | None
 ) -> tuple[FieldSpec, ...]:
     """Return the produce form's inputs: key, value type, value, headers and partition."""
-    span = "" if partitions is None else f", 0 to {partitions - 1}"
-    by = "" if key_schema is None else f"; encoded with {key_schema}"
+    range_hint = "" if partitions is None else f", 0 to {partitions - 1}"
+    encoding_hint = "" if key_schema is None else f"; encoded with {key_schema}"
     return (
-        line_of(KEY, key, f"{KEY.hint}{by}"),
+        line_of(KEY, key, f"{KEY.hint}{encoding_hint}"),
         FieldSpec(
             "kind", "Value type", kind=FieldKind.CHOICE, choices=new_record.VALUE_KINDS, value=new_record.TEXT
         ),
@@ -113,7 +115,7 @@ def _fields(
             hint="" if schema is None else f"JSON, encoded with {schema}",
         ),
         line_of(HEADERS),
-        line_of(PARTITION, hint=f"{PARTITION.hint}{span}"),
+        line_of(PARTITION, hint=f"{PARTITION.hint}{range_hint}"),
     )
 
 
