@@ -1,4 +1,4 @@
-"""Groups: their screens, and what can be done with one."""
+"""The screens, commands and required permissions for consumer groups."""
 
 from __future__ import annotations
 
@@ -22,19 +22,21 @@ if TYPE_CHECKING:
 
 @frozen
 class GroupHere(Thing):
-    """The group under the cursor, or the one that a screen is about."""
+    """The group under the cursor or shown on the current screen."""
 
     kind = "group"
     name: str
     record: str = field(default="", compare=False)
-    """The record at which it is stuck, in a few words."""
+    """A short description of the record at which the group is stuck."""
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the group name as the `group` field of a change."""
         return {"group": self.name}
 
     @property
     def text(self) -> str:
+        """Return the group name, with the record at which it is stuck if that is known."""
         return f"{self.name}, at {self.record}" if self.record else self.name
 
 
@@ -42,20 +44,24 @@ GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(th
 
 
 def _why(view: Shown) -> Place | None:
+    """Return the location of the lag diagnosis for the selected group, or else the view's own target."""
     group = view.chosen().one(GroupHere)
     return view.leads("why-here") if group is None else Place(ScreenName.WHY, group.name)
 
 
 def _at(name: str, picture: ClusterPicture) -> GroupHere:
+    """Return the named group as a selectable resource, without checking that it exists."""
     del picture
     return GroupHere(name)
 
 
 def _are_recorded(picture: ClusterPicture) -> bool:
+    """Return whether the cluster state contains consumer group data."""
     return picture.groups.revision > 0
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view groups, their lag, its causes and their history."""
     from ktui.tui.actions.rights import (
         DESCRIBE_CLUSTER,
         DESCRIBE_GROUP,

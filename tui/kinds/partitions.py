@@ -1,4 +1,4 @@
-"""Partitions: where they are led, in sync and on the move, and what can be done about it."""
+"""The screens, commands and required permissions for partitions, leader elections and reassignments."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view partition reassignments."""
     from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
     return (

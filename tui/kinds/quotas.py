@@ -1,4 +1,4 @@
-"""Quotas: the limits of users, client ids and addresses."""
+"""The screen, commands and required permissions for user, client ID and IP quotas."""
 
 from __future__ import annotations
 
@@ -25,25 +25,28 @@ class QuotaHere(Thing):
 
     @staticmethod
     def knows(quota: Quota) -> bool:
-        """Whether it is for somebody whom a change can name."""
+        """Return whether ktui can change the quota, which requires that it supports all of the quota's entity types."""
         from ktui.adapters.acls.quota_order import KINDS
 
         return quota.entity.keys() <= {*KINDS}
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the quota's entity as the fields of a change, with no specific quota keys."""
         from ktui.adapters.changes.quotas.quota_fields import entity_values
 
         return {**entity_values(self.quota.entity), "keys": ()}
 
     @property
     def text(self) -> str:
+        """Return the quota's entity as text."""
         from ktui.adapters.acls.quota_order import entity_text
 
         return entity_text(self.quota.entity)
 
     @property
     def offered(self) -> Mapping[str, str]:
+        """Return the current quota values as the initial text of the form's inputs."""
         from ktui.adapters.acls.quota_limits import BY_KEY
         from ktui.adapters.changes.quotas.quota_fields import typed_text
 
@@ -51,6 +54,7 @@ class QuotaHere(Thing):
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view quotas."""
     from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
     return (Seen("quotas", (CONFIGS_OF_CLUSTER,), "quotas", ("quota list",), without=THE_SCREEN_SAYS_IT),)

@@ -1,4 +1,4 @@
-"""Records: the screen that reads them, and what can be done with one."""
+"""The screen, commands and required permissions for reading and resending records."""
 
 from __future__ import annotations
 
@@ -22,38 +22,45 @@ if TYPE_CHECKING:
 
 @frozen
 class RecordHere(Thing):
-    """The record under the cursor, or the one that is open."""
+    """The record that is under the cursor or open."""
 
     kind = "record"
     record: Record
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the record's topic as the `topic` field of a change."""
         return {"topic": self.record.topic}
 
 
 def tail_filter(text: str) -> str:
-    """One plain word behind the topic is a key; anything else is a filter as `/` takes it."""
+    """Convert the text after a topic name to a record filter.
+
+    A single plain word becomes a key filter. Any other text is already in the filter syntax of `/`.
+    """
     bare = text.strip()
     is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^\s=~*^!<>\"'(]*", bare) is not None
     return f"key={bare}" if is_plain and bare != "tombstone" else bare
 
 
 def _tail_of(text: str) -> Place:
+    """Parse `TOPIC [KEY or filter]` into the location of the Records screen."""
     topic, _, rest = text.partition(" ")
     return Place(ScreenName.TAIL, topic, tail_filter(rest) or None)
 
 
 def _starts(_: object, typed: str) -> tuple[str, ...]:
-    """Examples of where a tail may begin."""
+    """Return the example start positions for a tail that begin with the typed prefix."""
     return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
 
 
 def _tail_here(view: Shown) -> Place:
+    """Return the location of the Records screen for the view's own target, or else for the selected topic."""
     return view.leads("tail-here") or Place(ScreenName.TAIL, view.topic_here())
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to read records."""
     from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
 
     return (Seen("records", (READ_TOPIC,), "records", ("tail",), without=THE_SCREEN_SAYS_IT),)

@@ -1,4 +1,4 @@
-"""Schemas of a registry: their screen, and what can be done with a subject."""
+"""The screen and commands for Schema Registry subjects."""
 
 from __future__ import annotations
 
@@ -20,23 +20,27 @@ if TYPE_CHECKING:
 
 @frozen
 class SubjectHere(Thing):
-    """The subject under the cursor."""
+    """The Schema Registry subject under the cursor."""
 
     kind = "schema"
     name: str
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the subject name as the `subject` field of a change."""
         return {"subject": self.name}
 
 
 def _schema_here(view: Shown) -> Place | None:
-    """That of the record under the cursor, else those of the topic."""
+    """Return the location of the selected record's schema, or else of the topic's schemas, or None if neither
+    is selected.
+    """
     topic = view.topic_here()
     return view.leads("schema-here") or (None if topic is None else Place(ScreenName.SCHEMAS, topic))
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the access requirements for viewing schemas."""
     from ktui.tui.actions.rights import Seen
 
     return (

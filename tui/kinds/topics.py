@@ -1,4 +1,4 @@
-"""Topics: their screens, and what can be done with one."""
+"""The screens, commands and required permissions for topics."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
-    """Names of topics that begin with this, in their order; unprintable ones are left out."""
+    """Yield the printable topic names that start with the prefix `start`, in sorted order."""
     from ktui.tui.lists.name_order import names_before
 
     topics = snapshot.topics
@@ -31,28 +31,35 @@ def names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
 
 
 def _for_name(snapshot: ClusterSnapshot, word: str, rest: str) -> str | None:
-    """`:orders` opens that topic, and `:orders c42` finds the key in it."""
+    """Return the command implied by typing a topic name, or None if the word is not a topic.
+
+    `:orders` opens that topic, and `:orders c42` searches it for the key.
+    """
     if snapshot.topics.get(word) is None:
         return None
     return ScreenName.TAIL if rest else ScreenName.TOPIC
 
 
 def last_names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
-    """The same for the last of several names."""
+    """Complete the last of several space-separated topic names, and return the full text for each match."""
     before, blank, last = start.rpartition(" ")
     return (f"{before}{blank}{name}" for name in names_from(snapshot, last))
 
 
 def _of_topic(name: str) -> Selection:
+    """Return a selection that contains only this topic."""
     return Selection(topics=(name,))
 
 
 def topic_page(name: str) -> Place:
+    """Return the location of a topic's detail screen."""
     return Place(ScreenName.TOPIC, name)
 
 
 def _chart_here(view: Shown) -> Place:
-    """Of what is marked, else of the broker or the topic here; of the cluster where there is nothing."""
+    """Return the location of the chart for the marked rows, or else the selected broker or topic, or else the
+    cluster.
+    """
     from ktui.tui.text.chart_data import subject_of
 
     chosen = view.chosen()
@@ -62,13 +69,14 @@ def _chart_here(view: Shown) -> Place:
 
 
 def _in_chart(place: Place) -> tuple[str, ...]:
+    """Return the names of the topics that the chart at this location shows."""
     from ktui.tui.text.chart_data import names_of
 
     return names_of(place.subject)
 
 
 def _order(name: str, what: str, *, keywords: str, word: str = "") -> Command:
-    """Shows the list of topics in this order."""
+    """Create a command that opens the topic list in the named order."""
     place = Place(ScreenName.TOPICS, aspect=name)
     words = (word, name) if word else (name,)
     return Command(name, "", words[0], what, HelpGroup.SCREENS, words=words, keywords=keywords, leads=lambda _: place,
@@ -82,6 +90,7 @@ TOPICS_FILTER: Final = Argument("[filter]", names=names_from)
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view topics, their configs, disk usage and producers."""
     from ktui.tui.actions.rights import CONFIGS_OF_TOPIC, DESCRIBE_CLUSTER, DESCRIBE_TOPIC, READ_TOPIC, Seen
 
     return (

@@ -1,4 +1,4 @@
-"""SCRAM users: their screen, and what can be done with one."""
+"""The screen, commands and required permissions for SCRAM users."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ class UserHere(Thing):
 
     @property
     def values(self) -> Mapping[str, Any]:
+        """Return the user name as the fields of a change, with an empty list of mechanisms to mean all of them."""
         return {"user": self.name, "mechanisms": ()}
 
     @property
@@ -35,6 +36,7 @@ USER: Final = Argument("USER", "a user name", about=lambda name: Selection(thing
 
 
 def _seen() -> tuple[Seen, ...]:
+    """Return the permissions required to view SCRAM users."""
     from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
     return (Seen("SCRAM users", (DESCRIBE_CLUSTER,), "users", ("user list",), without=THE_SCREEN_SAYS_IT),)

@@ -1,6 +1,6 @@
-"""Topics that were written to until all their partitions went offline.
+"""Detection of topics that had traffic until all their partitions went offline.
 
-Nothing can be measured of them then, so they are not among those whose rate fell to nothing.
+The rate of such a topic cannot be measured, so it is not among the topics whose rate dropped to zero.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from ktui.adapters.rates.view import RatesView
 RECENT_S: Final = 300.0
 LOOKED_AT: Final = 20
 _BEFORE: Final = 30
-"""Seconds whose mean is the rate until then."""
+"""The number of one-second samples that are averaged to give the rate before the outage."""
 
 
 def cut_off(topics: TopicMap, rates: RatesView) -> list[ActivityChange]:
-    """Of the last minutes, the newest first."""
+    """Return the fully offline topics that had traffic in the last five minutes, most recent first."""
     found = []
     for topic in islice(_offline(topics), LOOKED_AT):
         points = rates.history(topic.name, RECENT_S)
@@ -34,7 +34,7 @@ def cut_off(topics: TopicMap, rates: RatesView) -> list[ActivityChange]:
 
 
 def _offline(topics: TopicMap) -> Iterator[Topic]:
-    """Those that nobody can write to at all."""
+    """Yield the topics whose partitions are all offline."""
     which = PartitionClass.OFFLINE
     if not topics.health.of_class(which):
         return

@@ -1,4 +1,4 @@
-"""What trouble costs, by topic: what is lost, what is one loss away, and what only lacks a copy."""
+"""The impact of replica failures by topic: partitions that are unavailable, at risk or only under-replicated."""
 
 from __future__ import annotations
 
@@ -20,34 +20,35 @@ TOPICS_AT_ONCE: Final = 50
 
 
 class Loss(StrEnum):
-    """From worst to least."""
+    """The effect of missing replicas on a partition, from most to least severe."""
 
     OFFLINE = "offline"
     NO_WRITES = "no writes"
     WRITES_AT_RISK = "writes at risk"
-    """One more loss, and writes are refused."""
+    """One more failure causes writes to be rejected."""
     LAST_COPY = "last copy"
-    """One more loss, and it is offline."""
+    """One more failure takes the partition offline."""
     COPY_MISSING = "copy missing"
 
 
 @frozen
 class DamagedTopic:
-    """The partitions of one topic that suffer so."""
+    """A topic with the number of its partitions that are at one impact level."""
 
     topic: Topic
     count: int
     first: int
-    """The index of one of them."""
+    """The index of the first affected partition."""
 
 
 @dataclass(frozen=True, eq=False)
 class Damage:
-    """By loss, the topics with most partitions first."""
+    """The affected topics for each impact level, sorted by descending partition count."""
 
     of: Mapping[Loss, Sequence[DamagedTopic]] = field(default_factory=dict)
 
     def count(self, loss: Loss) -> int:
+        """Return the total number of partitions at an impact level."""
         return sum(lost.count for lost in self.of.get(loss, ()))
 
 
@@ -61,14 +62,15 @@ _LOSSES: Final = {
 
 
 class DamageSearch:
-    """Remembers what it found in topics that did not change."""
+    """A scanner that groups unhealthy partitions by impact level, and caches the results for unchanged topics."""
 
     def __init__(self, broker: int | None = None) -> None:
-        """Of one broker: only where it has a copy."""
+        """Set up the scanner. If `broker` is given, count only the partitions with a replica on that broker."""
         self._known: dict[Topic, Mapping[Loss, DamagedTopic]] = {}
         self._concerns = None if broker is None else HoldsBroker(broker)
 
     def find(self, topics: TopicMap) -> Steps[Damage]:
+        """Scan the topics incrementally and return the affected topics for each impact level."""
         known, self._known = self._known, {}
         found: dict[Loss, list[DamagedTopic]] = {}
         for chunk in topics.chunks:
@@ -86,6 +88,7 @@ class DamageSearch:
         return Damage(found) if found else NO_DAMAGE
 
     def _losses(self, topic: Topic) -> Mapping[Loss, DamagedTopic]:
+        """Count one topic's unhealthy partitions by impact level."""
         found = ranks(topic)
         if self._concerns is not None:
             holds, sets = self._concerns.holds, column(topic.table, Column.REPLICAS)
@@ -100,5 +103,6 @@ class DamageSearch:
 
 
 def _is_troubled(thing: Topic | Chunk) -> bool:
+    """Return whether a topic or chunk has a partition that is not OK."""
     health = thing.health
     return health is not ALL_WELL and health.worst is not PartitionClass.OK

@@ -1,4 +1,4 @@
-"""An order that is kept for a while, so that rows do not jump while they are read."""
+"""A sort order that is cached for a while, so that rows do not jump while the user reads them."""
 
 from __future__ import annotations
 
@@ -15,13 +15,17 @@ Index = TypeVar("Index", bound="Movable")
 
 
 class Movable(Protocol):
-    """An order of keys that can be laid over newer topics."""
+    """An order of keys that can be applied to newer topic data."""
 
-    def over(self: Index, topics: TopicMap) -> Index: ...
+    def over(self: Index, topics: TopicMap) -> Index:
+        """Return the same order applied to newer topic data."""
 
 
 class KeptOrder(Generic[Index]):
-    """Sorts again when something else is wished for, when topics came or went, or when the order has grown old."""
+    """A cached sort order that keeps rows stable between updates.
+
+    It is recomputed when the sort criteria change, when topics are added or removed, or when it is stale.
+    """
 
     def __init__(self, monotonic: Callable[[], float]) -> None:
         self._monotonic = monotonic
@@ -32,13 +36,17 @@ class KeptOrder(Generic[Index]):
         self._sorted_at = 0.0
 
     def hold(self) -> None:
-        """Somebody picks rows: they keep their places for another while."""
+        """Postpone the next re-sort, so that rows stay in place while the user selects them."""
         self._sorted_at = self._monotonic()
 
     def order(
         self, wish: Hashable, topics: TopicMap, data: Hashable, sort: Callable[[], Steps[Index]]
     ) -> Steps[Index]:
-        """`data` stands for whatever else the order goes by, such as a revision of sizes."""
+        """Return the cached order over the current topics, or call `sort` incrementally if it is out of date.
+
+        `wish` identifies the sort criteria. `data` identifies any other input to the order, such as a revision
+        of topic sizes.
+        """
         index, now = self._index, self._monotonic()
         if index is not None and wish == self._wish:
             unchanged = topics.chunks == self._topics.chunks and data == self._data

@@ -1,6 +1,6 @@
-"""What is typed after `/`: a part of a name, `!part` for all others, `~regular expression`.
+"""The name filter typed after `/`: a substring, `!substring` to exclude, or `~regex`.
 
-In a part `*` stands for any text, as in patterns of topics; `pay.*` is taken for the same.
+In a substring, `*` matches any text, as in topic patterns. `pay.*` means the same as `pay*`.
 """
 
 from __future__ import annotations
@@ -19,28 +19,30 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 _ANY_TEXT: Final = re.compile(r"(?:\.?\*)+")
 _OF_EXPRESSIONS: Final = re.compile(r"[\^$|\\\[(+]")
-"""Signs that stand in no name of a topic."""
+"""The regular expression operators that cannot occur in a topic name."""
 _AT_FIRST_S: Final = 1.0
 _EACH_S: Final = 0.002
-"""Of computing for a name, on average: thousands of names that take a little too long stop the screen as well."""
+"""The average matching time allowed per name. Thousands of slightly slow matches would also freeze the screen."""
 
 
 class _Expression:
+    """A case-insensitive regular expression that disables itself if it is invalid or too slow."""
+
     def __init__(self, source: str) -> None:
         self.why_not: str | None = None
-        """Why it cannot be used."""
+        """The reason that the expression cannot be used, or None."""
         self._credit_s = _AT_FIRST_S
-        """Left for the names to come; each brings some."""
+        """The remaining time budget. Each name adds a little to it."""
         try:
             with warnings.catch_warnings(
                 action="ignore", category=FutureWarning
-            ):  # It would stand on the screen.
+            ):  # The warning would be printed over the screen.
                 self._compiled = re.compile(source, re.IGNORECASE)
         except (re.error, OverflowError, RecursionError) as error:
             self.why_not = f"invalid regular expression: {error}"
 
     def fits(self, name: str) -> bool | None:
-        """None: that cannot be told."""
+        """Return whether the expression matches the name, or None if it is invalid or too slow."""
         if self.why_not is not None:
             return None
         begun = perf_counter()
@@ -57,34 +59,41 @@ class _Expression:
 
 @dataclass(frozen=True)
 class NameFilter:
-    """Matches names without regard to case. An expression that cannot be used matches nothing and says why."""
+    """A case-insensitive name filter that supports substrings, wildcards, negation and regular expressions.
+
+    An unusable regular expression matches nothing, and `error` gives the reason.
+    """
 
     text: str = ""
 
     @property
     def is_empty(self) -> bool:
+        """Return whether the filter has no pattern and therefore matches every name."""
         return not self._body
 
     @property
     def is_inverse(self) -> bool:
+        """Return whether the filter starts with `!` and excludes its matches."""
         return self.text.lstrip().startswith("!")
 
     @property
     def _body(self) -> str:
+        """Return the pattern without the `!` and `~` prefixes."""
         return self._bare.removeprefix("~").lstrip() if self._is_expression else self._bare.rstrip()
 
     @property
     def _bare(self) -> str:
-        """Without what is before it; names that were pasted bring blanks."""
+        """Return the text without the `!` prefix and leading spaces, which pasted names often have."""
         return self.text.lstrip().removeprefix("!").lstrip()
 
     @property
     def _is_expression(self) -> bool:
+        """Return whether the `~` prefix marks the pattern as a regular expression."""
         return self._bare.startswith("~")
 
     @property
     def nothing_text(self) -> str:
-        """What stands where no row does."""
+        """Return the message for an empty result, with a hint if the pattern looks like a regular expression."""
         text = f"No matches for /{safe(self.text)}. Press esc to clear the filter."
         if self._is_expression or _OF_EXPRESSIONS.search(self._body) is None:
             return text
@@ -92,23 +101,24 @@ class NameFilter:
 
     @property
     def remark(self) -> Line:
-        """What stands beside the title; nothing where all is shown."""
+        """Return the filter text or its error for display beside the title, or an empty line if there is no filter."""
         if self.is_empty:
             return ()
         return (Run(safe(self.error), Tone.BAD) if self.error else Run(f"/{safe(self.text)}", Tone.ACCENT),)
 
     @property
     def error(self) -> str | None:
-        """Why an expression cannot be used, as far as that is known."""
+        """Return the reason that the regular expression cannot be used, or None if no problem is known yet."""
         return self._expression.why_not if self._is_expression else None
 
     @cached_property
     def _expression(self) -> _Expression:
+        """Return the compiled regular expression with its time budget."""
         return _Expression(self._body)
 
     @cached_property
     def matches(self) -> Callable[[str], bool]:
-        """Whether a name is shown."""
+        """Return a predicate that tests whether a name passes the filter."""
         if self._is_expression:
             load_behind()
         if self.is_empty:
@@ -119,7 +129,7 @@ class NameFilter:
             return lambda name: fits(name) is is_wanted
         if "*" in self._body:
             first, *rest = map(re.escape, _ANY_TEXT.split(self._body))
-            # The first place of each part is as good as any other: what follows is not looked for again and again.
+            # The first occurrence of each part is as good as any other, so atomic groups avoid backtracking.
             parts = (first, *(f"(?>.*?{part})" for part in rest))
             search = re.compile("".join(parts), re.IGNORECASE | re.DOTALL).search
             return lambda name: (search(name) is None) is inverse

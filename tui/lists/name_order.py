@@ -1,7 +1,7 @@
-"""Topics by name, those that begin with an underscore last.
+"""The display order of topics: by name, with names that start with an underscore last.
 
-Kafka keeps its own state in such topics, and so do registries, Connect and monitoring: dozens of them, for which
-hardly anybody looks first.
+Kafka, schema registries, Connect and monitoring tools keep their state in dozens of such topics, which users
+rarely look for first.
 """
 
 from __future__ import annotations
@@ -13,25 +13,30 @@ from ktui.adapters.cluster.topics import TopicMap
 
 
 def names_before(topics: TopicMap, name: str) -> int:
-    """How many names come before this one."""
+    """Return the number of topic names that sort before this name."""
     return bisect_left(range(len(topics)), name, key=lambda place: topics.topic_at(place).name)
 
 
 class NameOrder(NamedTuple):
-    """Rows as they are shown, and places in the order of names; no list of either."""
+    """A mapping between display rows and positions in name order that moves underscore topics to the end.
+
+    The mapping is arithmetic and stores no list of rows.
+    """
 
     first: int
-    """The place of the first row that is shown last."""
+    """The position, in name order, of the first item that is moved to the end."""
     end: int
-    """The place after them."""
+    """The position after the last item that is moved."""
     total: int
 
     @staticmethod
     def of_topics(topics: TopicMap) -> NameOrder:
+        """Build the order for a list with one row per topic."""
         return NameOrder(names_before(topics, "_"), names_before(topics, "`"), len(topics))
 
     @staticmethod
     def of_partitions(topics: TopicMap) -> NameOrder:
+        """Build the order for a list with one row per partition."""
         first, end, count = NameOrder.of_topics(topics)
         rows = (
             topics.row_of(topics.topic_at(place).name) if place < count else None for place in (first, end)
@@ -40,12 +45,14 @@ class NameOrder(NamedTuple):
         return NameOrder(first_row, end_row, topics.partition_count)
 
     def place(self, row: int) -> int:
+        """Return the position in name order of a display row."""
         if row < self.first:
             return row
         place = row + self.end - self.first
         return place if place < self.total else place - self.total + self.first
 
     def row(self, place: int) -> int:
+        """Return the display row of a position in name order."""
         if place < self.first:
             return place
         return place + self.total - self.end if place < self.end else place - self.end + self.first

@@ -1,4 +1,4 @@
-"""Which partitions are asked for: those of one broker, or those that are not well."""
+"""Selectors for the partitions on one broker and for unhealthy partitions."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.tui.lists.selection import PartitionsKept
 
 
 class PartitionQuestion(StrEnum):
-    """What is asked about the partitions of one broker."""
+    """The subset of a broker's partitions to show: all, those that it leads, or those out of sync on it."""
 
     ALL = "all"
     LEADERS = "leaders"
@@ -22,10 +22,11 @@ class PartitionQuestion(StrEnum):
 
 
 def on_broker(broker: int, ask: PartitionQuestion) -> PartitionsKept:
-    """The partitions that lie on a broker, all or only some of them."""
+    """Create a selector for a broker's partitions: all, those that it leads, or those out of sync on it."""
     concerns = HoldsBroker(broker)
 
     def pick(topic: Topic) -> Iterable[int]:
+        """Return the indexes of the topic's partitions that match the broker filter."""
         if ask is PartitionQuestion.LEADERS:
             return (i for i, leader in enumerate(column(topic.table, Column.LEADER)) if leader == broker)
         if ask is PartitionQuestion.ALL:
@@ -34,6 +35,7 @@ def on_broker(broker: int, ask: PartitionQuestion) -> PartitionsKept:
         return (i for i, (all_, isr) in enumerate(sets) if concerns.holds(all_) and not concerns.holds(isr))
 
     def may_hold(chunk: Chunk) -> bool:
+        """Return whether the chunk's per-broker totals allow any matching partition."""
         share = chunk.shares.get(broker)
         if share is None:
             return False
@@ -45,9 +47,10 @@ def on_broker(broker: int, ask: PartitionQuestion) -> PartitionsKept:
 
 
 def troubled_only() -> PartitionsKept:
-    """The partitions that are not OK; topics that are well are not looked at."""
+    """Create a selector for the partitions that are not OK. It skips healthy topics."""
 
     def pick(topic: Topic) -> Iterable[int]:
+        """Return the indexes of the topic's unhealthy partitions."""
         if topic.health is ALL_WELL:
             return ()
         return not_well(topic)
@@ -56,10 +59,11 @@ def troubled_only() -> PartitionsKept:
 
 
 def troubled_on(broker: int) -> PartitionsKept:
-    """The partitions with a replica on this broker that are not OK, also where it has their only one."""
+    """Create a selector for the unhealthy partitions with a replica on this broker, even if it is their only replica."""
     concerns = HoldsBroker(broker)
 
     def pick(topic: Topic) -> Iterable[int]:
+        """Return the indexes of the topic's unhealthy partitions that have a replica on the broker."""
         if topic.health is ALL_WELL:
             return ()
         sets = column(topic.table, Column.REPLICAS)
@@ -69,13 +73,14 @@ def troubled_on(broker: int) -> PartitionsKept:
 
 
 class HoldsBroker:
-    """Which replica sets, by their number, name a broker; asked once for each set."""
+    """A cached test for whether an interned replica set contains a given broker."""
 
     def __init__(self, broker: int) -> None:
         self._broker = broker
         self._known: dict[int, bool] = {}
 
     def holds(self, number: int) -> bool:
+        """Return whether the replica set with this ID contains the broker."""
         known = self._known.get(number)
         if known is None:
             known = self._known[number] = self._broker in replicas_of(number)

@@ -1,4 +1,7 @@
-"""Makes what a view shows, in slices on the loop of the screen: small clusters at once, large ones by and by."""
+"""Time-sliced rebuilding of a view's content on the UI's event loop.
+
+Small clusters finish in the first slice, and large ones continue in the background.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,11 @@ T = TypeVar("T")
 
 
 class Rebuild(Generic[T]):
-    """`make` gives the steps for what is wanted now, `show` takes the result. Newest wish wins."""
+    """A runner that recomputes a view's content in time slices and displays the result.
+
+    `make` returns the steps for the current state, and `show` receives the result. Repeated requests are
+    coalesced.
+    """
 
     def __init__(self, owner: Widget, make: Callable[[], Steps[T]], show: Callable[[T], None]) -> None:
         self._owner = owner
@@ -28,7 +35,10 @@ class Rebuild(Generic[T]):
         return self._run is not None
 
     def ask(self, *, from_start: bool = False) -> None:
-        """Show the newest. One that is under way is finished first, unless what it makes is no longer wanted."""
+        """Request a rebuild with the newest data.
+
+        A rebuild in progress finishes first, unless `from_start` is set because its result is no longer wanted.
+        """
         if self._run is not None and not from_start:
             self._is_wanted_again = True
             return
@@ -37,7 +47,7 @@ class Rebuild(Generic[T]):
             self._owner.run_worker(self._go_on(), group="rebuild", exit_on_error=False)
 
     def _begin(self) -> bool:
-        """Work for one slice; tells whether there is more to do."""
+        """Start a new rebuild, run its first slice and return whether more work remains."""
         self._is_wanted_again = False
         self._run = SlicedRun(self._make())
         if not self._run.go_on():
@@ -46,11 +56,13 @@ class Rebuild(Generic[T]):
         return False
 
     def _finish(self) -> None:
+        """End the current rebuild and display its result."""
         run, self._run = self._run, None
         if run is not None:
             self._show(cast(T, run.result))
 
     async def _go_on(self) -> None:
+        """Run slices until no rebuild is running or pending, yielding to the event loop between them."""
         try:
             while self._run is not None:
                 await asyncio.sleep(0)

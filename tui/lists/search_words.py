@@ -1,4 +1,4 @@
-"""Words about a search in records, for the shell and the console alike."""
+"""Progress and result messages for record searches, shared by the CLI and the console."""
 
 from __future__ import annotations
 
@@ -10,13 +10,16 @@ from ktui.tui.text.formats import age, counted, first_few, size_in_words
 
 SINCE_WIDTH: Final = 7
 LONG_S: Final = 3.0
-"""What is over sooner is not announced."""
+"""The minimum remaining time for which a search's estimate is announced."""
 _NAMED: Final = 8
 _NEARLY_ALL: Final = 0.995
 
 
 def time_since(before_ms: int, at_ms: int) -> str:
-    """`+12ms`, `+1.2s`, `+5m`; a minus where a partition's order is not that of its times; empty without a time."""
+    """Format the time between two records, such as `+12ms`, `+1.2s` or `+5m`.
+
+    The result is negative if the timestamps are out of order, and empty if either is missing.
+    """
     if before_ms < 0 or at_ms < 0:
         return ""
     sign, span = "+" if at_ms >= before_ms else "-", abs(at_ms - before_ms)
@@ -26,7 +29,7 @@ def time_since(before_ms: int, at_ms: int) -> str:
 
 
 def partitions_searched(view: TailSnapshot) -> str:
-    """`12 of 144 partitions in 12 topics`."""
+    """Describe how many partitions and topics a search reads, such as `12 of 144 partitions in 12 topics`."""
     topics = view.topics or (view,)
     read, total = sum(len(one.partitions_read) for one in topics), sum(len(one.places) for one in topics)
     partitions = counted(total, "partition") if read == total else f"{read:,} of {total:,} partitions"
@@ -34,7 +37,9 @@ def partitions_searched(view: TailSnapshot) -> str:
 
 
 def estimate(view: TailSnapshot) -> str | None:
-    """How much a long search reads, and for how long; None: it is short, or that is not known yet."""
+    """Describe the volume and remaining time of a long search, or return None if it is short or no estimate
+    exists yet.
+    """
     progress = view.progress
     if view.state is not TailState.READING or progress.bytes is None or (progress.seconds_left or 0) < LONG_S:
         return None
@@ -43,7 +48,9 @@ def estimate(view: TailSnapshot) -> str | None:
 
 
 def how_far(view: TailSnapshot) -> str | None:
-    """`41% read, 12s left`; None: it is not on its way through what was there."""
+    """Describe a search's progress, such as `41% read, 12s left`, or return None if it is not reading existing
+    records.
+    """
     part, left = view.progress.part, view.progress.seconds_left
     if view.state is not TailState.READING or part is None or part >= _NEARLY_ALL:
         return None
@@ -51,7 +58,10 @@ def how_far(view: TailSnapshot) -> str | None:
 
 
 def where_found(view: TailSnapshot) -> str | None:
-    """The gap in a record's way through several topics. One that was not fully searched is never called a gap."""
+    """Summarize which topics of a multi-topic search had matches, or return None if no summary applies.
+
+    A topic that was not fully searched is never reported as having no match.
+    """
     if not view.topics or view.spec.filter.takes_all or view.stopped is StopReason.MAX:
         return None
     without = view.topics_without
@@ -70,7 +80,11 @@ def where_found(view: TailSnapshot) -> str | None:
 
 
 def _part_searched(start: Start) -> str:
-    """Older records were not looked at, so "not in payments" alone would claim too much."""
+    """Return a phrase for the range of records searched, or an empty string if the search began at the earliest
+    offset.
+
+    Older records were not read, so "not in payments" alone would claim too much.
+    """
     match start:
         case Earliest():
             return ""

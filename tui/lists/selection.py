@@ -1,4 +1,4 @@
-"""Which topics and which partitions are shown: kept for each chunk of topics, asked again only for new chunks."""
+"""Selection of the topics and partitions to show. Results are cached per chunk, so only new chunks are scanned."""
 
 from __future__ import annotations
 
@@ -16,22 +16,25 @@ from ktui.tui.lists.name_order import NameOrder
 from ktui.tui.lists.slices import Steps
 
 SLICE: Final = 1_000
-"""Partitions looked at between two pauses."""
+"""The number of partitions scanned between two yields."""
 
 
 class PartitionIndex(Protocol):
-    """Partitions by row and rows by partition; an unchanging list."""
+    """An immutable list of partitions that maps rows to partitions and back."""
 
     @property
-    def count(self) -> int: ...
+    def count(self) -> int:
+        """Return the number of rows."""
 
-    def at(self, row: int) -> tuple[Topic, int]: ...
+    def at(self, row: int) -> tuple[Topic, int]:
+        """Return the topic and partition index at a row."""
 
-    def row_of(self, key: TopicPartition) -> int | None: ...
+    def row_of(self, key: TopicPartition) -> int | None:
+        """Return the row of a partition, or None if it is not in the list."""
 
 
 class AllPartitions:
-    """Every partition of the topics by name and index; needs no list of rows."""
+    """A row index over all partitions, ordered by topic name and partition index, that stores no list of rows."""
 
     def __init__(self, topics: TopicMap) -> None:
         self.topics = topics
@@ -39,24 +42,28 @@ class AllPartitions:
 
     @property
     def count(self) -> int:
+        """Return the number of partitions."""
         return self.topics.partition_count
 
     def at(self, row: int) -> tuple[Topic, int]:
+        """Return the topic and partition index at a row."""
         return self.topics.partition_row(self._order.place(row))
 
     def row_of(self, key: TopicPartition) -> int | None:
+        """Return the row of a partition, or None if it does not exist."""
         place = self.topics.row_of(*key)
         return None if place is None else self._order.row(place)
 
 
 class TopicsKept:
-    """The topics for which a condition holds, as a map of their own."""
+    """A selector that filters topics by a predicate and caches the result per chunk."""
 
     def __init__(self, holds: Callable[[Topic], bool]) -> None:
         self._holds = holds
         self._kept: dict[Chunk, Chunk | None] = {}
 
     def select(self, topics: TopicMap) -> Steps[TopicMap]:
+        """Incrementally filter the topics, and return a new map of those that match."""
         kept: dict[Chunk, Chunk | None] = {}
         for chunk in topics.chunks:
             if chunk in self._kept:
@@ -68,6 +75,7 @@ class TopicsKept:
         return TopicMap(tuple(chunk for chunk in kept.values() if chunk is not None))
 
     def _reduced(self, chunk: Chunk) -> Chunk | None:
+        """Return a chunk of the matching topics: the same object if all match, or None if none does."""
         found = tuple(filter(self._holds, chunk.topics))
         if len(found) == len(chunk.topics):
             return chunk
@@ -76,35 +84,40 @@ class TopicsKept:
 
 @dataclass(frozen=True, eq=False)
 class KeptPartitions:
-    """The partitions that were kept of one chunk: for each topic the indexes, rising."""
+    """The selected partitions of one chunk, as ascending partition indexes per topic."""
 
     topics: tuple[Topic, ...]
     indexes: tuple[array[int], ...]
 
     @cached_property
     def names(self) -> tuple[str, ...]:
+        """Return the names of the topics that have selected partitions."""
         return tuple(topic.name for topic in self.topics)
 
     @cached_property
     def ends(self) -> tuple[int, ...]:
+        """Return the cumulative number of selected partitions after each topic."""
         return tuple(accumulate(map(len, self.indexes)))
 
 
 @dataclass(frozen=True, eq=False)
 class SomePartitions:
-    """Partitions that were kept, in the order of topic name and index."""
+    """A row index over the selected partitions, ordered by topic name and partition index."""
 
     parts: tuple[KeptPartitions, ...]
 
     @cached_property
     def _ends(self) -> tuple[int, ...]:
+        """Return the cumulative number of rows after each chunk."""
         return tuple(accumulate(part.ends[-1] for part in self.parts))
 
     @property
     def count(self) -> int:
+        """Return the number of selected partitions."""
         return self._ends[-1] if self.parts else 0
 
     def at(self, row: int) -> tuple[Topic, int]:
+        """Return the topic and partition index at a row."""
         position = bisect_right(self._ends, row)
         rest = row - (self._ends[position - 1] if position else 0)
         part = self.parts[position]
@@ -113,6 +126,7 @@ class SomePartitions:
         return part.topics[inside], part.indexes[inside][rest - before]
 
     def row_of(self, key: TopicPartition) -> int | None:
+        """Return the row of a partition, or None if it is not selected."""
         name, index = key
         position = bisect_right(self.parts, name, key=lambda part: part.names[0]) - 1
         if position < 0:
@@ -135,7 +149,10 @@ class SomePartitions:
 
 
 class PartitionsKept:
-    """The partitions that a question picks of each topic; chunks that `may_hold` denies are not looked at."""
+    """A selector that picks partitions from each topic and caches the result per chunk.
+
+    Chunks that `may_hold` rejects are not scanned.
+    """
 
     def __init__(
         self,
@@ -147,7 +164,7 @@ class PartitionsKept:
         self._kept: dict[Chunk, KeptPartitions | None] = {}
 
     def select(self, topics: TopicMap, limit: int | None = None) -> Steps[SomePartitions]:
-        """All that are picked; with a limit no further chunk is looked at once this many were found."""
+        """Incrementally select the matching partitions. With a `limit`, stop after the chunk that reaches it."""
         kept: dict[Chunk, KeptPartitions | None] = {}
         found = 0
         for chunk in topics.chunks:
@@ -165,6 +182,7 @@ class PartitionsKept:
         return SomePartitions(tuple(part for part in kept.values() if part is not None))
 
     def _picked(self, chunk: Chunk) -> Steps[KeptPartitions | None]:
+        """Incrementally select the matching partitions of one chunk, or return None if there are none."""
         found: list[tuple[Topic, array[int]]] = []
         looked_at = 0
         for topic in chunk.topics:

@@ -1,4 +1,4 @@
-"""Long computations in slices, so that whoever runs them may do something else in between."""
+"""Running long computations in time slices, so that the caller can do other work in between."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ BUDGET_S: Final = 0.004
 
 
 class SlicedRun:
-    """Runs steps for a given time at once; `result` is set when it `is_done`."""
+    """A computation that advances in time-limited slices. `result` is set once `is_done` is true."""
 
     def __init__(self, steps: Steps[object], *, clock: Callable[[], float] = perf_counter) -> None:
         self._steps = steps
@@ -23,7 +23,7 @@ class SlicedRun:
         self.result: object = None
 
     def go_on(self, budget_s: float = BUDGET_S) -> bool:
-        """Work until the time is over or all is done; tells whether all is done."""
+        """Run steps until the time budget is spent or the computation ends, and return whether it has ended."""
         until = self._clock() + budget_s
         try:
             while not self.is_done:

@@ -1,4 +1,4 @@
-"""Topics in an order other than by name: the first 10,000 of them."""
+"""Sorting of topics by a key other than the name, limited to the first 10,000."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ SortKey = Callable[[Topic], int]
 
 
 class OrderedTopics:
-    """Topics in an order of their own over the topics of now; one that is gone by now is None."""
+    """A fixed order of topic names, resolved against the current topic data."""
 
     def __init__(self, order: KeyOrder[str], topics: TopicMap) -> None:
         self._order = order
@@ -21,35 +21,42 @@ class OrderedTopics:
 
     @property
     def count(self) -> int:
+        """Return the number of rows."""
         return len(self._order.keys)
 
     def at(self, row: int) -> Topic | None:
+        """Return the topic at a row, or None if it has been deleted since the sort."""
         return self._topics.get(self._order.keys[row])
 
     def name_at(self, row: int) -> str:
+        """Return the topic name at a row."""
         return self._order.keys[row]
 
     def row_of(self, name: str) -> int | None:
+        """Return the row of a topic, or None if it is not in the order."""
         return self._order.row_of(name)
 
     def over(self, topics: TopicMap) -> OrderedTopics:
-        """The same order over newer topics."""
+        """Return the same order applied to newer topic data."""
         return OrderedTopics(self._order, topics)
 
 
 def health_order(topic: Topic) -> int:
-    """Worst class first, and within it most partitions first."""
+    """Return a sort key that puts the worst health class first, then the topics with the most partitions in
+    that class.
+    """
     worst = topic.health.worst
     return SEVERITY.index(worst) * 1_000_000 - min(999_999, topic.health.of_class(worst))
 
 
 def ordered(topics: TopicMap, key: SortKey, *, is_reversed: bool) -> Steps[OrderedTopics]:
-    """The topics by a key, in slices."""
+    """Incrementally sort the topics by a key, keeping only the first 10,000."""
     found: list[tuple[int, str]] = yield from first_in_order(_batches(topics, key, is_reversed))
     return OrderedTopics(KeyOrder([name for _, name in found]), topics)
 
 
 def _batches(topics: TopicMap, key: SortKey, is_reversed: bool) -> Iterator[list[tuple[int, str]]]:
+    """Yield one batch of (sort key, topic name) entries per chunk, negating the keys for a reversed order."""
     sign = -1 if is_reversed else 1
     for chunk in topics.chunks:
         yield [(sign * key(topic), topic.name) for topic in chunk.topics]

@@ -1,4 +1,4 @@
-"""The themes that users of Textual know, in the meanings that colours have here, and readable on every page."""
+"""Textual's built-in themes, adapted to ktui's color meanings and adjusted for readability on every background."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from ktui.tui.look.themes import Palette, theme_of
 
 KNOWN_THEMES: Final = tuple(name for name, theme in BUILTIN_THEMES.items() if not theme.ansi)
 LEAST_CONTRAST: Final = 4.5
-"""By WCAG 2, for text."""
+"""The minimum contrast ratio for text, according to WCAG 2."""
 _STEPS: Final = 20
 
 
 @cache
 def known_theme(name: str) -> Theme:
-    """Its own colours, but where a text would be hard to read that text is nearer to the foreground."""
+    """Convert a built-in Textual theme to ktui's palette, adjusting any text color that has too little contrast."""
     theme = BUILTIN_THEMES[name]
     made = theme.to_color_system().generate()
     page, surface, ink, primary = (
@@ -30,6 +30,7 @@ def known_theme(name: str) -> Theme:
     ink = _readable(ink, pages, dark=theme.dark)
 
     def text(colour: str | None) -> str:
+        """Return the hex value of a color, by default the primary one, adjusted to be readable on every background."""
         return _readable(Color.parse(colour) if colour else primary, pages, dark=theme.dark).hex
 
     return theme_of(
@@ -53,7 +54,7 @@ def known_theme(name: str) -> Theme:
 
 
 def _readable(colour: Color, pages: Sequence[Color], *, dark: bool) -> Color:
-    """The colour, or the nearest on the way to white (on dark pages) or black that can be read on all of them."""
+    """Blend a color toward white (in a dark theme) or black just enough to be readable on all the backgrounds."""
     end = Color(255, 255, 255) if dark else Color(0, 0, 0)
     mixed = (colour.blend(end, step / _STEPS) for step in range(_STEPS))
     return next(
@@ -62,12 +63,13 @@ def _readable(colour: Color, pages: Sequence[Color], *, dark: bool) -> Color:
 
 
 def contrast(one: Color, other: Color) -> float:
-    """By WCAG 2: from 1 to 21."""
+    """Return the WCAG 2 contrast ratio of two colors, from 1 to 21."""
     lighter, darker = sorted((_luminance(one), _luminance(other)), reverse=True)
     return (lighter + 0.05) / (darker + 0.05)
 
 
 def _luminance(colour: Color) -> float:
+    """Return the relative luminance of a color, as defined by WCAG 2."""
     red, green, blue = (
         part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in colour.normalized
     )

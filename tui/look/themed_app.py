@@ -1,4 +1,4 @@
-"""What every screen of the program wears: a theme, and signs that the terminal can show."""
+"""The base application class that applies a theme and limits output to characters that the terminal can display."""
 
 from __future__ import annotations
 
@@ -21,10 +21,14 @@ Result = TypeVar("Result")
 
 
 class ThemedApp(OwnApp[Result]):
-    """Texts from clusters that the terminal cannot show, or that would be taken for a sign, are escaped."""
+    """An application that applies the configured theme and character set.
+
+    Text from a cluster is escaped if the terminal cannot display it, or if it could be mistaken for one of
+    ktui's symbols.
+    """
 
     def __init__(self, look: ConsoleLook, *, screen_priority: ScreenPriority | None = None) -> None:
-        # What is done about NO_COLOR is decided while an App is made: a theme that is set later comes too late.
+        # Textual handles NO_COLOR when the App is constructed, so a theme that is set later comes too late.
         super().__init__(screen_priority=screen_priority, ansi_color=True if look.is_colourless else None)
         for theme in OWN_THEMES.values():
             self.register_theme(theme)
@@ -34,7 +38,7 @@ class ThemedApp(OwnApp[Result]):
         sanitise.show_only(_SHOWN[look.charset])
 
     def put_on(self, theme: str) -> None:
-        """One of ours, or one that Textual brings."""
+        """Activate one of ktui's themes, or a built-in Textual theme after adapting it."""
         if theme not in OWN_THEMES and theme in BUILTIN_THEMES and not BUILTIN_THEMES[theme].ansi:
             from ktui.tui.look.known_themes import known_theme
 
@@ -42,11 +46,13 @@ class ThemedApp(OwnApp[Result]):
         self.theme = theme
 
     def get_line_filters(self) -> Sequence[LineFilter]:
+        """Return Textual's line filters, plus one that replaces symbols with ASCII if the terminal needs that."""
         filters = super().get_line_filters()
         return filters if self._signs is None else [*filters, self._signs]
 
 
 def _has_no_sign(text: str) -> bool:
+    """Return whether the text is printable and has none of the non-ASCII symbols that ktui draws."""
     return text.isprintable() and (text.isascii() or SIGNS.isdisjoint(text))
 
 
