@@ -43,24 +43,24 @@ class GroupHere(Thing):
 GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(thing=GroupHere(name)))
 
 
-def _why(view: Shown) -> Place | None:
+def _diagnosis_location(view: Shown) -> Place | None:
     """Return the location of the lag diagnosis for the selected group, or else the view's own target."""
     group = view.chosen().one(GroupHere)
     return view.leads("why-here") if group is None else Place(ScreenName.WHY, group.name)
 
 
-def _at(name: str, picture: ClusterPicture) -> GroupHere:
+def _group_resource(name: str, picture: ClusterPicture) -> GroupHere:
     """Return the named group as a selectable resource, without checking that it exists."""
     del picture
     return GroupHere(name)
 
 
-def _are_recorded(picture: ClusterPicture) -> bool:
+def _has_group_data(picture: ClusterPicture) -> bool:
     """Return whether the cluster state contains consumer group data."""
     return picture.groups.revision > 0
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view groups, their lag, its causes and their history."""
     from ktui.tui.actions.rights import (
         DESCRIBE_CLUSTER,
@@ -94,11 +94,11 @@ KIND: Final = Kind(
     (
         Screen("groups", "groups.view.GroupListView", "6", "list consumer groups and their lag", ("groups",),
                words=("lag",), argument=FILTER, tab=("Groups", "Groups"), problems=_PROBLEMS,
-               is_recorded=_are_recorded,
+               is_recorded=_has_group_data,
                keywords="consumer lag, consumer groups, consumers, cg, backlog, time lag, lagging, behind, offsets, "
                "share groups, streams groups, subscribers"),
         Screen("group", "groups.group_view.GroupView", "", "show a group's offsets, lag and members", ("lag",),
-               argument=GROUP, under="groups", is_recorded=_are_recorded,
+               argument=GROUP, under="groups", is_recorded=_has_group_data,
                keywords="describe group, describe consumer group, members, committed offsets, partition assignment, "
                "coordinator"),
         Screen("why", "causes.view.CausesView", "", "diagnose the lag of a group by name", ("causes",),
@@ -109,7 +109,7 @@ KIND: Final = Kind(
     ),
     (
         Command("why-here", "W", "diagnose lag", "find out why the group is lagging", HelpGroup.MOVING,
-                words=("diagnose",), leads=_why, helps=True, is_local=True, in_replay=False, where=_SELECT,
+                words=("diagnose",), leads=_diagnosis_location, helps=True, is_local=True, in_replay=False, where=_SELECT,
                 keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause"),
         Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
                 words=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
@@ -123,7 +123,7 @@ KIND: Final = Kind(
                 words=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
                 where=Where("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),
     ),
-    _seen,
+    _read_access,
     page=ScreenName.GROUP,
-    at=_at,
+    at=_group_resource,
 )  # fmt: skip

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from ktui.tui.actions.rights import Seen
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view partition reassignments."""
     from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
@@ -59,5 +59,5 @@ KIND: Final = Kind(
                 words=("clear-throttle",), operation="clear-throttle", is_local=True, where=Where("moves"),
                 keywords="unthrottle"),
     ),
-    _seen,
+    _read_access,
 )  # fmt: skip

@@ -53,7 +53,7 @@ class QuotaHere(Thing):
         return {key: typed_text(key, value) for key, value in self.quota.limits.items() if key in BY_KEY}
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view quotas."""
     from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
@@ -80,5 +80,5 @@ KIND: Final = Kind(
                 words=("delete-quota",), operation="delete-quota", stands_for="delete", is_local=True,
                 needs_selection=True, where=_SELECT),
     ),
-    _seen,
+    _read_access,
 )  # fmt: skip

@@ -43,23 +43,23 @@ def tail_filter(text: str) -> str:
     return f"key={bare}" if is_plain and bare != "tombstone" else bare
 
 
-def _tail_of(text: str) -> Place:
+def _parse_tail_location(text: str) -> Place:
     """Parse `TOPIC [KEY or filter]` into the location of the Records screen."""
     topic, _, rest = text.partition(" ")
     return Place(ScreenName.TAIL, topic, tail_filter(rest) or None)
 
 
-def _starts(_: object, typed: str) -> tuple[str, ...]:
+def _complete_start_position(_: object, typed: str) -> tuple[str, ...]:
     """Return the example start positions for a tail that begin with the typed prefix."""
     return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
 
 
-def _tail_here(view: Shown) -> Place:
+def _selected_tail_location(view: Shown) -> Place:
     """Return the location of the Records screen for the view's own target, or else for the selected topic."""
     return view.leads("tail-here") or Place(ScreenName.TAIL, view.topic_here())
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to read records."""
     from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
 
@@ -75,13 +75,13 @@ KIND: Final = Kind(
         Screen("tail", "tail.view.TailView", "8", "read and search the records of a topic", ("records",),
                title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=names_from),
                in_replay=False, choice="topics.choice.TopicChoice",
-               tab=("Records", "Rec"), short="records", named=_tail_of, begins_anew=True,
+               tab=("Records", "Rec"), short="records", named=_parse_tail_location, begins_anew=True,
                keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
                "kcat, payload, headers, tombstones"),
     ),
     (
         Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
-                words=("show-records",), leads=_tail_here, needs_topic=True, in_replay=False,
+                words=("show-records",), leads=_selected_tail_location, needs_topic=True, in_replay=False,
                 where=Where("topics", "Select a topic")),
         Command("follow", "f", "follow", "start or stop following new records", HelpGroup.SHOWING,
                 words=("follow",), is_local=True, where=_OPEN, keywords="autoscroll, live tail"),
@@ -89,7 +89,7 @@ KIND: Final = Kind(
                 HelpGroup.SHOWING, words=("all-partitions",), is_local=True,
                 where=Where("tail", "Open a topic and filter by key=KEY")),
         Command("from", "b", "start position", "read from earliest, latest, -100, +OFFSET, -5m or a time",
-                HelpGroup.SHOWING, words=("from",), argument=Argument("WHERE", names=_starts), is_local=True,
+                HelpGroup.SHOWING, words=("from",), argument=Argument("WHERE", names=_complete_start_position), is_local=True,
                 where=_OPEN, keywords="from beginning, go to offset, jump to offset, seek to timestamp, since"),
         Command("budget", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
                 HelpGroup.SHOWING, words=("rate-limit", "budget"), argument=Argument("MB/s"), is_local=True,
@@ -105,5 +105,5 @@ KIND: Final = Kind(
                 stands_for="produce", is_local=True, needs_topic=True, needs_selection=True, where=_SELECT,
                 keywords="send again, republish, replay record, edit record, copy record to topic"),
     ),
-    seen=_seen,
+    seen=_read_access,
 )  # fmt: skip

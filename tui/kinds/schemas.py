@@ -31,7 +31,7 @@ class SubjectHere(Thing):
         return {"subject": self.name}
 
 
-def _schema_here(view: Shown) -> Place | None:
+def _selected_schema_location(view: Shown) -> Place | None:
     """Return the location of the selected record's schema, or else of the topic's schemas, or None if neither
     is selected.
     """
@@ -39,7 +39,7 @@ def _schema_here(view: Shown) -> Place | None:
     return view.leads("schema-here") or (None if topic is None else Place(ScreenName.SCHEMAS, topic))
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the access requirements for viewing schemas."""
     from ktui.tui.actions.rights import Seen
 
@@ -61,7 +61,7 @@ KIND: Final = Kind(
     ),
     (
         Command("schema-here", "v", "schema", "show the schema of the record or topic", HelpGroup.MOVING,
-                words=("show-schema",), leads=_schema_here, is_local=True, in_replay=False,
+                words=("show-schema",), leads=_selected_schema_location, is_local=True, in_replay=False,
                 where=Where("tail", "Select a record that has a schema")),
         Command("set-compatibility", "", "set compatibility", "set the subject's compatibility level",
                 HelpGroup.CHANGING, words=("compatibility",), operation="set-compatibility",
@@ -71,5 +71,5 @@ KIND: Final = Kind(
                 words=("delete-schema",), operation="delete-schema", opens="views.schemas.changes.delete_schema",
                 stands_for="delete", is_local=True, where=_SELECT, keywords="delete subject"),
     ),
-    _seen,
+    _read_access,
 )  # fmt: skip

@@ -22,15 +22,15 @@ def names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     from ktui.tui.lists.name_order import names_before
 
     topics = snapshot.topics
-    for place in range(names_before(topics, start), len(topics)):
-        name = topics.topic_at(place).name
+    for index in range(names_before(topics, start), len(topics)):
+        name = topics.topic_at(index).name
         if not name.startswith(start):
             return
         if name.isprintable():
             yield name
 
 
-def _for_name(snapshot: ClusterSnapshot, word: str, rest: str) -> str | None:
+def _command_for_topic(snapshot: ClusterSnapshot, word: str, rest: str) -> str | None:
     """Return the command implied by typing a topic name, or None if the word is not a topic.
 
     `:orders` opens that topic, and `:orders c42` searches it for the key.
@@ -42,11 +42,11 @@ def _for_name(snapshot: ClusterSnapshot, word: str, rest: str) -> str | None:
 
 def last_names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """Complete the last of several space-separated topic names, and return the full text for each match."""
-    before, blank, last = start.rpartition(" ")
-    return (f"{before}{blank}{name}" for name in names_from(snapshot, last))
+    before, space, last = start.rpartition(" ")
+    return (f"{before}{space}{name}" for name in names_from(snapshot, last))
 
 
-def _of_topic(name: str) -> Selection:
+def _topic_selection(name: str) -> Selection:
     """Return a selection that contains only this topic."""
     return Selection(topics=(name,))
 
@@ -56,7 +56,7 @@ def topic_page(name: str) -> Place:
     return Place(ScreenName.TOPIC, name)
 
 
-def _chart_here(view: Shown) -> Place:
+def _chart_location(view: Shown) -> Place:
     """Return the location of the chart for the marked rows, or else the selected broker or topic, or else the
     cluster.
     """
@@ -68,28 +68,28 @@ def _chart_here(view: Shown) -> Place:
     return view.leads("chart") or Place(ScreenName.CHART, chosen.values.get("broker", view.topic_here()))
 
 
-def _in_chart(place: Place) -> tuple[str, ...]:
+def _charted_topics(location: Place) -> tuple[str, ...]:
     """Return the names of the topics that the chart at this location shows."""
     from ktui.tui.text.chart_data import names_of
 
-    return names_of(place.subject)
+    return names_of(location.subject)
 
 
-def _order(name: str, what: str, *, keywords: str, word: str = "") -> Command:
+def _sort_command(name: str, help_text: str, *, keywords: str, word: str = "") -> Command:
     """Create a command that opens the topic list in the named order."""
-    place = Place(ScreenName.TOPICS, aspect=name)
+    location = Place(ScreenName.TOPICS, aspect=name)
     words = (word, name) if word else (name,)
-    return Command(name, "", words[0], what, HelpGroup.SCREENS, words=words, keywords=keywords, leads=lambda _: place,
+    return Command(name, "", words[0], help_text, HelpGroup.SCREENS, words=words, keywords=keywords, leads=lambda _: location,
                    starts_over=True)  # fmt: skip
 
 
-TOPIC: Final = Argument("TOPIC", "a topic name", about=_of_topic, names=names_from)
-NEW_TOPIC: Final = Argument("[name]", about=_of_topic)
+TOPIC: Final = Argument("TOPIC", "a topic name", about=_topic_selection, names=names_from)
+NEW_TOPIC: Final = Argument("[name]", about=_topic_selection)
 TOPICS: Final = Argument("[TOPIC...]", names=last_names_from)
 TOPICS_FILTER: Final = Argument("[filter]", names=names_from)
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view topics, their configs, disk usage and producers."""
     from ktui.tui.actions.rights import CONFIGS_OF_TOPIC, DESCRIBE_CLUSTER, DESCRIBE_TOPIC, READ_TOPIC, Seen
 
@@ -121,14 +121,14 @@ KIND: Final = Kind(
                keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
                "log start offset, record count"),
         Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
-               argument=TOPICS, leads=_chart_here, pins=_in_chart,
+               argument=TOPICS, leads=_chart_location, pins=_charted_topics,
                keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "
                "messages per second, message rate"),
     ),
     (
-        _order("busiest", "sort topics by messages per second", keywords="top, top topics, hot topics, most active"),
-        _order("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
-        _order("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
+        _sort_command("busiest", "sort topics by messages per second", keywords="top, top topics, hot topics, most active"),
+        _sort_command("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
+        _sort_command("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
         Command("describe", "d", "configs", "show the configs of the topic or broker", HelpGroup.MOVING,
                 words=("describe",), is_local=True, where=_SELECT,
                 keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
@@ -172,7 +172,7 @@ KIND: Final = Kind(
                 words=("recreate",), argument=NEW_TOPIC, operation="create-topic",
                 opens="views.topics.changes.recreate", keywords="undelete, restore topic, undo delete"),
     ),
-    _seen,
+    _read_access,
     page=ScreenName.TOPIC,
-    for_name=_for_name,
+    for_name=_command_for_topic,
 )  # fmt: skip

@@ -35,7 +35,7 @@ class UserHere(Thing):
 USER: Final = Argument("USER", "a user name", about=lambda name: Selection(thing=UserHere(name)))
 
 
-def _seen() -> tuple[Seen, ...]:
+def _read_access() -> tuple[Seen, ...]:
     """Return the permissions required to view SCRAM users."""
     from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
@@ -62,5 +62,5 @@ KIND: Final = Kind(
                 words=("delete-user",), argument=USER, operation="delete-user", stands_for="delete",
                 is_local=True, where=_SELECT),
     ),
-    _seen,
+    _read_access,
 )  # fmt: skip

@@ -18,7 +18,7 @@ WELL: Final = SEVERITY.index(PartitionClass.OK)
 
 
 @lru_cache(maxsize=65536)
-def _rank(leader: int, replicas: int, isr: int, min_isr: int | None, is_strict: bool) -> int:
+def _severity_rank(leader: int, replicas: int, isr: int, min_isr: int | None, is_strict: bool) -> int:
     """Return the severity rank for a partition's leader, replica set and ISR set.
 
     The result is cached because a cluster has few distinct arguments. Pass 0 as `leader` for any existing
@@ -31,7 +31,7 @@ def _rank(leader: int, replicas: int, isr: int, min_isr: int | None, is_strict: 
 
 
 @lru_cache(maxsize=65536)
-def _lacking(replicas: int, isr: int) -> int:
+def _out_of_sync_count(replicas: int, isr: int) -> int:
     """Return the number of out-of-sync replicas, given the IDs of the interned replica and ISR sets."""
     return len(replicas_of(replicas)) - len(replicas_of(isr))
 
@@ -41,8 +41,8 @@ def ranks(topic: Topic) -> list[int]:
     table = topic.table
     leaders = (leader if leader < 0 else 0 for leader in column(table, Column.LEADER))
     sets = column(table, Column.REPLICAS), column(table, Column.ISR)
-    rule = topic.settings
-    return list(map(_rank, leaders, *sets, repeat(rule.min_isr), repeat(rule.is_strict)))
+    settings = topic.settings
+    return list(map(_severity_rank, leaders, *sets, repeat(settings.min_isr), repeat(settings.is_strict)))
 
 
 def of_class(topic: Topic, which: PartitionClass) -> Iterator[int]:
@@ -58,4 +58,6 @@ def not_well(topic: Topic) -> Iterator[int]:
 
 def lacking(topic: Topic) -> list[int]:
     """Return the number of out-of-sync replicas for each partition of the topic."""
-    return list(map(_lacking, column(topic.table, Column.REPLICAS), column(topic.table, Column.ISR)))
+    return list(
+        map(_out_of_sync_count, column(topic.table, Column.REPLICAS), column(topic.table, Column.ISR))
+    )

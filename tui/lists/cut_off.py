@@ -16,28 +16,30 @@ from ktui.adapters.rates.view import RatesView
 
 RECENT_S: Final = 300.0
 LOOKED_AT: Final = 20
-_BEFORE: Final = 30
+_MEAN_WINDOW: Final = 30
 """The number of one-second samples that are averaged to give the rate before the outage."""
 
 
 def cut_off(topics: TopicMap, rates: RatesView) -> list[ActivityChange]:
     """Return the fully offline topics that had traffic in the last five minutes, most recent first."""
     found = []
-    for topic in islice(_offline(topics), LOOKED_AT):
+    for topic in islice(_fully_offline_topics(topics), LOOKED_AT):
         points = rates.history(topic.name, RECENT_S)
-        known = [(at, value) for at, value in points if value is not None][-_BEFORE:]
-        moved = [at for at, value in known if value]
-        if moved and not topic.is_internal:
+        known = [(at, value) for at, value in points if value is not None][-_MEAN_WINDOW:]
+        active_times = [at for at, value in known if value]
+        if active_times and not topic.is_internal:
             mean = sum(value for _, value in known) / len(known)
-            found.append(ActivityChange(topic.name, moved[-1], mean))
+            found.append(ActivityChange(topic.name, active_times[-1], mean))
     return sorted(found, key=lambda change: change.at, reverse=True)
 
 
-def _offline(topics: TopicMap) -> Iterator[Topic]:
+def _fully_offline_topics(topics: TopicMap) -> Iterator[Topic]:
     """Yield the topics whose partitions are all offline."""
-    which = PartitionClass.OFFLINE
-    if not topics.health.of_class(which):
+    offline = PartitionClass.OFFLINE
+    if not topics.health.of_class(offline):
         return
     for chunk in topics.chunks:
-        if chunk.health.of_class(which):
-            yield from (one for one in chunk.topics if one.health.of_class(which) == one.partition_count)
+        if chunk.health.of_class(offline):
+            yield from (
+                topic for topic in chunk.topics if topic.health.of_class(offline) == topic.partition_count
+            )

@@ -66,43 +66,47 @@ class DamageSearch:
 
     def __init__(self, broker: int | None = None) -> None:
         """Set up the scanner. If `broker` is given, count only the partitions with a replica on that broker."""
-        self._known: dict[Topic, Mapping[Loss, DamagedTopic]] = {}
-        self._concerns = None if broker is None else HoldsBroker(broker)
+        self._cache: dict[Topic, Mapping[Loss, DamagedTopic]] = {}
+        self._broker_matcher = None if broker is None else HoldsBroker(broker)
 
     def find(self, topics: TopicMap) -> Steps[Damage]:
         """Scan the topics incrementally and return the affected topics for each impact level."""
-        known, self._known = self._known, {}
+        cached, self._cache = self._cache, {}
         found: dict[Loss, list[DamagedTopic]] = {}
         for chunk in topics.chunks:
-            troubled = [topic for topic in chunk.topics if _is_troubled(topic)] if _is_troubled(chunk) else []
-            for number, topic in enumerate(troubled, 1):
-                losses = known.get(topic)
-                self._known[topic] = losses = self._losses(topic) if losses is None else losses
-                for loss, lost in losses.items():
-                    found.setdefault(loss, []).append(lost)
+            unhealthy = (
+                [topic for topic in chunk.topics if _is_unhealthy(topic)] if _is_unhealthy(chunk) else []
+            )
+            for number, topic in enumerate(unhealthy, 1):
+                losses = cached.get(topic)
+                self._cache[topic] = losses = self._classify_topic(topic) if losses is None else losses
+                for loss, affected in losses.items():
+                    found.setdefault(loss, []).append(affected)
                 if number % TOPICS_AT_ONCE == 0:
                     yield
             yield
-        for several in found.values():
-            several.sort(key=lambda lost: (-lost.count, lost.topic.name))
+        for affected_topics in found.values():
+            affected_topics.sort(key=lambda affected: (-affected.count, affected.topic.name))
         return Damage(found) if found else NO_DAMAGE
 
-    def _losses(self, topic: Topic) -> Mapping[Loss, DamagedTopic]:
+    def _classify_topic(self, topic: Topic) -> Mapping[Loss, DamagedTopic]:
         """Count one topic's unhealthy partitions by impact level."""
-        found = ranks(topic)
-        if self._concerns is not None:
-            holds, sets = self._concerns.holds, column(topic.table, Column.REPLICAS)
-            found = [rank if holds(number) else WELL for rank, number in zip(found, sets, strict=True)]
+        partition_ranks = ranks(topic)
+        if self._broker_matcher is not None:
+            holds, sets = self._broker_matcher.holds, column(topic.table, Column.REPLICAS)
+            partition_ranks = [
+                rank if holds(number) else WELL for rank, number in zip(partition_ranks, sets, strict=True)
+            ]
         losses = {}
-        for rank, count in Counter(rank for rank in found if rank < WELL).items():
+        for rank, count in Counter(rank for rank in partition_ranks if rank < WELL).items():
             loss = _LOSSES[SEVERITY[rank]]
             if loss is Loss.WRITES_AT_RISK and topic.settings.min_isr == 1:
                 loss = Loss.LAST_COPY
-            losses[loss] = DamagedTopic(topic, count, found.index(rank))
+            losses[loss] = DamagedTopic(topic, count, partition_ranks.index(rank))
         return losses
 
 
-def _is_troubled(thing: Topic | Chunk) -> bool:
+def _is_unhealthy(topic_or_chunk: Topic | Chunk) -> bool:
     """Return whether a topic or chunk has a partition that is not OK."""
-    health = thing.health
+    health = topic_or_chunk.health
     return health is not ALL_WELL and health.worst is not PartitionClass.OK

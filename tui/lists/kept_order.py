@@ -30,7 +30,7 @@ class KeptOrder(Generic[Index]):
     def __init__(self, monotonic: Callable[[], float]) -> None:
         self._monotonic = monotonic
         self._index: Index | None = None
-        self._wish: Hashable = None
+        self._criteria: Hashable = None
         self._topics = TopicMap()
         self._data: Hashable = None
         self._sorted_at = 0.0
@@ -48,11 +48,17 @@ class KeptOrder(Generic[Index]):
         of topic sizes.
         """
         index, now = self._index, self._monotonic()
-        if index is not None and wish == self._wish:
+        if index is not None and wish == self._criteria:
             unchanged = topics.chunks == self._topics.chunks and data == self._data
-            is_young = now - self._sorted_at < RESORT_S
-            if unchanged or (is_young and (yield from same_names(self._topics, topics))):
+            is_fresh = now - self._sorted_at < RESORT_S
+            if unchanged or (is_fresh and (yield from same_names(self._topics, topics))):
                 return index.over(topics)
         index = yield from sort()
-        self._index, self._wish, self._topics, self._data, self._sorted_at = index, wish, topics, data, now
+        self._index, self._criteria, self._topics, self._data, self._sorted_at = (
+            index,
+            wish,
+            topics,
+            data,
+            now,
+        )
         return index

@@ -17,21 +17,21 @@ from ktui.adapters.typed.expressions import TakesTooLong, is_found, load_behind
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
 
-_ANY_TEXT: Final = re.compile(r"(?:\.?\*)+")
-_OF_EXPRESSIONS: Final = re.compile(r"[\^$|\\\[(+]")
+_WILDCARD: Final = re.compile(r"(?:\.?\*)+")
+_REGEX_CHARACTERS: Final = re.compile(r"[\^$|\\\[(+]")
 """The regular expression operators that cannot occur in a topic name."""
-_AT_FIRST_S: Final = 1.0
-_EACH_S: Final = 0.002
+_INITIAL_BUDGET_S: Final = 1.0
+_BUDGET_PER_NAME_S: Final = 0.002
 """The average matching time allowed per name. Thousands of slightly slow matches would also freeze the screen."""
 
 
-class _Expression:
+class _BudgetedRegex:
     """A case-insensitive regular expression that disables itself if it is invalid or too slow."""
 
     def __init__(self, source: str) -> None:
         self.why_not: str | None = None
         """The reason that the expression cannot be used, or None."""
-        self._credit_s = _AT_FIRST_S
+        self._budget_s = _INITIAL_BUDGET_S
         """The remaining time budget. Each name adds a little to it."""
         try:
             with warnings.catch_warnings(
@@ -45,13 +45,13 @@ class _Expression:
         """Return whether the expression matches the name, or None if it is invalid or too slow."""
         if self.why_not is not None:
             return None
-        begun = perf_counter()
+        started_at = perf_counter()
         try:
             found = is_found(self._compiled, name)
         except TakesTooLong:
             found = None
-        self._credit_s += _EACH_S - (perf_counter() - begun)
-        if found is None or self._credit_s < 0:
+        self._budget_s += _BUDGET_PER_NAME_S - (perf_counter() - started_at)
+        if found is None or self._budget_s < 0:
             self.why_not = "this regular expression is too slow: use fewer + and * operators"
             return None
         return found
@@ -69,7 +69,7 @@ class NameFilter:
     @property
     def is_empty(self) -> bool:
         """Return whether the filter has no pattern and therefore matches every name."""
-        return not self._body
+        return not self._pattern
 
     @property
     def is_inverse(self) -> bool:
@@ -77,27 +77,31 @@ class NameFilter:
         return self.text.lstrip().startswith("!")
 
     @property
-    def _body(self) -> str:
+    def _pattern(self) -> str:
         """Return the pattern without the `!` and `~` prefixes."""
-        return self._bare.removeprefix("~").lstrip() if self._is_expression else self._bare.rstrip()
+        return (
+            self._text_without_negation.removeprefix("~").lstrip()
+            if self._is_regex
+            else self._text_without_negation.rstrip()
+        )
 
     @property
-    def _bare(self) -> str:
+    def _text_without_negation(self) -> str:
         """Return the text without the `!` prefix and leading spaces, which pasted names often have."""
         return self.text.lstrip().removeprefix("!").lstrip()
 
     @property
-    def _is_expression(self) -> bool:
+    def _is_regex(self) -> bool:
         """Return whether the `~` prefix marks the pattern as a regular expression."""
-        return self._bare.startswith("~")
+        return self._text_without_negation.startswith("~")
 
     @property
     def nothing_text(self) -> str:
         """Return the message for an empty result, with a hint if the pattern looks like a regular expression."""
         text = f"No matches for /{safe(self.text)}. Press esc to clear the filter."
-        if self._is_expression or _OF_EXPRESSIONS.search(self._body) is None:
+        if self._is_regex or _REGEX_CHARACTERS.search(self._pattern) is None:
             return text
-        return f"{text} For a regular expression, use /~{safe(self._body)}"
+        return f"{text} For a regular expression, use /~{safe(self._pattern)}"
 
     @property
     def remark(self) -> Line:
@@ -109,29 +113,29 @@ class NameFilter:
     @property
     def error(self) -> str | None:
         """Return the reason that the regular expression cannot be used, or None if no problem is known yet."""
-        return self._expression.why_not if self._is_expression else None
+        return self._regex.why_not if self._is_regex else None
 
     @cached_property
-    def _expression(self) -> _Expression:
+    def _regex(self) -> _BudgetedRegex:
         """Return the compiled regular expression with its time budget."""
-        return _Expression(self._body)
+        return _BudgetedRegex(self._pattern)
 
     @cached_property
     def matches(self) -> Callable[[str], bool]:
         """Return a predicate that tests whether a name passes the filter."""
-        if self._is_expression:
+        if self._is_regex:
             load_behind()
         if self.is_empty:
             return lambda name: True
         inverse = self.is_inverse
-        if self._is_expression:
-            fits, is_wanted = self._expression.fits, not inverse
+        if self._is_regex:
+            fits, is_wanted = self._regex.fits, not inverse
             return lambda name: fits(name) is is_wanted
-        if "*" in self._body:
-            first, *rest = map(re.escape, _ANY_TEXT.split(self._body))
+        if "*" in self._pattern:
+            first, *rest = map(re.escape, _WILDCARD.split(self._pattern))
             # The first occurrence of each part is as good as any other, so atomic groups avoid backtracking.
             parts = (first, *(f"(?>.*?{part})" for part in rest))
             search = re.compile("".join(parts), re.IGNORECASE | re.DOTALL).search
             return lambda name: (search(name) is None) is inverse
-        wanted = self._body.lower()
+        wanted = self._pattern.lower()
         return lambda name: (wanted not in name.lower()) is inverse

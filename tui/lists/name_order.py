@@ -14,7 +14,7 @@ from ktui.adapters.cluster.topics import TopicMap
 
 def names_before(topics: TopicMap, name: str) -> int:
     """Return the number of topic names that sort before this name."""
-    return bisect_left(range(len(topics)), name, key=lambda place: topics.topic_at(place).name)
+    return bisect_left(range(len(topics)), name, key=lambda index: topics.topic_at(index).name)
 
 
 class NameOrder(NamedTuple):
@@ -39,7 +39,7 @@ class NameOrder(NamedTuple):
         """Build the order for a list with one row per partition."""
         first, end, count = NameOrder.of_topics(topics)
         rows = (
-            topics.row_of(topics.topic_at(place).name) if place < count else None for place in (first, end)
+            topics.row_of(topics.topic_at(index).name) if index < count else None for index in (first, end)
         )
         first_row, end_row = (topics.partition_count if row is None else row for row in rows)
         return NameOrder(first_row, end_row, topics.partition_count)
@@ -48,8 +48,8 @@ class NameOrder(NamedTuple):
         """Return the position in name order of a display row."""
         if row < self.first:
             return row
-        place = row + self.end - self.first
-        return place if place < self.total else place - self.total + self.first
+        position = row + self.end - self.first
+        return position if position < self.total else position - self.total + self.first
 
     def row(self, place: int) -> int:
         """Return the display row of a position in name order."""

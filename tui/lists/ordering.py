@@ -12,8 +12,8 @@ from ktui.tui.lists.slices import Steps
 LIMIT: Final = 10_000
 """The maximum number of rows shown in any order other than by name."""
 
-_RUN: Final = 2_000
-_BATCH: Final = 1_000
+_MERGE_THRESHOLD: Final = 2_000
+_BATCH_SIZE: Final = 1_000
 
 NameAndBytes = tuple[str, int]
 Entry = TypeVar("Entry", tuple[int, str], tuple[int, str, int])
@@ -22,27 +22,27 @@ Key = TypeVar("Key", bound=Hashable)
 
 def first_in_order(batches: Iterable[Sequence[Entry]], limit: int = LIMIT) -> Steps[list[Entry]]:
     """Incrementally find the `limit` smallest entries in the batches, and return them sorted as tuples."""
-    kept: list[Entry] = []
-    waiting: list[Entry] = []
+    smallest: list[Entry] = []
+    pending: list[Entry] = []
     for batch in batches:
-        waiting.extend(batch)
-        if len(waiting) >= _RUN:
-            kept = _merged(kept, waiting, limit)
-            waiting = []
+        pending.extend(batch)
+        if len(pending) >= _MERGE_THRESHOLD:
+            smallest = _merge_smallest(smallest, pending, limit)
+            pending = []
         yield
-    return _merged(kept, waiting, limit)
+    return _merge_smallest(smallest, pending, limit)
 
 
-def _merged(kept: list[Entry], waiting: list[Entry], limit: int) -> list[Entry]:
+def _merge_smallest(smallest: list[Entry], pending: list[Entry], limit: int) -> list[Entry]:
     """Merge the pending entries into the sorted list in place, and keep only the `limit` smallest."""
-    if len(kept) == limit:
-        last = kept[-1]
-        waiting = [entry for entry in waiting if entry < last]
-    if waiting:
-        kept.extend(waiting)
-        kept.sort()
-        del kept[limit:]
-    return kept
+    if len(smallest) == limit:
+        last = smallest[-1]
+        pending = [entry for entry in pending if entry < last]
+    if pending:
+        smallest.extend(pending)
+        smallest.sort()
+        del smallest[limit:]
+    return smallest
 
 
 class KeyOrder(Generic[Key]):
@@ -55,7 +55,7 @@ class KeyOrder(Generic[Key]):
     def row_of(self, key: Key) -> int | None:
         """Return the row of a key, or None if it is absent."""
         if self._rows is None:
-            self._rows = {known: row for row, known in enumerate(self.keys)}
+            self._rows = {candidate: row for row, candidate in enumerate(self.keys)}
         return self._rows.get(key)
 
 
@@ -76,11 +76,11 @@ def same_names(before: TopicMap, now: TopicMap) -> Steps[bool]:
 
 def largest_of(topics: Iterable[NameAndBytes], limit: int) -> Steps[tuple[NameAndBytes, ...]]:
     """Incrementally find the `limit` largest non-empty topics, and return (name, bytes) pairs, largest first."""
-    found = yield from first_in_order(_batches(iter(topics)), limit)
+    found = yield from first_in_order(_size_batches(iter(topics)), limit)
     return tuple((name, -negative) for negative, name in found)
 
 
-def _batches(held: Iterator[NameAndBytes]) -> Iterator[list[tuple[int, str]]]:
+def _size_batches(sizes: Iterator[NameAndBytes]) -> Iterator[list[tuple[int, str]]]:
     """Yield batches of (negated size, name) sort entries, skipping empty topics."""
-    while batch := list(islice(held, _BATCH)):
+    while batch := list(islice(sizes, _BATCH_SIZE)):
         yield [(-size, name) for name, size in batch if size]

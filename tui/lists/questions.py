@@ -23,16 +23,18 @@ class PartitionQuestion(StrEnum):
 
 def on_broker(broker: int, ask: PartitionQuestion) -> PartitionsKept:
     """Create a selector for a broker's partitions: all, those that it leads, or those out of sync on it."""
-    concerns = HoldsBroker(broker)
+    matcher = HoldsBroker(broker)
 
     def pick(topic: Topic) -> Iterable[int]:
         """Return the indexes of the topic's partitions that match the broker filter."""
         if ask is PartitionQuestion.LEADERS:
             return (i for i, leader in enumerate(column(topic.table, Column.LEADER)) if leader == broker)
         if ask is PartitionQuestion.ALL:
-            return (i for i, s in enumerate(column(topic.table, Column.REPLICAS)) if concerns.holds(s))
+            return (i for i, s in enumerate(column(topic.table, Column.REPLICAS)) if matcher.holds(s))
         sets = zip(column(topic.table, Column.REPLICAS), column(topic.table, Column.ISR), strict=True)
-        return (i for i, (all_, isr) in enumerate(sets) if concerns.holds(all_) and not concerns.holds(isr))
+        return (
+            i for i, (replicas, isr) in enumerate(sets) if matcher.holds(replicas) and not matcher.holds(isr)
+        )
 
     def may_hold(chunk: Chunk) -> bool:
         """Return whether the chunk's per-broker totals allow any matching partition."""
@@ -60,14 +62,14 @@ def troubled_only() -> PartitionsKept:
 
 def troubled_on(broker: int) -> PartitionsKept:
     """Create a selector for the unhealthy partitions with a replica on this broker, even if it is their only replica."""
-    concerns = HoldsBroker(broker)
+    matcher = HoldsBroker(broker)
 
     def pick(topic: Topic) -> Iterable[int]:
         """Return the indexes of the topic's unhealthy partitions that have a replica on the broker."""
         if topic.health is ALL_WELL:
             return ()
         sets = column(topic.table, Column.REPLICAS)
-        return (index for index in not_well(topic) if concerns.holds(sets[index]))
+        return (index for index in not_well(topic) if matcher.holds(sets[index]))
 
     return PartitionsKept(pick, lambda chunk: chunk.health is not ALL_WELL and broker in chunk.shares)
 
@@ -77,11 +79,11 @@ class HoldsBroker:
 
     def __init__(self, broker: int) -> None:
         self._broker = broker
-        self._known: dict[int, bool] = {}
+        self._cache: dict[int, bool] = {}
 
     def holds(self, number: int) -> bool:
         """Return whether the replica set with this ID contains the broker."""
-        known = self._known.get(number)
-        if known is None:
-            known = self._known[number] = self._broker in replicas_of(number)
-        return known
+        cached = self._cache.get(number)
+        if cached is None:
+            cached = self._cache[number] = self._broker in replicas_of(number)
+        return cached

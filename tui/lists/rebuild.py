@@ -28,7 +28,7 @@ class Rebuild(Generic[T]):
         self._make = make
         self._show = show
         self._run: SlicedRun | None = None
-        self._is_wanted_again = False
+        self._is_pending = False
 
     @property
     def is_running(self) -> bool:
@@ -40,15 +40,15 @@ class Rebuild(Generic[T]):
         A rebuild in progress finishes first, unless `from_start` is set because its result is no longer wanted.
         """
         if self._run is not None and not from_start:
-            self._is_wanted_again = True
+            self._is_pending = True
             return
         is_working = self._run is not None
-        if self._begin() and not is_working:
-            self._owner.run_worker(self._go_on(), group="rebuild", exit_on_error=False)
+        if self._start() and not is_working:
+            self._owner.run_worker(self._run_remaining_slices(), group="rebuild", exit_on_error=False)
 
-    def _begin(self) -> bool:
+    def _start(self) -> bool:
         """Start a new rebuild, run its first slice and return whether more work remains."""
-        self._is_wanted_again = False
+        self._is_pending = False
         self._run = SlicedRun(self._make())
         if not self._run.go_on():
             return True
@@ -61,7 +61,7 @@ class Rebuild(Generic[T]):
         if run is not None:
             self._show(cast(T, run.result))
 
-    async def _go_on(self) -> None:
+    async def _run_remaining_slices(self) -> None:
         """Run slices until no rebuild is running or pending, yielding to the event loop between them."""
         try:
             while self._run is not None:
@@ -69,7 +69,7 @@ class Rebuild(Generic[T]):
                 run = self._run
                 if run is not None and run.go_on():
                     self._finish()
-                    if self._is_wanted_again:
-                        self._begin()
+                    if self._is_pending:
+                        self._start()
         finally:
             self._run = None

@@ -11,7 +11,7 @@ from ktui.tui.text.formats import age, counted, first_few, size_in_words
 SINCE_WIDTH: Final = 7
 LONG_S: Final = 3.0
 """The minimum remaining time for which a search's estimate is announced."""
-_NAMED: Final = 8
+_MAX_NAMED_TOPICS: Final = 8
 _NEARLY_ALL: Final = 0.995
 
 
@@ -31,7 +31,10 @@ def time_since(before_ms: int, at_ms: int) -> str:
 def partitions_searched(view: TailSnapshot) -> str:
     """Describe how many partitions and topics a search reads, such as `12 of 144 partitions in 12 topics`."""
     topics = view.topics or (view,)
-    read, total = sum(len(one.partitions_read) for one in topics), sum(len(one.places) for one in topics)
+    read, total = (
+        sum(len(topic.partitions_read) for topic in topics),
+        sum(len(topic.places) for topic in topics),
+    )
     partitions = counted(total, "partition") if read == total else f"{read:,} of {total:,} partitions"
     return f"{partitions} in {counted(len(topics), 'topic')}" if view.topics else partitions
 
@@ -43,8 +46,8 @@ def estimate(view: TailSnapshot) -> str | None:
     progress = view.progress
     if view.state is not TailState.READING or progress.bytes is None or (progress.seconds_left or 0) < LONG_S:
         return None
-    much = f"up to {counted(progress.total, 'record')} (about {size_in_words(progress.bytes)})"
-    return f"{much} to read in {partitions_searched(view)}: about {age(progress.seconds_left or 0)} left"
+    volume = f"up to {counted(progress.total, 'record')} (about {size_in_words(progress.bytes)})"
+    return f"{volume} to read in {partitions_searched(view)}: about {age(progress.seconds_left or 0)} left"
 
 
 def how_far(view: TailSnapshot) -> str | None:
@@ -65,21 +68,21 @@ def where_found(view: TailSnapshot) -> str | None:
     if not view.topics or view.spec.filter.takes_all or view.stopped is StopReason.MAX:
         return None
     without = view.topics_without
-    unmatched = [one.spec.topic for one in view.topics if not one.counts.matched]
+    unmatched = [topic.spec.topic for topic in view.topics if not topic.counts.matched]
     unknown = [name for name in unmatched if name not in without]
     found = len(view.topics) - len(unmatched)
     if not unmatched:
         return f"Found in all {found} topics." if found > 1 else None
-    gap = f"in {first_few(without, _NAMED)}{_part_searched(view.spec.start)}"
+    gap = f"in {first_few(without, _MAX_NAMED_TOPICS)}{_describe_searched_range(view.spec.start)}"
     if not found and not unknown:
         return f"Not found {gap}."
-    words = [f"Found in {found} of {counted(len(view.topics), 'topic')}"]
-    words += [f"not {gap}"] if without else []
-    words += [f"{first_few(unknown, _NAMED)} not fully searched"] if unknown else []
-    return f"{'; '.join(words)}."
+    clauses = [f"Found in {found} of {counted(len(view.topics), 'topic')}"]
+    clauses += [f"not {gap}"] if without else []
+    clauses += [f"{first_few(unknown, _MAX_NAMED_TOPICS)} not fully searched"] if unknown else []
+    return f"{'; '.join(clauses)}."
 
 
-def _part_searched(start: Start) -> str:
+def _describe_searched_range(start: Start) -> str:
     """Return a phrase for the range of records searched, or an empty string if the search began at the earliest
     offset.
 

@@ -51,32 +51,32 @@ class AllPartitions:
 
     def row_of(self, key: TopicPartition) -> int | None:
         """Return the row of a partition, or None if it does not exist."""
-        place = self.topics.row_of(*key)
-        return None if place is None else self._order.row(place)
+        offset = self.topics.row_of(*key)
+        return None if offset is None else self._order.row(offset)
 
 
 class TopicsKept:
     """A selector that filters topics by a predicate and caches the result per chunk."""
 
     def __init__(self, holds: Callable[[Topic], bool]) -> None:
-        self._holds = holds
-        self._kept: dict[Chunk, Chunk | None] = {}
+        self._predicate = holds
+        self._cache: dict[Chunk, Chunk | None] = {}
 
     def select(self, topics: TopicMap) -> Steps[TopicMap]:
         """Incrementally filter the topics, and return a new map of those that match."""
-        kept: dict[Chunk, Chunk | None] = {}
+        results: dict[Chunk, Chunk | None] = {}
         for chunk in topics.chunks:
-            if chunk in self._kept:
-                kept[chunk] = self._kept[chunk]
+            if chunk in self._cache:
+                results[chunk] = self._cache[chunk]
                 continue
-            kept[chunk] = self._reduced(chunk)
+            results[chunk] = self._filter_chunk(chunk)
             yield
-        self._kept = kept
-        return TopicMap(tuple(chunk for chunk in kept.values() if chunk is not None))
+        self._cache = results
+        return TopicMap(tuple(chunk for chunk in results.values() if chunk is not None))
 
-    def _reduced(self, chunk: Chunk) -> Chunk | None:
+    def _filter_chunk(self, chunk: Chunk) -> Chunk | None:
         """Return a chunk of the matching topics: the same object if all match, or None if none does."""
-        found = tuple(filter(self._holds, chunk.topics))
+        found = tuple(filter(self._predicate, chunk.topics))
         if len(found) == len(chunk.topics):
             return chunk
         return Chunk(found) if found else None
@@ -121,9 +121,9 @@ class SomePartitions:
         position = bisect_right(self._ends, row)
         rest = row - (self._ends[position - 1] if position else 0)
         part = self.parts[position]
-        inside = bisect_right(part.ends, rest)
-        before = part.ends[inside - 1] if inside else 0
-        return part.topics[inside], part.indexes[inside][rest - before]
+        topic_position = bisect_right(part.ends, rest)
+        before = part.ends[topic_position - 1] if topic_position else 0
+        return part.topics[topic_position], part.indexes[topic_position][rest - before]
 
     def row_of(self, key: TopicPartition) -> int | None:
         """Return the row of a partition, or None if it is not selected."""
@@ -132,14 +132,14 @@ class SomePartitions:
         if position < 0:
             return None
         part = self.parts[position]
-        inside = bisect_left(part.names, name)
-        if inside == len(part.names) or part.names[inside] != name:
+        topic_position = bisect_left(part.names, name)
+        if topic_position == len(part.names) or part.names[topic_position] != name:
             return None
-        place = bisect_left(part.indexes[inside], index)
-        if place == len(part.indexes[inside]) or part.indexes[inside][place] != index:
+        offset = bisect_left(part.indexes[topic_position], index)
+        if offset == len(part.indexes[topic_position]) or part.indexes[topic_position][offset] != index:
             return None
         before = self._ends[position - 1] if position else 0
-        return before + (part.ends[inside - 1] if inside else 0) + place
+        return before + (part.ends[topic_position - 1] if topic_position else 0) + offset
 
     def __iter__(self) -> Iterator[tuple[Topic, int]]:
         for part in self.parts:
@@ -161,37 +161,37 @@ class PartitionsKept:
     ) -> None:
         self._pick = pick
         self._may_hold = may_hold
-        self._kept: dict[Chunk, KeptPartitions | None] = {}
+        self._cache: dict[Chunk, KeptPartitions | None] = {}
 
     def select(self, topics: TopicMap, limit: int | None = None) -> Steps[SomePartitions]:
         """Incrementally select the matching partitions. With a `limit`, stop after the chunk that reaches it."""
-        kept: dict[Chunk, KeptPartitions | None] = {}
+        results: dict[Chunk, KeptPartitions | None] = {}
         found = 0
         for chunk in topics.chunks:
             if limit is not None and found >= limit:
                 break
-            if chunk in self._kept:
-                kept[chunk] = self._kept[chunk]
+            if chunk in self._cache:
+                results[chunk] = self._cache[chunk]
             elif not self._may_hold(chunk):
-                kept[chunk] = None
+                results[chunk] = None
             else:
-                kept[chunk] = yield from self._picked(chunk)
-            part = kept[chunk]
+                results[chunk] = yield from self._scan_chunk(chunk)
+            part = results[chunk]
             found += part.ends[-1] if part is not None else 0
-        self._kept = kept
-        return SomePartitions(tuple(part for part in kept.values() if part is not None))
+        self._cache = results
+        return SomePartitions(tuple(part for part in results.values() if part is not None))
 
-    def _picked(self, chunk: Chunk) -> Steps[KeptPartitions | None]:
+    def _scan_chunk(self, chunk: Chunk) -> Steps[KeptPartitions | None]:
         """Incrementally select the matching partitions of one chunk, or return None if there are none."""
         found: list[tuple[Topic, array[int]]] = []
-        looked_at = 0
+        scanned = 0
         for topic in chunk.topics:
             indexes = array("i", self._pick(topic))
             if indexes:
                 found.append((topic, indexes))
-            looked_at += topic.partition_count + 10
-            if looked_at >= SLICE:
-                looked_at = 0
+            scanned += topic.partition_count + 10
+            if scanned >= SLICE:
+                scanned = 0
                 yield
         yield
         return KeptPartitions(tuple(t for t, _ in found), tuple(i for _, i in found)) if found else None

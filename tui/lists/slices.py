@@ -24,11 +24,11 @@ class SlicedRun:
 
     def go_on(self, budget_s: float = BUDGET_S) -> bool:
         """Run steps until the time budget is spent or the computation ends, and return whether it has ended."""
-        until = self._clock() + budget_s
+        deadline = self._clock() + budget_s
         try:
             while not self.is_done:
                 next(self._steps)
-                if self._clock() >= until:
+                if self._clock() >= deadline:
                     break
         except StopIteration as stop:
             self.is_done = True

@@ -51,11 +51,11 @@ def health_order(topic: Topic) -> int:
 
 def ordered(topics: TopicMap, key: SortKey, *, is_reversed: bool) -> Steps[OrderedTopics]:
     """Incrementally sort the topics by a key, keeping only the first 10,000."""
-    found: list[tuple[int, str]] = yield from first_in_order(_batches(topics, key, is_reversed))
+    found: list[tuple[int, str]] = yield from first_in_order(_sort_entry_batches(topics, key, is_reversed))
     return OrderedTopics(KeyOrder([name for _, name in found]), topics)
 
 
-def _batches(topics: TopicMap, key: SortKey, is_reversed: bool) -> Iterator[list[tuple[int, str]]]:
+def _sort_entry_batches(topics: TopicMap, key: SortKey, is_reversed: bool) -> Iterator[list[tuple[int, str]]]:
     """Yield one batch of (sort key, topic name) entries per chunk, negating the keys for a reversed order."""
     sign = -1 if is_reversed else 1
     for chunk in topics.chunks:

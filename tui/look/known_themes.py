@@ -21,44 +21,49 @@ _STEPS: Final = 20
 def known_theme(name: str) -> Theme:
     """Convert a built-in Textual theme to ktui's palette, adjusting any text color that has too little contrast."""
     theme = BUILTIN_THEMES[name]
-    made = theme.to_color_system().generate()
-    page, surface, ink, primary = (
-        Color.parse(made[part]) for part in ("background", "surface", "foreground", "primary")
+    generated = theme.to_color_system().generate()
+    background, surface, foreground, primary = (
+        Color.parse(generated[part]) for part in ("background", "surface", "foreground", "primary")
     )
-    selected = page.blend(primary, 0.2)
-    pages = (page, surface, selected)
-    ink = _readable(ink, pages, dark=theme.dark)
+    selected = background.blend(primary, 0.2)
+    backgrounds = (background, surface, selected)
+    foreground = _ensure_contrast(foreground, backgrounds, dark=theme.dark)
 
-    def text(colour: str | None) -> str:
+    def readable_hex(colour: str | None) -> str:
         """Return the hex value of a color, by default the primary one, adjusted to be readable on every background."""
-        return _readable(Color.parse(colour) if colour else primary, pages, dark=theme.dark).hex
+        return _ensure_contrast(Color.parse(colour) if colour else primary, backgrounds, dark=theme.dark).hex
 
     return theme_of(
         name,
         Palette(
-            background=page.hex,
+            background=background.hex,
             surface=surface.hex,
             selected=selected.hex,
-            foreground=ink.hex,
-            muted=text(page.blend(ink, 0.6).hex),
-            rule=page.blend(ink, 0.3).hex,
-            primary=text(theme.primary),
-            secondary=text(theme.secondary),
-            accent=text(theme.accent),
-            success=text(theme.success),
-            warning=text(theme.warning),
-            error=text(theme.error),
+            foreground=foreground.hex,
+            muted=readable_hex(background.blend(foreground, 0.6).hex),
+            rule=background.blend(foreground, 0.3).hex,
+            primary=readable_hex(theme.primary),
+            secondary=readable_hex(theme.secondary),
+            accent=readable_hex(theme.accent),
+            success=readable_hex(theme.success),
+            warning=readable_hex(theme.warning),
+            error=readable_hex(theme.error),
         ),
         dark=theme.dark,
     )
 
 
-def _readable(colour: Color, pages: Sequence[Color], *, dark: bool) -> Color:
+def _ensure_contrast(colour: Color, backgrounds: Sequence[Color], *, dark: bool) -> Color:
     """Blend a color toward white (in a dark theme) or black just enough to be readable on all the backgrounds."""
     end = Color(255, 255, 255) if dark else Color(0, 0, 0)
     mixed = (colour.blend(end, step / _STEPS) for step in range(_STEPS))
     return next(
-        (each for each in mixed if min(contrast(each, page) for page in pages) >= LEAST_CONTRAST), end
+        (
+            candidate
+            for candidate in mixed
+            if min(contrast(candidate, background) for background in backgrounds) >= LEAST_CONTRAST
+        ),
+        end,
     )
 
 

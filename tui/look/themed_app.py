@@ -33,9 +33,9 @@ class ThemedApp(OwnApp[Result]):
         for theme in OWN_THEMES.values():
             self.register_theme(theme)
         self.put_on(look.theme or next(iter(OWN_THEMES)))
-        self._signs = None if look.charset is Charset.UNICODE else AsciiSigns()
-        ScrollBar.renderer = ScrollBarRender if self._signs is None else AsciiScrollBar
-        sanitise.show_only(_SHOWN[look.charset])
+        self._ascii_filter = None if look.charset is Charset.UNICODE else AsciiSigns()
+        ScrollBar.renderer = ScrollBarRender if self._ascii_filter is None else AsciiScrollBar
+        sanitise.show_only(_DISPLAY_CHECKS[look.charset])
 
     def put_on(self, theme: str) -> None:
         """Activate one of ktui's themes, or a built-in Textual theme after adapting it."""
@@ -48,20 +48,20 @@ class ThemedApp(OwnApp[Result]):
     def get_line_filters(self) -> Sequence[LineFilter]:
         """Return Textual's line filters, plus one that replaces symbols with ASCII if the terminal needs that."""
         filters = super().get_line_filters()
-        return filters if self._signs is None else [*filters, self._signs]
+        return filters if self._ascii_filter is None else [*filters, self._ascii_filter]
 
 
-def _has_no_sign(text: str) -> bool:
+def _is_printable_without_symbols(text: str) -> bool:
     """Return whether the text is printable and has none of the non-ASCII symbols that ktui draws."""
     return text.isprintable() and (text.isascii() or SIGNS.isdisjoint(text))
 
 
-def _is_ascii(text: str) -> bool:
+def _is_printable_ascii(text: str) -> bool:
     return text.isprintable() and text.isascii()
 
 
-_SHOWN = {
+_DISPLAY_CHECKS = {
     Charset.UNICODE: str.isprintable,
-    Charset.ASCII_SIGNS: _has_no_sign,
-    Charset.ASCII: _is_ascii,
+    Charset.ASCII_SIGNS: _is_printable_without_symbols,
+    Charset.ASCII: _is_printable_ascii,
 }
