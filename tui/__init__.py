@@ -1,1 +1,4 @@
-"""The application: joins adapters and widgets."""
+"""The ktui application, which connects the Kafka adapters to the widgets.
+
+`cli/` is the command line, `application/` is the interactive console and `views/` holds its screens.
+"""

@@ -1,8 +1,9 @@
-"""The colours of the console: few, each with one meaning, in the variables that Textual's themes have.
+"""The console's color palettes, expressed as Textual theme variables.
 
-`error` is what does not serve, `warning` what may soon not, `success` what is well, `foreground-muted` what is
-normal, unknown or old, `primary` where one is and what can be pressed. `secondary` and `accent` mean nothing:
-they are lines of charts and badges. A word or a sign always says the same.
+Each color has one meaning: `error` is unavailable, `warning` is at risk, `success` is healthy,
+`foreground-muted` is normal, unknown or stale, and `primary` marks the current position and keys. `secondary`
+and `accent` have no meaning and are used for chart lines and badges. A word or symbol always conveys the same
+information as the color.
 """
 
 from __future__ import annotations
@@ -27,12 +28,12 @@ LIGHT: Final = "ktui-light"
 
 @frozen
 class Palette:
-    """Every colour as it is sent; `rule` is for lines and frames only."""
+    """The exact colors of a theme. `rule` is used only for lines and borders."""
 
     background: str
     surface: str
     selected: str
-    """Behind the selected row: every text can be read on it, also where it is one of 256 colours."""
+    """The background of the selected row. Every text color is readable on it, even on a 256-color terminal."""
     foreground: str
     muted: str
     rule: str
@@ -45,7 +46,7 @@ class Palette:
 
 
 def theme_of(name: str, palette: Palette, *, dark: bool, ansi: bool = False, **more: str) -> Theme:
-    """Textual would tint the colours of text; here each is exactly what the palette says."""
+    """Build a Textual theme that uses the palette's exact colors, without the tint that Textual would add to text."""
     variables = {
         "text-primary": palette.primary,
         "text-secondary": palette.secondary,
@@ -144,7 +145,7 @@ _TERMINAL: Final = Palette(
     foreground="ansi_default",
     muted="ansi_default",
     rule="ansi_bright_black",
-    # Blue, which would be like the other themes, is hard to read on many a black.
+    # Blue would match the other themes, but it is hard to read on many black backgrounds.
     primary="ansi_cyan",
     secondary="ansi_magenta",
     accent="ansi_blue",
@@ -176,11 +177,14 @@ OWN_THEMES: Final[Mapping[str, Theme]] = {
         ),
     )
 }
-"""In the order in which they are offered; the first is the usual one."""
+"""The themes that ktui defines, in the order in which they are offered. The first is the default."""
 
 
 def look_of(config: Config) -> ConsoleLook:
-    """What is configured, as far as the terminal can do it; ConfigError for a theme that there is not."""
+    """Return the configured theme and character set, limited to what the terminal supports.
+
+    Raises ConfigError if the theme does not exist.
+    """
     name = config.theme.lower() if config.theme else None
     if name is not None and name not in OWN_THEMES and name not in BUILTIN_THEMES:
         line = line_of(read_text(config.file), ("theme",)) if config.path.is_file() else None

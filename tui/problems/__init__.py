@@ -1,1 +1,5 @@
-"""The list of what is wrong, in words and lines that several screens and commands show."""
+"""The presentation of cluster problems as text, lines and JSON, shared by several screens and commands.
+
+Start with `descriptions.py`, which provides each problem's title, impact and next step. `verdict.py` builds the
+header's summary.
+"""

@@ -1,4 +1,4 @@
-"""What stands where nothing is listed as wrong: that all is well, or what is not known."""
+"""The message shown when no problem is listed, which confirms health or names what is unknown."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ from ktui.tui.text.verdict import NO_BROKER_ANSWERS, NO_TOPIC_SEEN
 def calm_sentence(
     snapshot: ClusterSnapshot, problems: ProblemsView = NOT_LOOKED, *, elect_key: str | None = "E"
 ) -> str:
-    """`elect_key`: as the user has it; None in a replay."""
+    """Return the message for an empty problem list, noting anything that is unknown, still loading or snoozed.
+
+    `elect_key` is the user's key for electing leaders, or None in a replay.
+    """
     if not snapshot.is_loaded:
         return "Topics have not been loaded yet."
     if snapshot.is_unanswered:

@@ -1,4 +1,4 @@
-"""A problem as JSON: the same for `ktui status` and for whoever is told of it."""
+"""The JSON representation of a problem, shared by `ktui status` and alerts."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ Json = dict[str, Any]
 
 
 def problem_document(problem: Problem) -> Json:
-    """`since` is null where nobody knows it: it was there when somebody looked first."""
+    """Convert a problem to a JSON object. `since` is null if the problem already existed at the first check."""
     since = None if problem.is_at_least else problem.since
     return {
         "key": problem.key,
@@ -29,7 +29,7 @@ def problem_document(problem: Problem) -> Json:
 
 
 def _filled(told: About | Effect) -> Iterator[tuple[str, Any]]:
-    """What is not known, or not there, is left out."""
+    """Yield the name and value of each field that differs from its default, converting tuples to lists."""
     for each in fields(told):
         if (value := getattr(told, each.name)) != each.default:
             yield each.name, list(value) if isinstance(value, tuple) else value

@@ -1,4 +1,4 @@
-"""A problem as lines: what it does, and what to do next."""
+"""Formatting of a problem's impact and next step as styled lines."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 KeyOf = Callable[[str], str]
-"""From the name of a command to the key that the user has for it."""
+"""A function that returns the user's key for a command name."""
 HintOf = Callable[[str], str | None]
-"""The same, or None if the command does not work here."""
+"""A function that returns the user's key for a command name, or None if the command is unavailable."""
 _LEAST_WHAT: Final = 32
 _STOPS_ALL: Final = (Kind.CLUSTER_UNREACHABLE, Kind.NO_CONTROLLER, Kind.ZOOKEEPER_UNREACHABLE)
 
@@ -49,14 +49,17 @@ def short_effect(effect: Effect, width: int | None = None) -> str:
 
 
 def next_runs(problem: Problem, key: HintOf) -> Line:
-    """`start broker 3`, or `W why`; `start it, or :unregister 3` where no key does it."""
+    """Format a problem's next step for a table cell, with its key highlighted.
+
+    Examples are `start broker 3`, `W diagnose` and, for a command without a key, `start it, or :unregister 3`.
+    """
     step = next_step(problem)
     if step.command is None:
         return (Run(step.words),)
     pressed = key(step.command)
     if pressed is None:
         return (Run(key("open") or "", Tone.KEY), Run(" inspect"))
-    if pressed and problem.next is Act.RESTART:  # `A restart` reads as English.
+    if pressed and problem.next is Act.RESTART:  # `A restart` would be misread as a noun phrase.
         return (Run("press "), Run(pressed, Tone.KEY), Run(" to restart"))
     if pressed:
         return (Run(pressed, Tone.KEY), Run(f" {step.words}"))
@@ -74,7 +77,10 @@ def next_phrase(problem: Problem, key: HintOf) -> Line:
 
 
 def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: int) -> Line:
-    """`Next: start broker 3. All of this then heals by itself; E gives back 12 leaders.`, as far as it fits."""
+    """Return the `Next: …` line for a problem, with as much follow-up advice as fits in the width.
+
+    For example: `Next: start broker 3, then press E to elect 12 preferred leaders`.
+    """
     told = (Run("Next: ", Tone.TITLE), *next_phrase(problem, key))
     if problem.kind is Kind.UNCLEAN_ELECTION and not problem.is_put_off and (dismiss := key("put-off")):
         return (*told, Run(". To dismiss it, press "), Run(dismiss, Tone.KEY), Run(" on the Problems screen"))
@@ -100,7 +106,10 @@ def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: i
 
 
 def consequences(problem: Problem, snapshot: ClusterSnapshot, times: Times, width: int) -> Iterator[Line]:
-    """What it does and why, where that is not told by topic; what still goes on where hardly anything does."""
+    """Yield lines that explain a problem's impact and reason.
+
+    For a cluster-wide outage, the lines list what still works and what is blocked.
+    """
     stopped = standstill(snapshot, times) if problem.kind in _STOPS_ALL else None
     if stopped is not None:
         for label, texts in (("Working  ", stopped.goes_on), ("Blocked  ", stopped.stands)):
@@ -118,6 +127,7 @@ def consequences(problem: Problem, snapshot: ClusterSnapshot, times: Times, widt
 
 
 def _unclean_explanation(problem: Problem) -> str:
+    """Explain the possible data loss from a confirmed or suspected unclean leader election."""
     partitions, count = problem.about.partitions, problem.effect.may_have_lost
     named = f"{', '.join(map(str, partitions))}{', …' if count > len(partitions) else ''}"
     where = f" of partition{'s' if count > 1 else ''} {named}" if partitions else ""
@@ -130,7 +140,10 @@ def _unclean_explanation(problem: Problem) -> str:
 
 
 def short_lines(problems: Sequence[Problem], width: int, key: HintOf) -> Sequence[Line]:
-    """A line each: `✕ group reports is stuck    2,593 records wait    W why`."""
+    """Return one aligned line per problem with its title, impact and next step.
+
+    For example: `✕ group reports is stuck    lag 2,593    W diagnose`.
+    """
     steps = [next_runs(problem, key) for problem in problems]
     last = max(map(cell_width, steps), default=0)
     effects = [short_effect(problem.effect) for problem in problems]

@@ -1,4 +1,4 @@
-"""Where `enter` leads from a problem: to what it is about."""
+"""The location that `enter` opens for each problem."""
 
 from __future__ import annotations
 
@@ -23,6 +23,7 @@ _BY_KIND: Final[Mapping[Kind, ScreenName]] = {
 
 
 def place_of(problem: Problem) -> Place:
+    """Return the location of the screen that shows the problem's subject."""
     about = problem.about
     if problem.kind in _BY_KIND:
         return Place(_BY_KIND[problem.kind])

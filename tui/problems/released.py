@@ -1,4 +1,4 @@
-"""What released versions told of a snapshot by itself, made of the one list."""
+"""Backward-compatible functions that describe a snapshot's problems, implemented with the shared problem list."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from ktui.widgets.text.cells import Line, Run
 
 
 def alarms(snapshot: ClusterSnapshot, now: float) -> tuple[Line, ...]:
-    """A line for each thing that is wrong."""
+    """Return one line for each problem in the snapshot."""
     return tuple(map(_line, ProblemWatch().look(snapshot, now=now).wrong))
 
 
 def alarms_beside_brokers(snapshot: ClusterSnapshot) -> tuple[Line, ...]:
-    """The same without those of single brokers."""
+    """Return one line for each problem in the snapshot that is not about a single broker."""
     wrong = ProblemWatch().look(snapshot, now=snapshot.taken_at).wrong
     return tuple(_line(problem) for problem in wrong if problem.about.broker is None)
 
 
 def cost_lines(snapshot: ClusterSnapshot) -> Iterator[Line]:
-    """What the worst does, and what helps."""
+    """Yield the impact and the next step of the snapshot's worst problem, if there is one."""
     worst = ProblemWatch().look(snapshot, now=snapshot.taken_at).worst
     if worst is not None:
         yield (Run(effect_words(worst.effect)),)
@@ -31,5 +31,6 @@ def cost_lines(snapshot: ClusterSnapshot) -> Iterator[Line]:
 
 
 def _line(problem: Problem) -> Line:
+    """Format a problem's severity symbol, title and impact as one line."""
     title = f"{SEVERITY_SIGN[problem.severity]} {what(problem)}"
     return (Run(title, SEVERITY_TONE[problem.severity]), Run(f"  {effect_words(problem.effect)}"))

@@ -1,4 +1,4 @@
-"""When nobody decides, or no broker answers: what still goes on, what stands still, and what to do next."""
+"""Summaries of a cluster-wide outage, in which there is no controller or no broker responds."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ _STOP_NOBODY: Final = "Do not stop any broker: it could not rejoin."
 
 @frozen
 class Standstill:
-    """Each is told in several lengths, the longest first."""
+    """A summary of a cluster-wide outage: what still works, what is blocked and what to do next.
+
+    `goes_on`, `stands` and `next` each hold alternative wordings, longest first.
+    """
 
     headline: str
     goes_on: tuple[str, ...]
@@ -38,19 +41,21 @@ class Standstill:
     next: tuple[str, ...]
 
     def lines(self, width: int) -> tuple[Line, Line, Line]:
+        """Return the Working, Blocked and Next lines, each with the longest wording that fits the width."""
         told = (("Working", self.goes_on), ("Blocked", self.stands), ("Next", self.next))
         first, second, third = (_line(label, texts, width) for label, texts in told)
         return first, second, third
 
 
 def _line(label: str, texts: tuple[str, ...], width: int) -> Line:
+    """Format a label with the first text that fits the width, or with the last text truncated."""
     room = width - INDENT - LABEL
     text = next((text for text in texts if text_width(text) <= room), texts[-1])
     return (Run(f"{'':{INDENT}}{label:<{LABEL}}", Tone.TITLE), Run(cut(text, room)))
 
 
 def standstill(snapshot: ClusterSnapshot, times: Times) -> Standstill | None:
-    """None: there is somebody who decides, and brokers answer."""
+    """Summarize the cluster-wide outage, or return None if there is a controller and brokers are responding."""
     if (silence := next(unreachable(snapshot), None)) is not None:
         return _no_broker(snapshot, silence)
     for problem in controllers(snapshot):
@@ -64,6 +69,9 @@ def standstill(snapshot: ClusterSnapshot, times: Times) -> Standstill | None:
 
 
 def _without(headline: str, problem: Problem, times: Times, snapshot: ClusterSnapshot) -> Standstill:
+    """Build the summary for a cluster whose brokers still serve clients but that has lost its controller or
+    ZooKeeper.
+    """
     leaders = (
         "the current leaders" if problem.since is None else f"the leaders as of {times.clock(problem.since)}"
     )
@@ -73,7 +81,7 @@ def _without(headline: str, problem: Problem, times: Times, snapshot: ClusterSna
 
 
 def _nothing_found() -> Standstill:
-    """The brokers would have been looked up there."""
+    """Build the summary for the case where ZooKeeper is down and the broker addresses therefore cannot be looked up."""
     return Standstill(
         _NO_ZOOKEEPER,
         ("unknown: the broker addresses are stored in ZooKeeper",),
@@ -86,7 +94,7 @@ def _nothing_found() -> Standstill:
 
 
 def _lost(snapshot: ClusterSnapshot) -> str:
-    """`The controllers have no majority: 1 of 3 answers, 2 are needed.`"""
+    """Explain why there is no active controller, based on how many controllers are responding."""
     asked = snapshot.controllers
     answering, needed = sum(1 for each in asked if each.answers), majority(len(asked))
     if not asked:
@@ -102,6 +110,7 @@ def _lost(snapshot: ClusterSnapshot) -> str:
 
 
 def _next(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, ...]:
+    """Return advice for restoring the controller or ZooKeeper, in several wordings, longest first."""
     if problem.next is Act.WAIT:
         return (
             "wait for the election. If it takes minutes, check the controller logs.",
@@ -127,13 +136,14 @@ def _next(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, ...]:
 
 
 def _newest(gone: list[AskedController]) -> int | None:
-    """The one whose log went further than those of the others, as far as is known."""
+    """Return the ID of the controller whose log is known to be ahead of the others, or None if there is no clear one."""
     ends = {each.id: each.log_end for each in gone if each.log_end is not None}
     newest = [controller for controller, end in ends.items() if end == max(ends.values())]
     return newest[0] if len(newest) == 1 < len(ends) else None
 
 
 def _no_broker(snapshot: ClusterSnapshot, silence: Problem) -> Standstill:
+    """Build the summary for a cluster in which no broker is reachable."""
     if silence.next is Act.CHECK_LISTENERS:
         check = next_step(silence).words
         return Standstill(
@@ -152,7 +162,7 @@ def _no_broker(snapshot: ClusterSnapshot, silence: Problem) -> Standstill:
 
 
 def _who_answers(snapshot: ClusterSnapshot) -> str:
-    """The word of those who decide, which still counts."""
+    """Describe whether ZooKeeper or the controllers still respond while no broker does."""
     if snapshot.mode is Mode.ZOOKEEPER or (snapshot.quorum is None and not snapshot.controllers):
         is_silent = any((fault.what, fault.where) == NO_ZOOKEEPER for fault in snapshot.faults)
         is_heard = "zookeeper" in snapshot.sources and not is_silent

@@ -1,4 +1,4 @@
-"""Is it OK? The worst of the list in one line, as the header says it."""
+"""The one-line summary of cluster health that the header shows."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from ktui.widgets.text.fitting import cut_start
 NOT_YET: Final = "○"
 LOCAL: Final = Times()
 MOST_OF_TITLE: Final = 40
-"""Cells that the worst may take of the header."""
+"""The maximum width of the worst problem's title in the header."""
 
 
 def verdict(
@@ -30,7 +30,10 @@ def verdict(
     silence_s: float | None = None,
     error: str | None = None,
 ) -> Verdict:
-    """`silence_s`: how long nothing was heard, if that is too long."""
+    """Return the header's health summary: not connected, stale, the worst problem, loading or OK.
+
+    `silence_s` is the time since the last response, if that is long enough for the data to be stale.
+    """
     if not snapshot.brokers_loaded and not snapshot.is_loaded:
         return Verdict("NOT CONNECTED", Tone.BAD) if error else CONNECTING
     worst = problems.worst
@@ -50,9 +53,9 @@ def verdict(
 
 
 def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TITLE) -> str:
-    """What it does where somebody is stopped by it, else what it is: `audit is down`, `broker 3 is missing`.
+    """Return a problem's headline: its impact if it blocks clients, or else its title.
 
-    `most`: cells that a name may fill with it.
+    Examples are `audit is offline` and `broker 3 is missing`. Names are shortened to fit in `most` cells.
     """
     effect = problem.effect
     if problem.about.advertised is not None:
@@ -73,16 +76,17 @@ def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TIT
 
 
 def _all(brokers: int) -> str:
+    """Return the headline for a cluster in which all of this many brokers are unreachable."""
     return "Broker unreachable" if brokers == 1 else f"All {number(brokers)} brokers unreachable"
 
 
 def gaps(problems: ProblemsView) -> str:
-    """Of what nothing is known: `groups, zookeeper`."""
+    """List the areas whose health is unknown, such as `groups, zookeeper`."""
     return ", ".join(map(safe, problems.not_known))
 
 
 def put_off(problems: ProblemsView) -> list[Problem]:
-    """What is wrong and was left for later."""
+    """Return the snoozed problems, excluding notes and problems that another problem explains."""
     return [
         problem
         for problem in problems.problems

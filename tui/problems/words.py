@@ -1,4 +1,4 @@
-"""What is wrong, in words: what it is, what it does, and what helps."""
+"""The text that describes a problem: its title, its impact and the next step."""
 
 from __future__ import annotations
 
@@ -17,24 +17,28 @@ from ktui.widgets.text.fitting import cut_start, text_width
 SEVERITY_TONE: Final = {Severity.RED: Tone.BAD, Severity.AMBER: Tone.WARN, Severity.NOTE: Tone.MUTED}
 SEVERITY_SIGN: Final = {Severity.RED: "✕", Severity.AMBER: "▲", Severity.NOTE: "·"}
 LEAST_NAME: Final = 12
-"""Cells of a name that has to be shorter."""
+"""The minimum width of a shortened name."""
 
 
 @frozen
 class NextStep:
-    """What helps. `command`: the name of the console's command, or None for an act outside of ktui."""
+    """The recommended action for a problem.
+
+    `words` is the text to show. `command` is the name of the console command, or None for an action outside
+    ktui.
+    """
 
     words: str
     command: str | None = None
 
 
 def what(problem: Problem) -> str:
-    """`broker 3 is missing`: who or what, and what is wrong with it."""
+    """Return a problem's title, such as `broker 3 is missing`."""
     return _TITLES[problem.kind](problem)
 
 
 def what_within(problem: Problem, width: int) -> str:
-    """The same within `width` cells, as far as the name in it can be shortened."""
+    """Return a problem's title, with its topic, group or connector name shortened to fit `width` where possible."""
     words, about = what(problem), problem.about
     over = text_width(words) - width
     name = about.topic or about.group or about.connector
@@ -50,14 +54,17 @@ def what_within(problem: Problem, width: int) -> str:
     words = what(replace(problem, about=changed))
     if about.connector is None or text_width(words) <= width:
         return words
-    # What failed of it stands beside it.
+    # The adjacent column says what failed.
     return f"connector {cut_start(safe(name), max(LEAST_NAME, width - len('connector ')))}"
 
 
 def _topic(words: str, all_words: str) -> Callable[[Problem], str]:
-    """Of one topic, or of those that have no row of their own."""
+    """Create a title function for a problem with one topic, or with the remaining topics that have no row of
+    their own.
+    """
 
     def title(problem: Problem) -> str:
+        """Return the title with the topic's name, or with a count of the remaining topics."""
         topic, count = problem.about.topic, problem.effect.count
         if topic is None:
             if count == 1:
@@ -69,20 +76,24 @@ def _topic(words: str, all_words: str) -> Callable[[Problem], str]:
 
 
 def _group(words: str) -> Callable[[Problem], str]:
+    """Create a title function that returns `group NAME` followed by the text."""
     return lambda problem: f"group {safe(problem.about.group or '')} {words}"
 
 
 def _behind(problem: Problem) -> str:
+    """Return the phrase for a lagging group: it has no consumers, has stopped or is falling behind."""
     if problem.effect.members == 0:
         return "has no consumers"
     return "has stopped" if problem.severity is Severity.NOTE else "is falling behind"
 
 
 def _connector(words: str) -> Callable[[Problem], str]:
+    """Create a title function that returns `connector NAME` followed by the text."""
     return lambda problem: f"connector {safe(problem.about.connector or '')} {words}"
 
 
 def _broker(words: str) -> Callable[[Problem], str]:
+    """Create a title function that returns `broker ID` followed by the text."""
     return lambda problem: f"broker {problem.about.broker} {words}"
 
 
@@ -129,24 +140,29 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
 
 
 def _unclean_election(problem: Problem) -> str:
+    """Return the title for an unclean leader election, prefixed with `possibly` if it is only suspected."""
     topic = problem.about.topic
     words = "other unclean elections" if topic is None else f"unclean election on {safe(topic)}"
     return words if problem.severity is Severity.RED else f"possibly {words}"
 
 
 def _certificate(problem: Problem) -> str:
-    """Many brokers may show the same."""
+    """Return the title for an expiring certificate, naming the first server that presents it and counting the others."""
     more = (problem.effect.count or 1) - 1
     whose = safe(next(iter(problem.about.shown_at), "a broker").removeprefix("of "))
     return f"certificate expiry: {whose}{f' and {more} more' if more else ''}"
 
 
 def effect_words(effect: Effect) -> str:
-    """What it does, the worst first: `1 partition is offline, 20 are one loss from it`; empty: nothing to count."""
+    """Describe a problem's impact, worst first, or return an empty string if there is nothing to report.
+
+    For example: `1 partition offline, 20 at min ISR`.
+    """
     return ", ".join(_effects(effect))
 
 
 def _effects(effect: Effect) -> Iterator[str]:
+    """Yield one phrase for each known aspect of a problem's impact, worst first."""
     yield from _partitions(effect)
     if effect.may_have_lost:
         yield f"possible data loss in {counted(effect.may_have_lost, 'partition')}"
@@ -170,13 +186,14 @@ def _effects(effect: Effect) -> Iterator[str]:
 
 
 def _tolerance(more: int) -> str:
+    """Describe how many more controller failures the quorum can survive."""
     return (
         f"quorum can survive {counted(more, 'more failure')}" if more else "one more failure loses the quorum"
     )
 
 
 def _partitions(effect: Effect) -> Iterator[str]:
-    """The noun stands once, with the first number."""
+    """Yield the partition count for each unhealthy state. Only the first phrase includes the noun "partition"."""
     told = (
         (effect.offline, "offline"),
         (effect.refuse_writes, "under min ISR"),
@@ -192,7 +209,7 @@ def _partitions(effect: Effect) -> Iterator[str]:
 
 
 def next_step(problem: Problem) -> NextStep:
-    """The one thing that helps."""
+    """Return the single recommended action for a problem."""
     about = problem.about
     match problem.next:
         case Act.START if problem.start_first:
@@ -227,6 +244,9 @@ def next_step(problem: Problem) -> NextStep:
 
 
 def _who(problem: Problem) -> str:
+    """Return the name of the broker, Connect worker, controllers or ZooKeeper that must be started to fix the
+    problem.
+    """
     about = problem.about
     if about.broker is not None:
         return f"broker {about.broker}"
@@ -240,12 +260,16 @@ def _who(problem: Problem) -> str:
 
 
 def _controller(problem: Problem) -> str:
+    """Return `controller` followed by the ID of the problem's controller, or by its address if the ID is unknown."""
     about = problem.about
     return f"controller {safe(about.place or '?') if about.controller is None else about.controller}"
 
 
 def _enough_controllers(problem: Problem) -> str:
-    """`controller 101 or 102` where one is enough, `controllers 101 and 102` where all are needed."""
+    """List the controllers to start in order to regain a majority.
+
+    The result is `controller 101 or 102` if one is enough, and `controllers 101 and 102` if all are needed.
+    """
     gone, lacking = list(map(str, problem.about.controllers)), -(problem.effect.may_fail or 0)
     if not gone:
         return "the controllers"
@@ -255,17 +279,18 @@ def _enough_controllers(problem: Problem) -> str:
 
 
 def listing(names: Sequence[str], last: str) -> str:
-    """`1, 2 and 3`."""
+    """Join names with commas and the conjunction `last`, as in `1, 2 and 3`."""
     return f" {last} ".join(filter(None, (", ".join(names[:-1]), names[-1])))
 
 
 def shell_step(problem: Problem) -> str:
-    """The same for a shell and for JSON: a command of ktui where there is one, else what to do."""
+    """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
     words = _shell_words(problem)
     return shlex.join(("ktui", *words)) if words else next_step(problem).words
 
 
 def _shell_words(problem: Problem) -> Sequence[str]:
+    """Return the ktui arguments that carry out the problem's next step, or an empty sequence if no command applies."""
     about = problem.about
     match problem.next:
         case Act.WHY if about.group is not None:

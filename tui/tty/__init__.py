@@ -1,9 +1,9 @@
-"""The terminal: what it can show, the first frame, signals, errors of our own.
+"""Terminal handling: capabilities, the splash frame, signals, crashes and process exit.
 
-The console draws its first frame by hand (`splash.py`) before Textual and the Kafka libraries are loaded,
-and keeps what is typed meanwhile. An error that nobody expected ends it through `crash.py`: Textual's own
-report would print every local variable, ours holds places in the code and types.
+The console draws its first frame directly (`splash.py`) before Textual and the Kafka libraries are loaded, and
+buffers what is typed in the meantime. An unexpected error ends it through `crash.py`, whose report holds only
+code locations and types, because Textual's own report would print every local variable.
 
-On leaving the terminal is restored, the feed gets a second, exit hooks run, and the process ends with
-`os._exit`: a stuck name lookup does not hold it.
+On exit (`terminal.py`), the terminal is restored, the feed gets a second to stop and exit hooks run. The
+process then ends with `os._exit`, so that a stuck DNS lookup cannot keep it alive.
 """

@@ -1,4 +1,4 @@
-"""Which characters the terminal can show, as far as its surroundings say."""
+"""Detection of the characters that the terminal can display, based on the environment."""
 
 from __future__ import annotations
 
@@ -10,24 +10,28 @@ from typing import Final
 
 
 class Charset(Enum):
+    """The range of characters that ktui may send to the terminal."""
+
     UNICODE = "unicode"
     ASCII_SIGNS = "ascii-signs"
-    """Texts as they are, but everything that the program draws itself in ASCII."""
+    """Text is shown unchanged, but everything that ktui draws itself is ASCII."""
     ASCII = "ascii"
-    """Nothing but ASCII; the rest of a text is escaped."""
+    """Only ASCII is sent, and other characters are escaped."""
 
 
 _FEW_SIGNS: Final = ("linux", "dumb", "vt52", "vt100", "vt102", "vt220", "ansi", "cons25")
-"""Terminals by TERM whose fonts seldom have more than ASCII and frames."""
+"""The TERM values of terminals whose fonts rarely have more than ASCII and box-drawing characters."""
 _PUT_BY_PYTHON: Final = ("C.UTF-8", "C.utf8", "UTF-8")
-"""What Python writes into LC_CTYPE when the locale is C (PEP 538)."""
+"""The values that Python writes to LC_CTYPE when the locale is C (PEP 538)."""
 _C: Final = ("C", "POSIX")
 ASCII_VARIABLE: Final = "KTUI_ASCII"
-"""In the environment: 1 asks for ASCII, 0 refuses it; the option --ascii sets it, for child processes too."""
+"""The environment variable that forces ASCII (1) or Unicode (0). The `--ascii` option sets it, so child
+processes inherit it.
+"""
 
 
 def charset_for(wants_ascii: bool | None = None, environ: Mapping[str, str] | None = None) -> Charset:
-    """What the environment asks for counts first, then `wants_ascii`; None: the locale and TERM decide."""
+    """Choose the character set from KTUI_ASCII, then `wants_ascii`, and finally the locale and TERM."""
     env = os.environ if environ is None else environ
     if env.get(ASCII_VARIABLE):
         wants_ascii = env[ASCII_VARIABLE] != "0"
@@ -39,7 +43,9 @@ def charset_for(wants_ascii: bool | None = None, environ: Mapping[str, str] | No
 
 
 def _is_utf8(env: Mapping[str, str]) -> bool:
-    """The locale that counts for characters; where nobody has set one, UTF-8 is what terminals speak today."""
+    """Return whether the effective character locale is UTF-8. An unset locale counts as UTF-8, which modern
+    terminals use.
+    """
     everything, characters, general = (env.get(name, "") for name in ("LC_ALL", "LC_CTYPE", "LANG"))
     if not everything and characters in _PUT_BY_PYTHON and general in _C:
         characters = ""

@@ -1,4 +1,4 @@
-"""An error in ktui itself: one paragraph for the person, a report that names nothing of the cluster."""
+"""Crash handling: a short message for the user, and a report that contains no cluster data."""
 
 from __future__ import annotations
 
@@ -22,12 +22,15 @@ _LIBRARIES: Final = ("textual", "rich", "aiokafka", "kazoo", "kio", "cramjam", "
 _OF_CODE_ALONE: Final = (
     AttributeError, ImportError, NameError, NotImplementedError, RecursionError, ZeroDivisionError,
 )  # fmt: skip
-"""Their texts name parts of programs; those of others may quote a topic, an address or a value."""
+"""The errors whose messages name only code. Other messages may quote a topic, an address or a value."""
 _PATH: Final = re.compile(r"""(?<![\w.])/[^\s'")]+""")
 
 
 def crashed(error: BaseException, *, folder: Path | None = None) -> str:
-    """Write the report; gives the paragraph to print. `folder`: default the user's state folder."""
+    """Log the error, write a crash report and return the message to print.
+
+    `folder` defaults to the user's state directory.
+    """
     log.error("crashed with an internal error", exc_info=error)
     where = _write(error, folder or _state_folder())
     report = (
@@ -43,11 +46,15 @@ def crashed(error: BaseException, *, folder: Path | None = None) -> str:
 
 
 def report_of(error: BaseException) -> str:
-    """What happened and where in the code; no values, no arguments, no environment but the terminal's kind."""
+    """Return the text of the crash report, with versions, error types and code locations.
+
+    The report has no values or arguments, and nothing from the environment except the terminal type.
+    """
     return "\n".join(_lines(error)) + "\n"
 
 
 def _lines(error: BaseException) -> Iterator[str]:
+    """Yield the lines of the crash report: versions, terminal, time and tracebacks."""
     yield f"ktui {__version__}, Python {platform.python_version()}, {platform.system()} {platform.machine()}"
     yield ", ".join(f"{name} {_version(name)}" for name in _LIBRARIES)
     yield f"terminal {os.environ.get('TERM', 'unknown')}, encoding {sys.getfilesystemencoding()}"
@@ -56,7 +63,7 @@ def _lines(error: BaseException) -> Iterator[str]:
 
 
 def _told(error: BaseException) -> Iterator[str]:
-    """With all that caused it, and all that is in a group."""
+    """Yield the redacted traceback of an error, its chain of causes and the members of any exception group."""
     shown: BaseException | None = error
     while shown is not None:
         yield ""
@@ -73,18 +80,22 @@ def _told(error: BaseException) -> Iterator[str]:
 
 
 def _text_of(error: BaseException) -> str:
+    """Return the suffix for an error's line: its message with shortened paths, or a placeholder if it may hold
+    cluster data.
+    """
     if not isinstance(error, _OF_CODE_ALONE):
         return "  (message omitted)"
     return ": " + _PATH.sub(lambda found: _short(found[0]), str(error))
 
 
 def _place(error: BaseException) -> str:
+    """Return the file and line where the error was raised."""
     frames = traceback.extract_tb(error.__traceback__)
     return f"{_short(frames[-1].filename)}:{frames[-1].lineno}" if frames else "an unknown location"
 
 
 def _short(path: str) -> str:
-    """The path within the package or the library; nothing of this machine's folders."""
+    """Return a source path relative to its package or library, without this machine's directories."""
     parts = Path(path).parts
     for root in ("site-packages", "ktui"):
         if root in parts:
@@ -94,6 +105,7 @@ def _short(path: str) -> str:
 
 
 def _version(name: str) -> str:
+    """Return the installed version of a package, or `unknown`."""
     try:
         return importlib.metadata.version(name)
     except importlib.metadata.PackageNotFoundError:
@@ -101,6 +113,7 @@ def _version(name: str) -> str:
 
 
 def _write(error: BaseException, folder: Path) -> Path | None:
+    """Write the crash report to a new private file and return its path, or None if that fails."""
     path = folder / f"crash-{datetime.now(UTC):%Y%m%dT%H%M%SZ}-{os.getpid()}.txt"
     try:
         folder.mkdir(parents=True, exist_ok=True)
@@ -112,6 +125,7 @@ def _write(error: BaseException, folder: Path) -> Path | None:
 
 
 def _state_folder() -> Path:
+    """Return the user's state directory for ktui."""
     import platformdirs
 
     return platformdirs.user_state_path("ktui", appauthor=False)

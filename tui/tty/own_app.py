@@ -1,4 +1,4 @@
-"""What our applications share; an error of their own ends them without what they held."""
+"""The base class of ktui's applications, which exits on an internal error without printing local variables."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ktui.widgets.output.keys_in_order import KeysInOrder
 if TYPE_CHECKING:
     from ktui.widgets.output.newest_frames import NewestFrames
 else:
-    # Parts of Textual that are its own may have moved in a newer one: then it draws and reads in its own way.
+    # Textual's private modules may move in a newer version. Its default drawing and input handling apply then.
     try:
         from ktui.widgets.output.newest_frames import NewestFrames
     except ImportError:
@@ -25,25 +25,28 @@ else:
 
 Result = TypeVar("Result")
 _FAILED: Final = 1
-"""Textual's code for an error that nobody caught; ktui has others."""
+"""Textual's exit code for an uncaught error. ktui uses other codes."""
 
 
 class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
+    """The base Textual application, with ordered key handling, a custom driver and crashes that leak no data."""
+
     def __init__(
         self, *, screen_priority: ScreenPriority | None = None, ansi_color: bool | None = None
     ) -> None:
-        """What has the same right of way stands aside while this application has something to do."""
+        """Set up the application. Background work that shares `screen_priority` pauses while the application is busy."""
         super().__init__(ansi_color=ansi_color)
         self.screen_priority = screen_priority or ScreenPriority()
 
     def run(self, **options: Any) -> Result | None:
-        """On a loop that comes before long work on other threads."""
+        """Run the application on an event loop that takes priority over long computations on other threads."""
         with screen_loop(self.screen_priority) as loop:
             return super().run(**options, loop=loop)
 
     def get_driver_class(self) -> type[Driver]:
+        """Return ktui's terminal driver in place of Textual's Linux driver, and any other driver unchanged."""
         found = super().get_driver_class()
-        if found.__name__ != "LinuxDriver":  # a browser's, for one
+        if found.__name__ != "LinuxDriver":  # For example, the web driver.
             return found
         try:
             from ktui.tui.tty.own_driver import OwnDriver
@@ -53,26 +56,29 @@ class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
 
     @property
     def failure(self) -> Exception | None:
-        """The error that ended it; whoever ran it reports that."""
+        """Return the error that ended the application, or None. The caller is responsible for reporting it."""
         error: Exception | None = getattr(self, "_exception", None)
         if error is None and self.return_code == _FAILED:
             return RuntimeError("Textual exited without reporting a reason")
         return error
 
     def _fatal_error(self) -> None:
-        """Textual would print every local variable, names and passwords among them."""
+        """Shut down without Textual's traceback, which would print every local variable, including names and
+        passwords.
+        """
         getattr(self, "_close_messages_no_wait", self.exit)()
 
 
-# The loop of the screen: it says when it has something to do, so that long work elsewhere stands aside.
+# The UI's event loop signals when it is busy, so that long computations on other threads can pause.
 class _TellingSelector(DefaultSelector):
-    """A loop that waits for events has nothing to do."""
+    """A selector that marks the UI as idle while the event loop waits for events."""
 
     def __init__(self, screen: ScreenPriority) -> None:
         super().__init__()
         self._screen = screen
 
     def select(self, timeout: float | None = None) -> list[tuple[SelectorKey, int]]:
+        """Wait for events, and mark the UI as idle for the duration of any blocking wait."""
         if timeout is not None and timeout <= 0:
             return super().select(timeout)
         self._screen.is_taken = False
@@ -84,7 +90,7 @@ class _TellingSelector(DefaultSelector):
 
 @contextmanager
 def screen_loop(screen: ScreenPriority) -> Iterator[asyncio.AbstractEventLoop]:
-    """A new loop; what still runs on it is cancelled in the end."""
+    """Provide a new event loop that reports to `screen` when it is busy. Remaining tasks are cancelled on exit."""
     screen.is_taken = True
     try:
         with asyncio.Runner(

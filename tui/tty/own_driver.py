@@ -1,4 +1,6 @@
-"""The thread that reads keys sleeps until there is one; Textual's looks ten times a second whether it is to end."""
+"""A terminal driver whose input thread sleeps until there is input. Textual's own wakes ten times per second to
+check for shutdown.
+"""
 
 from __future__ import annotations
 
@@ -18,28 +20,30 @@ from textual.drivers.linux_driver import LinuxDriver
 from ktui.tui.tty import terminal
 
 LAST_S: Final = 0.1
-"""For what a terminal still says in the end."""
+"""The time to wait for the terminal's last input at shutdown."""
 LOOK_AGAIN_S: Final = 0.1
-"""Where the parser does not tell until when an escape may go on."""
+"""The polling interval if the parser does not expose the deadline of a pending escape sequence."""
 
 
 def _fail(error: Exception) -> None:
-    """On the loop of the application."""
+    """Raise an error from the input thread on the application's event loop."""
     raise error
 
 
 class _Bell(Event):
-    """Also wakes who waits for something to read."""
+    """A threading event backed by a pipe, so that setting it also wakes a thread that is blocked in `select`."""
 
     def __init__(self) -> None:
         super().__init__()
         self.reader, self._writer = os.pipe()
 
     def set(self) -> None:
+        """Set the event and make the pipe readable."""
         super().set()
         os.write(self._writer, b"\0")
 
     def clear(self) -> None:
+        """Clear the event and consume the wake-up byte."""
         super().clear()
         os.read(self.reader, 1)
 
@@ -49,6 +53,8 @@ class _Bell(Event):
 
 
 class OwnDriver(LinuxDriver):
+    """A Linux terminal driver whose input thread blocks until there is input instead of polling."""
+
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
         self._ends: Callable[[Exception], object] = partial(app.call_later, _fail)
@@ -56,7 +62,7 @@ class OwnDriver(LinuxDriver):
             self.exit_event: _Bell = _Bell()
 
     def run_input_thread(self) -> None:
-        """What fails here ends the application as an error of its own does."""
+        """Read terminal input until shutdown. An error here ends the application like any internal error."""
         parser = self._parser()
         try:
             if parser is None:
@@ -64,12 +70,12 @@ class OwnDriver(LinuxDriver):
             else:
                 self._read_keys(parser)
         except Exception as error:  # noqa: BLE001 - it is reported
-            # One that reads from a terminal that is gone is ended by who looks after that.
+            # The heartbeat ends the process if the terminal is gone.
             if not (isinstance(error, OSError) and terminal.is_lost()):
                 self._ends(error)
 
     def _parser(self) -> XTermParser | None:
-        """None: this Textual has other parts than those that are used here, and reads keys in its own way."""
+        """Create the input parser, or return None if this Textual version lacks the internals that this driver needs."""
         if not hasattr(self, "exit_event") or not hasattr(XTermParser, "tick"):
             return None
         try:
@@ -78,12 +84,13 @@ class OwnDriver(LinuxDriver):
             return None
 
     def _read_keys(self, parser: XTermParser) -> None:
-        # A terminal that is set to another encoding sends bytes that mean nothing here.
+        """Read and dispatch terminal input until the exit event is set."""
+        # A terminal that uses another encoding sends bytes that are not valid UTF-8.
         decode = getincrementaldecoder("utf-8")("replace").decode
         sources = [self.exit_event.reader, self.fileno]
 
         def read(sources: Sequence[int], patience_s: float | None) -> bool:
-            """False: the terminal is gone."""
+            """Wait for input and dispatch the parsed events. Return False if the terminal is gone."""
             data = None
             if self.fileno in select(sources, [], [], patience_s)[0]:
                 data = os.read(self.fileno, 4096)
@@ -95,7 +102,7 @@ class OwnDriver(LinuxDriver):
             return data != b""
 
         while not self.exit_event.is_set():
-            # An escape may be a key, or the beginning of one.
+            # An escape byte can be the escape key or the start of a sequence.
             due_at = getattr(parser, "_timeout_time", get_time() + LOOK_AGAIN_S)
             if not read(sources, None if due_at is None else max(0.0, due_at - get_time())):
                 sources = sources[:1]

@@ -1,4 +1,4 @@
-"""The first frame, drawn without Textual: it stands while Textual and the screens are loaded."""
+"""The splash frame, which is drawn without Textual and stays visible while Textual and the screens load."""
 
 from __future__ import annotations
 
@@ -23,10 +23,11 @@ _stands: Final = threading.Event()
 
 @contextlib.contextmanager
 def first_frame(name: str, words: str, charset: Charset = Charset.UNICODE) -> Iterator[None]:
-    """Show the frame of a cluster with this name; the block loads what the console needs. Call `prepare` before.
+    """Show a splash frame with the cluster's name and a status text while the `with` block loads the console.
 
-    Keys that are typed meanwhile wait for the console, without an echo. When the block ends, Textual takes over.
-    When it raises, or a signal comes before the console listens to signals, the terminal is as it was.
+    Call `prepare` first. Keys typed in the meantime are buffered without echo, and Textual takes over when the
+    block ends. The terminal is restored if the block raises, or if a signal arrives before the console handles
+    signals.
     """
     if terminal.is_served():
         yield
@@ -49,19 +50,20 @@ def first_frame(name: str, words: str, charset: Charset = Charset.UNICODE) -> It
 
 
 def draw(text: str) -> None:
-    """On the first frame while it stands; from any thread."""
+    """Write text onto the splash frame if it is still visible. This is safe to call from any thread."""
     with _drawing:
         if _stands.is_set():
             _write(text.encode(sys.stderr.encoding or "ascii", "replace"))
 
 
 def _take_down() -> None:
+    """Mark the splash frame as no longer visible, so that later draws are ignored."""
     with _drawing:
         _stands.clear()
 
 
 def _frame(name: str, words: str, charset: Charset) -> bytes:
-    """The header, as the console draws it."""
+    """Return the bytes that switch to the alternate screen and draw the header as the console would."""
     try:
         columns = os.get_terminal_size(2).columns
     except OSError:
@@ -74,6 +76,7 @@ def _frame(name: str, words: str, charset: Charset) -> bytes:
 
 
 def _holds(encoding: str, text: str) -> bool:
+    """Return whether the encoding can represent the text."""
     try:
         text.encode(encoding)
     except (UnicodeEncodeError, LookupError):
@@ -82,9 +85,11 @@ def _holds(encoding: str, text: str) -> bool:
 
 
 def _write(data: bytes) -> None:
+    """Write bytes to standard error, ignoring failures."""
     with contextlib.suppress(OSError):
         os.write(2, data)
 
 
 def _end(number: int, _: FrameType | None) -> None:
+    """Restore the terminal and exit with the code for this signal."""
     terminal.end_now(terminal.CODE_OF_SIGNAL[signal.Signals(number)])

@@ -1,4 +1,4 @@
-"""Manners towards the terminal: when to refuse, how much to send, and how to leave. Imports nothing of Textual."""
+"""Terminal capability checks, setup, restoration and process exit. This module does not import Textual."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CODE_OF_SIGNAL: Final = {
     signal.SIGTERM: TERMINATED_CODE,
 }
 TERMINAL_THEME: Final = "terminal"
-"""The theme of the 16 colours that the user has chosen for the terminal."""
+"""The name of the theme that uses the terminal's own 16 colors."""
 _FEW_COLOURS: Final = (
     "xterm",
     "linux",
@@ -40,31 +40,34 @@ _FEW_COLOURS: Final = (
 SWITCH_S: Final = 0.001
 _LEAVE_S: Final = 1.0
 LATEST_S: Final = 3.0
-"""A process that ought to end is killed after this time."""
+"""The time after which a process that is shutting down is forced to exit."""
 _RESTORE: Final = b"\x1b[?1000l\x1b[?1003l\x1b[?1015l\x1b[?1006l\x1b[?2004l\x1b[?1004l\x1b[?1049l\x1b[?25h"
-"""Mouse, paste and focus reports off, the first screen, the cursor shown."""
+"""The escape codes that turn off mouse, paste and focus reporting, leave the alternate screen and show the cursor."""
 _saved_mode: list[Any] | None = None
 _PARENT: Final = os.getppid()
 
 
 class Stoppable(Protocol):
-    def stop(self, limit_s: float = ...) -> None: ...
+    """A feed or other service that can be stopped with a timeout."""
+
+    def stop(self, limit_s: float = ...) -> None:
+        """Stop, waiting at most `limit_s` seconds."""
 
 
 def is_served(environ: Mapping[str, str] | None = None) -> bool:
-    """Whether this process draws for a browser: `ktui serve` starts it with pipes in place of a terminal."""
+    """Return whether this process renders for a browser. `ktui serve` starts it with pipes instead of a terminal."""
     env = os.environ if environ is None else environ
     return env.get("TEXTUAL_DRIVER", "").endswith(":WebDriver")
 
 
 def refusal(environ: Mapping[str, str] | None = None) -> str | None:
-    """Why the console cannot be shown here, as a sentence; None when it can."""
+    """Return a message that explains why the console cannot run in this terminal, or None if it can."""
     env = os.environ if environ is None else environ
     if is_served(env):
         return None
     if env.get("TERM", "") == "dumb":
         return "The console requires a terminal with cursor movement, but TERM is dumb. Use `ktui status` instead."
-    # The screen is drawn on standard error, the keys are read from standard input.
+    # The screen is drawn on standard error, and keys are read from standard input.
     if not _is_terminal(0) or not _is_terminal(2):
         return (
             "The console requires a terminal, but standard input or standard error is redirected. Use "
@@ -74,7 +77,7 @@ def refusal(environ: Mapping[str, str] | None = None) -> str | None:
 
 
 def prepare(environ: MutableMapping[str, str] | None = None) -> None:
-    """Settings that Textual reads when it is imported: call this before. Notes how the terminal is now."""
+    """Save the terminal's current mode and set Textual's environment defaults. Call this before importing Textual."""
     global _saved_mode
     with contextlib.suppress(OSError, termios.error):
         _saved_mode = termios.tcgetattr(0)
@@ -83,18 +86,22 @@ def prepare(environ: MutableMapping[str, str] | None = None) -> None:
 
 
 def favour_the_screen() -> None:
-    """The feed's thread hands over more often: at 200,000 partitions the screen's loop waited up to 5 ms each time."""
+    """Shorten the thread switch interval and garbage collection pauses to keep the UI responsive.
+
+    With the default interval and 200,000 partitions, the UI's event loop waited up to 5 ms for the feed's
+    thread each time.
+    """
     sys.setswitchinterval(SWITCH_S)
     collect_in_short_steps()
 
 
 def has_no_colour(environ: Mapping[str, str] | None = None) -> bool:
-    """Whether the user wants none (no-color.org)."""
+    """Return whether the user has disabled colors with NO_COLOR (see no-color.org)."""
     return "NO_COLOR" in (os.environ if environ is None else environ)
 
 
 def has_few_colours(environ: Mapping[str, str] | None = None) -> bool:
-    """Whether the terminal has sixteen at most, so that others would be rounded; or none are wanted."""
+    """Return whether colors are disabled or the terminal has at most 16, so that other colors would be approximated."""
     env = os.environ if environ is None else environ
     if has_no_colour(env):
         return True
@@ -104,15 +111,17 @@ def has_few_colours(environ: Mapping[str, str] | None = None) -> bool:
 
 
 def is_light(environ: Mapping[str, str] | None = None) -> bool:
-    """Whether the terminal says that its background is white. Asking it would hold up the start over a slow line."""
+    """Return whether COLORFGBG reports a white background. Querying the terminal would delay startup on a slow
+    connection.
+    """
     env = os.environ if environ is None else environ
     return not is_served(env) and env.get("COLORFGBG", "").rpartition(";")[2] in ("7", "15")
 
 
 def is_lost() -> bool:
-    """Whether the terminal is gone: then reading from it would spin, and a normal exit may block on writing.
+    """Return whether the terminal is gone or, in the web view, whether the server process is.
 
-    Where a browser is in its place, whether the server is.
+    Reading from a lost terminal would spin, and a normal exit may block on writing.
     """
     if is_served():
         return os.getppid() != _PARENT
@@ -125,21 +134,21 @@ def abandon() -> NoReturn:
 
 
 def end_at_latest(code: int, within_s: float = LATEST_S) -> None:
-    """See to it that the process ends, also when writing to the terminal blocks for ever."""
+    """Start a timer that ends the process after `within_s` seconds, even if a write to the terminal blocks forever."""
     watch = threading.Timer(within_s, end_now, args=(code,))
     watch.daemon = True
     watch.start()
 
 
 def restore_mode() -> None:
-    """Echo and lines as `prepare` found them."""
+    """Restore the echo and line settings that `prepare` saved."""
     if _saved_mode is not None:
         with contextlib.suppress(OSError, termios.error):
             termios.tcsetattr(0, termios.TCSANOW, _saved_mode)
 
 
 def restore_screen() -> None:
-    """The first screen and the cursor; does not wait for a terminal that takes nothing."""
+    """Leave the alternate screen and show the cursor, without blocking on an unresponsive terminal."""
     with contextlib.suppress(OSError):
         os.set_blocking(2, False)
         os.write(2, _RESTORE)
@@ -147,7 +156,7 @@ def restore_screen() -> None:
 
 
 def end_now(code: int) -> NoReturn:
-    """Restore the terminal, if there is one, and end."""
+    """Restore the terminal, if it is still there, and end the process."""
     if not is_lost():
         restore_mode()
         restore_screen()
@@ -155,10 +164,10 @@ def end_now(code: int) -> NoReturn:
 
 
 def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
-    """End the process within about a second, whatever still hangs in other threads.
+    """Stop the feed, flush output and end the process within about a second, even if other threads hang.
 
-    The screen has been restored by then; a stuck name lookup or a stopped broker must not hold the process.
-    Only a response that a ZooKeeper-mode broker still owes is awaited a little longer.
+    The screen has been restored by then, and a stuck DNS lookup or a stopped broker must not keep the process
+    alive. Only an outstanding response from a ZooKeeper-mode broker is awaited a little longer.
     """
     if feed is not None:
         stopping = threading.Thread(target=feed.stop, args=(_LEAVE_S,), name="ktui-stop", daemon=True)
@@ -175,6 +184,7 @@ def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
 
 
 def _exit(code: int) -> NoReturn:
+    """Run the exit hooks and end the process with `os._exit`."""
     try:
         run_exit_hooks()
     finally:
@@ -182,6 +192,7 @@ def _exit(code: int) -> NoReturn:
 
 
 def _is_terminal(descriptor: int) -> bool:
+    """Return whether the file descriptor is a terminal."""
     try:
         return os.isatty(descriptor)
     except OSError:

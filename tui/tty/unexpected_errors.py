@@ -1,4 +1,4 @@
-"""Errors that nobody expected: into the log, and a sentence on the screen; the console goes on."""
+"""Handling of unexpected errors, which are logged and shown as a notification while the console keeps running."""
 
 from __future__ import annotations
 
@@ -16,15 +16,19 @@ Tell = Callable[[str], None]
 
 
 def note(error: BaseException, where: str) -> str:
-    """Log it; gives the sentence for the screen."""
+    """Log an unexpected error and return the message to show to the user."""
     log.error("unexpected error in %s", where, exc_info=error)
     return f"Unexpected {type(error).__name__} in {where}. See the log for details. The console is still running."
 
 
 def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
-    """Errors of bare tasks and of threads would be lost otherwise."""
+    """Install handlers for uncaught errors in asyncio tasks and threads, which would otherwise be lost.
+
+    All such errors are logged. Task errors are also passed to `tell` as a message for the user.
+    """
 
     def of_loop(_: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+        """Log an uncaught error from the event loop and notify the user."""
         error = context.get("exception")
         if isinstance(error, BaseException):
             tell(note(error, "a background task"))
@@ -32,7 +36,8 @@ def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
             log.error("loop: %s", context.get("message"))
 
     def of_thread(arguments: threading.ExceptHookArgs) -> None:
-        # The thread that writes to the terminal dies with it, which the round notices.
+        """Log an uncaught error from a thread, unless a lost terminal caused it."""
+        # The thread that writes to the terminal dies when the terminal does. The heartbeat detects that.
         is_lost_terminal = isinstance(arguments.exc_value, OSError) and terminal.is_lost()
         if arguments.exc_value is not None and not is_lost_terminal:
             note(arguments.exc_value, f"thread {arguments.thread.name if arguments.thread else '?'}")
