@@ -33,20 +33,22 @@ def calm_sentence(
         if health.without_replicas
         else "all in sync"
     )
-    known = f"{topics}, {partitions}, {replication}." if snapshot.topics else "the cluster has no topics yet."
-    if left := put_off(problems):
-        more = f" and {number(len(left) - 1)} more" if len(left) > 1 else ""
+    summary = (
+        f"{topics}, {partitions}, {replication}." if snapshot.topics else "the cluster has no topics yet."
+    )
+    if snoozed := put_off(problems):
+        more = f" and {number(len(snoozed) - 1)} more" if len(snoozed) > 1 else ""
         missing = f" Unknown: {gaps(problems)}." if problems.not_known else ""
-        return f"No active problems. Snoozed: {what(left[0])}{more}.{missing}"
+        return f"No active problems. Snoozed: {what(snoozed[0])}{more}.{missing}"
     if problems.not_known:
         missing = gaps(problems)
         # The topic count is omitted so that the sentence fits in 80 columns.
         rest = f"{partitions}, {replication}." if snapshot.topics else "The cluster has no topics yet."
         return f"No problems found so far. Unknown: {missing}. {rest}"
-    if (strayed := health.not_preferred_leader) and not health.without_replicas:
-        which = counted(
-            strayed, "partition has a non-preferred leader", "partitions have non-preferred leaders"
+    if (non_preferred := health.not_preferred_leader) and not health.without_replicas:
+        description = counted(
+            non_preferred, "partition has a non-preferred leader", "partitions have non-preferred leaders"
         )
         advice = "" if elect_key is None else f" Press {elect_key} to elect."
-        return f"All in sync, but {which}.{advice}"
-    return f"No problems found: {known}"
+        return f"All in sync, but {description}.{advice}"
+    return f"No problems found: {summary}"

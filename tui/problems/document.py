@@ -19,17 +19,21 @@ def problem_document(problem: Problem) -> Json:
     return {
         "key": problem.key,
         "kind": str(problem.kind),
-        "about": dict(_filled(problem.about)),
+        "about": dict(_non_default_fields(problem.about)),
         "severity": str(problem.severity),
         "since": None if since is None else iso_utc(round(since * 1000)),
-        "effect": {name: value for name, value in _filled(problem.effect) if isinstance(value, int | float)},
+        "effect": {
+            name: value
+            for name, value in _non_default_fields(problem.effect)
+            if isinstance(value, int | float)
+        },
         "next": shell_step(problem),
         "explained_by": problem.explained_by,
     }
 
 
-def _filled(told: About | Effect) -> Iterator[tuple[str, Any]]:
+def _non_default_fields(details: About | Effect) -> Iterator[tuple[str, Any]]:
     """Yield the name and value of each field that differs from its default, converting tuples to lists."""
-    for each in fields(told):
-        if (value := getattr(told, each.name)) != each.default:
-            yield each.name, list(value) if isinstance(value, tuple) else value
+    for field in fields(details):
+        if (value := getattr(details, field.name)) != field.default:
+            yield field.name, list(value) if isinstance(value, tuple) else value

@@ -19,8 +19,8 @@ KeyOf = Callable[[str], str]
 """A function that returns the user's key for a command name."""
 HintOf = Callable[[str], str | None]
 """A function that returns the user's key for a command name, or None if the command is unavailable."""
-_LEAST_WHAT: Final = 32
-_STOPS_ALL: Final = (Kind.CLUSTER_UNREACHABLE, Kind.NO_CONTROLLER, Kind.ZOOKEEPER_UNREACHABLE)
+_MIN_TITLE_WIDTH: Final = 32
+_OUTAGE_KINDS: Final = (Kind.CLUSTER_UNREACHABLE, Kind.NO_CONTROLLER, Kind.ZOOKEEPER_UNREACHABLE)
 
 
 def short_effect(effect: Effect, width: int | None = None) -> str:
@@ -29,18 +29,18 @@ def short_effect(effect: Effect, width: int | None = None) -> str:
         return effect_words(effect)
     topic = None if effect.topic is None else safe(effect.topic)
     at_risk = effect.one_from_refusing + effect.one_from_offline
-    told = (
+    counts = (
         (effect.offline, "offline"),
         (effect.refuse_writes, "under min ISR"),
         (at_risk, "at min ISR"),
         (effect.lack_a_copy, "under-replicated"),
     )
     parts: list[str] = []
-    for count, state in told:
+    for count, state in counts:
         if count:
-            who = counted(count, "partition") if state == "offline" else number(count)
+            quantity = counted(count, "partition") if state == "offline" else number(count)
             by_name = topic is not None and not parts
-            parts.append(f"{topic if by_name else who} {state}")
+            parts.append(f"{topic if by_name else quantity} {state}")
     text = ", ".join(parts)
     while width is not None and len(parts) > 1 and text_width(text) > width:
         parts.pop()
@@ -56,15 +56,15 @@ def next_runs(problem: Problem, key: HintOf) -> Line:
     step = next_step(problem)
     if step.command is None:
         return (Run(step.words),)
-    pressed = key(step.command)
-    if pressed is None:
+    key_label = key(step.command)
+    if key_label is None:
         return (Run(key("open") or "", Tone.KEY), Run(" inspect"))
-    if pressed and problem.next is Act.RESTART:  # `A restart` would be misread as a noun phrase.
-        return (Run("press "), Run(pressed, Tone.KEY), Run(" to restart"))
-    if pressed:
-        return (Run(pressed, Tone.KEY), Run(f" {step.words}"))
-    before, command, about = step.words.partition(step.command)
-    return (Run(before), Run(f":{command}{about}", Tone.KEY))
+    if key_label and problem.next is Act.RESTART:  # `A restart` would be misread as a noun phrase.
+        return (Run("press "), Run(key_label, Tone.KEY), Run(" to restart"))
+    if key_label:
+        return (Run(key_label, Tone.KEY), Run(f" {step.words}"))
+    before, command, after = step.words.partition(step.command)
+    return (Run(before), Run(f":{command}{after}", Tone.KEY))
 
 
 def next_phrase(problem: Problem, key: HintOf) -> Line:
@@ -72,8 +72,8 @@ def next_phrase(problem: Problem, key: HintOf) -> Line:
     runs = next_runs(problem, key)
     if runs[0].tone is not Tone.KEY:
         return runs
-    pressed, action = runs
-    return (Run("press "), pressed, Run(f" to{action.text}"))
+    key_run, action = runs
+    return (Run("press "), key_run, Run(f" to{action.text}"))
 
 
 def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: int) -> Line:
@@ -81,28 +81,28 @@ def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: i
 
     For example: `Next: start broker 3, then press E to elect 12 preferred leaders`.
     """
-    told = (Run("Next: ", Tone.TITLE), *next_phrase(problem, key))
+    base = (Run("Next: ", Tone.TITLE), *next_phrase(problem, key))
     if problem.kind is Kind.UNCLEAN_ELECTION and not problem.is_put_off and (dismiss := key("put-off")):
-        return (*told, Run(". To dismiss it, press "), Run(dismiss, Tone.KEY), Run(" on the Problems screen"))
+        return (*base, Run(". To dismiss it, press "), Run(dismiss, Tone.KEY), Run(" on the Problems screen"))
     if (
         problem.next is not Act.START
         or problem.about.controller is not None
         or problem.start_first is not None
     ):
-        return told
-    strayed, elect = snapshot.topics.health.not_preferred_leader, key("elect")
-    back: Line = (
+        return base
+    non_preferred, elect = snapshot.topics.health.not_preferred_leader, key("elect")
+    election_hint: Line = (
         Run(", then press "),
         Run(elect or "", Tone.KEY),
-        Run(f" to elect {counted(strayed, 'preferred leader')}"),
+        Run(f" to elect {counted(non_preferred, 'preferred leader')}"),
     )
     recovers = Run(". Recovery is automatic.")
     longer = (
-        ((*told, *back, Run(". Replicas catch up automatically.")), (*told, *back))
-        if strayed and elect
-        else ((*told, recovers),)
+        ((*base, *election_hint, Run(". Replicas catch up automatically.")), (*base, *election_hint))
+        if non_preferred and elect
+        else ((*base, recovers),)
     )
-    return next((line for line in longer if cell_width(line) <= width), told)
+    return next((line for line in longer if cell_width(line) <= width), base)
 
 
 def consequences(problem: Problem, snapshot: ClusterSnapshot, times: Times, width: int) -> Iterator[Line]:
@@ -110,16 +110,16 @@ def consequences(problem: Problem, snapshot: ClusterSnapshot, times: Times, widt
 
     For a cluster-wide outage, the lines list what still works and what is blocked.
     """
-    stopped = standstill(snapshot, times) if problem.kind in _STOPS_ALL else None
-    if stopped is not None:
-        for label, texts in (("Working  ", stopped.goes_on), ("Blocked  ", stopped.stands)):
-            room = width - len(label)
+    outage = standstill(snapshot, times) if problem.kind in _OUTAGE_KINDS else None
+    if outage is not None:
+        for label, texts in (("Working  ", outage.goes_on), ("Blocked  ", outage.stands)):
+            available = width - len(label)
             yield (
                 Run(label, Tone.TITLE),
-                Run(next((text for text in texts if len(text) <= room), texts[-1])),
+                Run(next((text for text in texts if len(text) <= available), texts[-1])),
             )
-    elif does := effect_words(problem.effect):
-        yield (Run(does),)
+    elif impact := effect_words(problem.effect):
+        yield (Run(impact),)
     if problem.reason:
         yield (Run(safe(problem.reason), Tone.MUTED),)
     if problem.kind is Kind.UNCLEAN_ELECTION:
@@ -145,19 +145,21 @@ def short_lines(problems: Sequence[Problem], width: int, key: HintOf) -> Sequenc
     For example: `✕ group reports is stuck    lag 2,593    W diagnose`.
     """
     steps = [next_runs(problem, key) for problem in problems]
-    last = max(map(cell_width, steps), default=0)
+    step_width = max(map(cell_width, steps), default=0)
     effects = [short_effect(problem.effect) for problem in problems]
     wanted = max((text_width(what(problem)) + 2 for problem in problems), default=0)
-    spare = width - last - 4 - max(map(text_width, effects), default=0)
-    name = max(_LEAST_WHAT, width // 3, min(wanted, spare))
-    does = max(0, width - name - last - 4)
+    spare = width - step_width - 4 - max(map(text_width, effects), default=0)
+    title_width = max(_MIN_TITLE_WIDTH, width // 3, min(wanted, spare))
+    effect_width = max(0, width - title_width - step_width - 4)
     return [
         (
             Run(
-                fit(f"{SEVERITY_SIGN[problem.severity]} {what_within(problem, name - 2)}", name),
+                fit(
+                    f"{SEVERITY_SIGN[problem.severity]} {what_within(problem, title_width - 2)}", title_width
+                ),
                 SEVERITY_TONE[problem.severity],
             ),
-            Run(f"  {fit(effect, does)}  "),
+            Run(f"  {fit(effect, effect_width)}  "),
             *step,
         )
         for problem, effect, step in zip(problems, effects, steps, strict=True)

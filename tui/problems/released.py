@@ -13,13 +13,13 @@ from ktui.widgets.text.cells import Line, Run
 
 def alarms(snapshot: ClusterSnapshot, now: float) -> tuple[Line, ...]:
     """Return one line for each problem in the snapshot."""
-    return tuple(map(_line, ProblemWatch().look(snapshot, now=now).wrong))
+    return tuple(map(_problem_line, ProblemWatch().look(snapshot, now=now).wrong))
 
 
 def alarms_beside_brokers(snapshot: ClusterSnapshot) -> tuple[Line, ...]:
     """Return one line for each problem in the snapshot that is not about a single broker."""
-    wrong = ProblemWatch().look(snapshot, now=snapshot.taken_at).wrong
-    return tuple(_line(problem) for problem in wrong if problem.about.broker is None)
+    problems = ProblemWatch().look(snapshot, now=snapshot.taken_at).wrong
+    return tuple(_problem_line(problem) for problem in problems if problem.about.broker is None)
 
 
 def cost_lines(snapshot: ClusterSnapshot) -> Iterator[Line]:
@@ -30,7 +30,7 @@ def cost_lines(snapshot: ClusterSnapshot) -> Iterator[Line]:
         yield (Run(f"Next: {next_step(worst).words}"),)
 
 
-def _line(problem: Problem) -> Line:
+def _problem_line(problem: Problem) -> Line:
     """Format a problem's severity symbol, title and impact as one line."""
     title = f"{SEVERITY_SIGN[problem.severity]} {what(problem)}"
     return (Run(title, SEVERITY_TONE[problem.severity]), Run(f"  {effect_words(problem.effect)}"))

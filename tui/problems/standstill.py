@@ -17,7 +17,7 @@ from ktui.widgets.text.fitting import cut, text_width
 
 LABEL: Final = 11
 INDENT: Final = 3
-_STANDS: Final = (
+_BLOCKED_WITHOUT_CONTROLLER: Final = (
     (
         "topic, config and user changes, reassignments and leader failover: "
         "if a broker fails now, its partitions go offline"
@@ -25,7 +25,7 @@ _STANDS: Final = (
     "topic and config changes, reassignments and leader failover",
 )
 _NO_ZOOKEEPER: Final = "ZooKeeper is not responding."
-_STOP_NOBODY: Final = "Do not stop any broker: it could not rejoin."
+_DO_NOT_STOP_BROKERS: Final = "Do not stop any broker: it could not rejoin."
 
 
 @frozen
@@ -42,33 +42,35 @@ class Standstill:
 
     def lines(self, width: int) -> tuple[Line, Line, Line]:
         """Return the Working, Blocked and Next lines, each with the longest wording that fits the width."""
-        told = (("Working", self.goes_on), ("Blocked", self.stands), ("Next", self.next))
-        first, second, third = (_line(label, texts, width) for label, texts in told)
+        sections = (("Working", self.goes_on), ("Blocked", self.stands), ("Next", self.next))
+        first, second, third = (_labeled_line(label, texts, width) for label, texts in sections)
         return first, second, third
 
 
-def _line(label: str, texts: tuple[str, ...], width: int) -> Line:
+def _labeled_line(label: str, texts: tuple[str, ...], width: int) -> Line:
     """Format a label with the first text that fits the width, or with the last text truncated."""
-    room = width - INDENT - LABEL
-    text = next((text for text in texts if text_width(text) <= room), texts[-1])
-    return (Run(f"{'':{INDENT}}{label:<{LABEL}}", Tone.TITLE), Run(cut(text, room)))
+    available = width - INDENT - LABEL
+    text = next((text for text in texts if text_width(text) <= available), texts[-1])
+    return (Run(f"{'':{INDENT}}{label:<{LABEL}}", Tone.TITLE), Run(cut(text, available)))
 
 
 def standstill(snapshot: ClusterSnapshot, times: Times) -> Standstill | None:
     """Summarize the cluster-wide outage, or return None if there is a controller and brokers are responding."""
-    if (silence := next(unreachable(snapshot), None)) is not None:
-        return _no_broker(snapshot, silence)
+    if (unreachable_problem := next(unreachable(snapshot), None)) is not None:
+        return _broker_outage(snapshot, unreachable_problem)
     for problem in controllers(snapshot):
         if problem.kind is Kind.ZOOKEEPER_UNREACHABLE and not snapshot.brokers_loaded:
-            return _nothing_found()
+            return _discovery_outage()
         if problem.kind is Kind.ZOOKEEPER_UNREACHABLE:
-            return _without(_NO_ZOOKEEPER, problem, times, snapshot)
+            return _controller_outage(_NO_ZOOKEEPER, problem, times, snapshot)
         if problem.kind is Kind.NO_CONTROLLER:
-            return _without(_lost(snapshot), problem, times, snapshot)
+            return _controller_outage(_no_controller_headline(snapshot), problem, times, snapshot)
     return None
 
 
-def _without(headline: str, problem: Problem, times: Times, snapshot: ClusterSnapshot) -> Standstill:
+def _controller_outage(
+    headline: str, problem: Problem, times: Times, snapshot: ClusterSnapshot
+) -> Standstill:
     """Build the summary for a cluster whose brokers still serve clients but that has lost its controller or
     ZooKeeper.
     """
@@ -76,16 +78,19 @@ def _without(headline: str, problem: Problem, times: Times, snapshot: ClusterSna
         "the current leaders" if problem.since is None else f"the leaders as of {times.clock(problem.since)}"
     )
     return Standstill(
-        headline, (f"producing and consuming, with {leaders}",), _STANDS, _next(problem, snapshot)
+        headline,
+        (f"producing and consuming, with {leaders}",),
+        _BLOCKED_WITHOUT_CONTROLLER,
+        _recovery_advice(problem, snapshot),
     )
 
 
-def _nothing_found() -> Standstill:
+def _discovery_outage() -> Standstill:
     """Build the summary for the case where ZooKeeper is down and the broker addresses therefore cannot be looked up."""
     return Standstill(
         _NO_ZOOKEEPER,
         ("unknown: the broker addresses are stored in ZooKeeper",),
-        _STANDS,
+        _BLOCKED_WITHOUT_CONTROLLER,
         (
             "start ZooKeeper, or run ktui with -b HOST:PORT to connect to a broker directly",
             "start ZooKeeper",
@@ -93,23 +98,23 @@ def _nothing_found() -> Standstill:
     )
 
 
-def _lost(snapshot: ClusterSnapshot) -> str:
+def _no_controller_headline(snapshot: ClusterSnapshot) -> str:
     """Explain why there is no active controller, based on how many controllers are responding."""
-    asked = snapshot.controllers
-    answering, needed = sum(1 for each in asked if each.answers), majority(len(asked))
-    if not asked:
+    queried = snapshot.controllers
+    responding, needed = sum(1 for controller in queried if controller.answers), majority(len(queried))
+    if not queried:
         return "No active controller."
-    if not answering and len(asked) == 1:
+    if not responding and len(queried) == 1:
         return "No active controller: the only controller is not responding."
-    if not answering:
-        return f"No active controller: none of the {len(asked)} controllers is reachable from this host."
-    told = f"{answering} of {len(asked)} controllers responding"
-    if answering < needed:
-        return f"The quorum has no majority: {told}, {needed} required."
-    return f"The quorum is electing a leader: {told}."
+    if not responding:
+        return f"No active controller: none of the {len(queried)} controllers is reachable from this host."
+    status = f"{responding} of {len(queried)} controllers responding"
+    if responding < needed:
+        return f"The quorum has no majority: {status}, {needed} required."
+    return f"The quorum is electing a leader: {status}."
 
 
-def _next(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, ...]:
+def _recovery_advice(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, ...]:
     """Return advice for restoring the controller or ZooKeeper, in several wordings, longest first."""
     if problem.next is Act.WAIT:
         return (
@@ -123,52 +128,55 @@ def _next(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, ...]:
         )
     if problem.next is not Act.START:
         return (
-            f"check that the controllers are running. {_STOP_NOBODY}",
+            f"check that the controllers are running. {_DO_NOT_STOP_BROKERS}",
             "check that the controllers are running. Do not stop any broker.",
         )
     start = next_step(problem).words
     is_choice = -(problem.effect.may_fail or 0) < len(problem.about.controllers)
     if is_choice and len(problem.about.controllers) == 2:
         start += " (either is enough)"
-    newest = _newest(silent(snapshot.controllers)) if is_choice else None
-    told = f"{start}. Controller {newest} has the newest log. " if newest is not None else f"{start}. "
-    return (told + _STOP_NOBODY, f"{start}. {_STOP_NOBODY}", start)
+    newest = _controller_with_newest_log(silent(snapshot.controllers)) if is_choice else None
+    advice = f"{start}. Controller {newest} has the newest log. " if newest is not None else f"{start}. "
+    return (advice + _DO_NOT_STOP_BROKERS, f"{start}. {_DO_NOT_STOP_BROKERS}", start)
 
 
-def _newest(gone: list[AskedController]) -> int | None:
+def _controller_with_newest_log(unresponsive: list[AskedController]) -> int | None:
     """Return the ID of the controller whose log is known to be ahead of the others, or None if there is no clear one."""
-    ends = {each.id: each.log_end for each in gone if each.log_end is not None}
+    ends = {node.id: node.log_end for node in unresponsive if node.log_end is not None}
     newest = [controller for controller, end in ends.items() if end == max(ends.values())]
     return newest[0] if len(newest) == 1 < len(ends) else None
 
 
-def _no_broker(snapshot: ClusterSnapshot, silence: Problem) -> Standstill:
+def _broker_outage(snapshot: ClusterSnapshot, problem: Problem) -> Standstill:
     """Build the summary for a cluster in which no broker is reachable."""
-    if silence.next is Act.CHECK_LISTENERS:
-        check = next_step(silence).words
+    if problem.next is Act.CHECK_LISTENERS:
+        check = next_step(problem).words
         return Standstill(
             "No broker is reachable at its advertised address.",
             ("metadata requests to the bootstrap address",),
             ("producing and consuming from this machine",),
             (f"{check}, or connect through a host in the cluster's network with --via ssh:HOST", check),
         )
-    all_of_them = "the brokers" if silence.effect.count != 1 else "the broker"
+    brokers = "the brokers" if problem.effect.count != 1 else "the broker"
     return Standstill(
         "No broker is responding.",
-        (_who_answers(snapshot),),
+        (_describe_control_plane(snapshot),),
         ("producing, consuming and all other requests",),
-        (f"start {all_of_them}, or check the network connection to the cluster", f"start {all_of_them}"),
+        (f"start {brokers}, or check the network connection to the cluster", f"start {brokers}"),
     )
 
 
-def _who_answers(snapshot: ClusterSnapshot) -> str:
+def _describe_control_plane(snapshot: ClusterSnapshot) -> str:
     """Describe whether ZooKeeper or the controllers still respond while no broker does."""
     if snapshot.mode is Mode.ZOOKEEPER or (snapshot.quorum is None and not snapshot.controllers):
         is_silent = any((fault.what, fault.where) == NO_ZOOKEEPER for fault in snapshot.faults)
-        is_heard = "zookeeper" in snapshot.sources and not is_silent
-        return "only ZooKeeper is responding" if is_heard else "nothing that ktui can reach"
+        is_responding = "zookeeper" in snapshot.sources and not is_silent
+        return "only ZooKeeper is responding" if is_responding else "nothing that ktui can reach"
     if (quorum := snapshot.quorum) is not None:
         voters = len(quorum.voters)
         return f"the controllers: {voters - len(behind(snapshot))} of {voters} up, led by {quorum.leader_id}"
-    answering, known = sum(1 for each in snapshot.controllers if each.answers), len(snapshot.controllers)
-    return f"{answering} of {known} controllers responding, but no quorum leader"
+    responding, total = (
+        sum(1 for controller in snapshot.controllers if controller.answers),
+        len(snapshot.controllers),
+    )
+    return f"{responding} of {total} controllers responding, but no quorum leader"

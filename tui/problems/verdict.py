@@ -41,15 +41,15 @@ def verdict(
         return Verdict(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.wrong) - 1
-        words = headline(worst, times, now) + (f" (+{number(more)} more)" if more else "")
-        return Verdict(words, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
+        text = headline(worst, times, now) + (f" (+{number(more)} more)" if more else "")
+        return Verdict(text, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
     if not snapshot.is_loaded:
         return Verdict("loading topics…", Tone.MUTED, NOT_YET)
-    left = len(put_off(problems))
-    besides = f", {number(left)} snoozed" if left else ""
+    snoozed_count = len(put_off(problems))
+    suffix = f", {number(snoozed_count)} snoozed" if snoozed_count else ""
     if problems.not_known:
-        return Verdict(f"OK so far (unknown: {gaps(problems)}){besides}", Tone.NORMAL, NOT_YET)
-    return Verdict(f"OK{besides}", Tone.GOOD, OK_SIGN)
+        return Verdict(f"OK so far (unknown: {gaps(problems)}){suffix}", Tone.NORMAL, NOT_YET)
+    return Verdict(f"OK{suffix}", Tone.GOOD, OK_SIGN)
 
 
 def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TITLE) -> str:
@@ -62,20 +62,20 @@ def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TIT
         return what(problem)
     if problem.kind is Kind.CLUSTER_UNREACHABLE:
         since = "" if problem.since is None else f" since {times.short(problem.since, now)}"
-        return f"{_all(effect.count)}{since}" if effect.count else f"{what(problem)}{since}"
+        return f"{_unreachable_headline(effect.count)}{since}" if effect.count else f"{what(problem)}{since}"
     if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
         return what_within(problem, most)
-    stopped, one, many = (
+    blocked, singular, plural = (
         (effect.offline, "is offline", "are offline")
         if effect.offline
         else (effect.refuse_writes, "is under min ISR", "are under min ISR")
     )
     if effect.topic is not None:
-        return f"{cut_start(safe(effect.topic), most - len(one) - 1)} {one}"
-    return f"{counted(stopped, 'partition')} {one if stopped == 1 else many}"
+        return f"{cut_start(safe(effect.topic), most - len(singular) - 1)} {singular}"
+    return f"{counted(blocked, 'partition')} {singular if blocked == 1 else plural}"
 
 
-def _all(brokers: int) -> str:
+def _unreachable_headline(brokers: int) -> str:
     """Return the headline for a cluster in which all of this many brokers are unreachable."""
     return "Broker unreachable" if brokers == 1 else f"All {number(brokers)} brokers unreachable"
 

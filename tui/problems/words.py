@@ -39,26 +39,26 @@ def what(problem: Problem) -> str:
 
 def what_within(problem: Problem, width: int) -> str:
     """Return a problem's title, with its topic, group or connector name shortened to fit `width` where possible."""
-    words, about = what(problem), problem.about
-    over = text_width(words) - width
+    title, about = what(problem), problem.about
+    excess = text_width(title) - width
     name = about.topic or about.group or about.connector
-    if over <= 0 or name is None:
-        return words
-    shorter = cut_start(safe(name), max(LEAST_NAME, text_width(safe(name)) - over))
+    if excess <= 0 or name is None:
+        return title
+    shorter = cut_start(safe(name), max(LEAST_NAME, text_width(safe(name)) - excess))
     changed = replace(
         about,
         topic=about.topic and shorter,
         group=about.group and shorter,
         connector=about.connector and shorter,
     )
-    words = what(replace(problem, about=changed))
-    if about.connector is None or text_width(words) <= width:
-        return words
+    title = what(replace(problem, about=changed))
+    if about.connector is None or text_width(title) <= width:
+        return title
     # The adjacent column says what failed.
     return f"connector {cut_start(safe(name), max(LEAST_NAME, width - len('connector ')))}"
 
 
-def _topic(words: str, all_words: str) -> Callable[[Problem], str]:
+def _topic_title(singular: str, plural: str) -> Callable[[Problem], str]:
     """Create a title function for a problem with one topic, or with the remaining topics that have no row of
     their own.
     """
@@ -68,33 +68,33 @@ def _topic(words: str, all_words: str) -> Callable[[Problem], str]:
         topic, count = problem.about.topic, problem.effect.count
         if topic is None:
             if count == 1:
-                return f"1 more topic {words}"
-            return all_words if count is None else f"{count:,} {all_words}"
-        return f"{safe(topic)} {words}"
+                return f"1 more topic {singular}"
+            return plural if count is None else f"{count:,} {plural}"
+        return f"{safe(topic)} {singular}"
 
     return title
 
 
-def _group(words: str) -> Callable[[Problem], str]:
+def _group_title(text: str) -> Callable[[Problem], str]:
     """Create a title function that returns `group NAME` followed by the text."""
-    return lambda problem: f"group {safe(problem.about.group or '')} {words}"
+    return lambda problem: f"group {safe(problem.about.group or '')} {text}"
 
 
-def _behind(problem: Problem) -> str:
+def _lagging_group_phrase(problem: Problem) -> str:
     """Return the phrase for a lagging group: it has no consumers, has stopped or is falling behind."""
     if problem.effect.members == 0:
         return "has no consumers"
     return "has stopped" if problem.severity is Severity.NOTE else "is falling behind"
 
 
-def _connector(words: str) -> Callable[[Problem], str]:
+def _connector_title(text: str) -> Callable[[Problem], str]:
     """Create a title function that returns `connector NAME` followed by the text."""
-    return lambda problem: f"connector {safe(problem.about.connector or '')} {words}"
+    return lambda problem: f"connector {safe(problem.about.connector or '')} {text}"
 
 
-def _broker(words: str) -> Callable[[Problem], str]:
+def _broker_title(text: str) -> Callable[[Problem], str]:
     """Create a title function that returns `broker ID` followed by the text."""
-    return lambda problem: f"broker {problem.about.broker} {words}"
+    return lambda problem: f"broker {problem.about.broker} {text}"
 
 
 _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
@@ -106,51 +106,51 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
     Kind.CLUSTER_MISMATCH: lambda problem: f"wrong cluster at {safe(problem.about.place or 'an address')}",
     Kind.NO_CONTROLLER: lambda problem: "no active controller",
     Kind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper is not responding",
-    Kind.BROKER_MISSING: _broker("is missing"),
-    Kind.BROKER_FENCED: _broker("is fenced"),
-    Kind.PARTITIONS_OFFLINE: _topic("is offline", "more topics are offline"),
-    Kind.UNDER_MIN_ISR: _topic("is under min ISR", "more topics are under min ISR"),
-    Kind.UNDER_REPLICATED: _topic("is under-replicated", "more topics are under-replicated"),
-    Kind.UNCLEAN_ELECTION: lambda problem: _unclean_election(problem),
+    Kind.BROKER_MISSING: _broker_title("is missing"),
+    Kind.BROKER_FENCED: _broker_title("is fenced"),
+    Kind.PARTITIONS_OFFLINE: _topic_title("is offline", "more topics are offline"),
+    Kind.UNDER_MIN_ISR: _topic_title("is under min ISR", "more topics are under min ISR"),
+    Kind.UNDER_REPLICATED: _topic_title("is under-replicated", "more topics are under-replicated"),
+    Kind.UNCLEAN_ELECTION: lambda problem: _unclean_election_title(problem),
     Kind.INTERNAL_TOPIC_MISSING: lambda problem: f"{safe(problem.about.place or '')} cannot be created",
     Kind.LOG_DIRECTORY_FAILED: lambda problem: f"log dir failed on broker {problem.about.broker}",
-    Kind.DISK_FULL: lambda problem: _broker(
+    Kind.DISK_FULL: lambda problem: _broker_title(
         "disk nearly full" if problem.effect.left_s is None else "disk filling up"
     )(problem),
-    Kind.GROUP_LOSING_RECORDS: _group("is losing records"),
-    Kind.GROUP_STUCK: _group("is stuck"),
-    Kind.GROUP_BEHIND: lambda problem: _group(_behind(problem))(problem),
-    Kind.GROUP_OFF_BY_ONE: _group("commits off by one"),
-    Kind.OPEN_TRANSACTION: _group("is blocked by a transaction"),
-    Kind.CONNECTOR_FAILED: _connector("has failed"),
-    Kind.TASK_FAILED: _connector("has failed tasks"),
+    Kind.GROUP_LOSING_RECORDS: _group_title("is losing records"),
+    Kind.GROUP_STUCK: _group_title("is stuck"),
+    Kind.GROUP_BEHIND: lambda problem: _group_title(_lagging_group_phrase(problem))(problem),
+    Kind.GROUP_OFF_BY_ONE: _group_title("commits off by one"),
+    Kind.OPEN_TRANSACTION: _group_title("is blocked by a transaction"),
+    Kind.CONNECTOR_FAILED: _connector_title("has failed"),
+    Kind.TASK_FAILED: _connector_title("has failed tasks"),
     Kind.CONTROLLER_MISSING: lambda problem: (
-        f"{_controller(problem)} is {'missing' if problem.next is Act.START else 'lagging'}"
+        f"{_controller_label(problem)} is {'missing' if problem.next is Act.START else 'lagging'}"
     ),
-    Kind.MOVE_STUCK: _topic("has a stuck reassignment", "more topics have stuck reassignments"),
+    Kind.MOVE_STUCK: _topic_title("has a stuck reassignment", "more topics have stuck reassignments"),
     Kind.THROTTLE_LEFT: lambda problem: (
         f"leftover throttle on {counted(problem.effect.count or 1, 'broker')}"
     ),
-    Kind.CERTIFICATE_ENDS: lambda problem: _certificate(problem),
-    Kind.ONE_COPY: _topic("has only one replica", "more topics have only one replica"),
+    Kind.CERTIFICATE_ENDS: lambda problem: _certificate_title(problem),
+    Kind.ONE_COPY: _topic_title("has only one replica", "more topics have only one replica"),
     Kind.VERSIONS_DIFFER: lambda problem: "broker versions differ",
-    Kind.DELETION_WAITS: _topic("is pending deletion", "more topics are pending deletion"),
+    Kind.DELETION_WAITS: _topic_title("is pending deletion", "more topics are pending deletion"),
     Kind.LEADERS_AWAY: lambda problem: f"{counted(problem.effect.count or 1, 'non-preferred leader')}",
 }
 
 
-def _unclean_election(problem: Problem) -> str:
+def _unclean_election_title(problem: Problem) -> str:
     """Return the title for an unclean leader election, prefixed with `possibly` if it is only suspected."""
     topic = problem.about.topic
-    words = "other unclean elections" if topic is None else f"unclean election on {safe(topic)}"
-    return words if problem.severity is Severity.RED else f"possibly {words}"
+    title = "other unclean elections" if topic is None else f"unclean election on {safe(topic)}"
+    return title if problem.severity is Severity.RED else f"possibly {title}"
 
 
-def _certificate(problem: Problem) -> str:
+def _certificate_title(problem: Problem) -> str:
     """Return the title for an expiring certificate, naming the first server that presents it and counting the others."""
     more = (problem.effect.count or 1) - 1
-    whose = safe(next(iter(problem.about.shown_at), "a broker").removeprefix("of "))
-    return f"certificate expiry: {whose}{f' and {more} more' if more else ''}"
+    owner = safe(next(iter(problem.about.shown_at), "a broker").removeprefix("of "))
+    return f"certificate expiry: {owner}{f' and {more} more' if more else ''}"
 
 
 def effect_words(effect: Effect) -> str:
@@ -158,12 +158,12 @@ def effect_words(effect: Effect) -> str:
 
     For example: `1 partition offline, 20 at min ISR`.
     """
-    return ", ".join(_effects(effect))
+    return ", ".join(_effect_phrases(effect))
 
 
-def _effects(effect: Effect) -> Iterator[str]:
+def _effect_phrases(effect: Effect) -> Iterator[str]:
     """Yield one phrase for each known aspect of a problem's impact, worst first."""
-    yield from _partitions(effect)
+    yield from _partition_phrases(effect)
     if effect.may_have_lost:
         yield f"possible data loss in {counted(effect.may_have_lost, 'partition')}"
     if effect.lost:
@@ -177,7 +177,7 @@ def _effects(effect: Effect) -> Iterator[str]:
         yield f"{number(effect.tasks_running)} of {counted(effect.tasks, 'task')} running"
     if effect.may_fail is not None:
         more = effect.may_fail
-        yield "metadata changes are blocked" if more < 0 else _tolerance(more)
+        yield "metadata changes are blocked" if more < 0 else _describe_quorum_tolerance(more)
     if effect.used is not None:
         yield f"{100 * effect.used:.0f}% used"
     if effect.left_s is not None:
@@ -185,27 +185,27 @@ def _effects(effect: Effect) -> Iterator[str]:
         yield f"{until} in {age(effect.left_s)}" if effect.left_s > 0 else over
 
 
-def _tolerance(more: int) -> str:
+def _describe_quorum_tolerance(more: int) -> str:
     """Describe how many more controller failures the quorum can survive."""
     return (
         f"quorum can survive {counted(more, 'more failure')}" if more else "one more failure loses the quorum"
     )
 
 
-def _partitions(effect: Effect) -> Iterator[str]:
+def _partition_phrases(effect: Effect) -> Iterator[str]:
     """Yield the partition count for each unhealthy state. Only the first phrase includes the noun "partition"."""
-    told = (
+    counts = (
         (effect.offline, "offline"),
         (effect.refuse_writes, "under min ISR"),
         (effect.one_from_refusing, "at min ISR"),
         (effect.one_from_offline, "at min ISR with one replica left"),
         (effect.lack_a_copy, "under-replicated"),
     )
-    noun = True
-    for count, state in told:
+    is_first = True
+    for count, state in counts:
         if count:
-            yield f"{counted(count, 'partition') if noun else number(count)} {state}"
-            noun = False
+            yield f"{counted(count, 'partition') if is_first else number(count)} {state}"
+            is_first = False
 
 
 def next_step(problem: Problem) -> NextStep:
@@ -216,7 +216,7 @@ def next_step(problem: Problem) -> NextStep:
             first = [*map(str, problem.start_first)]
             return NextStep(f"start broker{'s' if len(first) > 1 else ''} {listing(first, 'and')} first")
         case Act.START:
-            return NextStep(f"start {_who(problem)}")
+            return NextStep(f"start {_component_to_start(problem)}")
         case Act.FREE_SPACE:
             return NextStep("grow disk or reassign")
         case Act.RENEW:
@@ -243,7 +243,7 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep("inspect", "open")
 
 
-def _who(problem: Problem) -> str:
+def _component_to_start(problem: Problem) -> str:
     """Return the name of the broker, Connect worker, controllers or ZooKeeper that must be started to fix the
     problem.
     """
@@ -253,29 +253,29 @@ def _who(problem: Problem) -> str:
     if about.connector is not None:
         return "its worker"
     if problem.kind is Kind.CONTROLLER_MISSING:
-        return _controller(problem)
+        return _controller_label(problem)
     if problem.kind is Kind.NO_CONTROLLER:
-        return _enough_controllers(problem)
+        return _controllers_for_majority(problem)
     return "ZooKeeper" if problem.kind is Kind.ZOOKEEPER_UNREACHABLE else "the brokers"
 
 
-def _controller(problem: Problem) -> str:
+def _controller_label(problem: Problem) -> str:
     """Return `controller` followed by the ID of the problem's controller, or by its address if the ID is unknown."""
     about = problem.about
     return f"controller {safe(about.place or '?') if about.controller is None else about.controller}"
 
 
-def _enough_controllers(problem: Problem) -> str:
+def _controllers_for_majority(problem: Problem) -> str:
     """List the controllers to start in order to regain a majority.
 
     The result is `controller 101 or 102` if one is enough, and `controllers 101 and 102` if all are needed.
     """
-    gone, lacking = list(map(str, problem.about.controllers)), -(problem.effect.may_fail or 0)
-    if not gone:
+    missing, needed = list(map(str, problem.about.controllers)), -(problem.effect.may_fail or 0)
+    if not missing:
         return "the controllers"
-    if lacking >= len(gone):
-        return f"controller{'s' if len(gone) > 1 else ''} {listing(gone, 'and')}"
-    return f"controller {listing(gone, 'or')}" if lacking == 1 else f"{lacking} of {listing(gone, 'and')}"
+    if needed >= len(missing):
+        return f"controller{'s' if len(missing) > 1 else ''} {listing(missing, 'and')}"
+    return f"controller {listing(missing, 'or')}" if needed == 1 else f"{needed} of {listing(missing, 'and')}"
 
 
 def listing(names: Sequence[str], last: str) -> str:
@@ -285,11 +285,11 @@ def listing(names: Sequence[str], last: str) -> str:
 
 def shell_step(problem: Problem) -> str:
     """Return the next step for CLI and JSON output: a ktui command if one applies, or else a description."""
-    words = _shell_words(problem)
-    return shlex.join(("ktui", *words)) if words else next_step(problem).words
+    arguments = _cli_arguments(problem)
+    return shlex.join(("ktui", *arguments)) if arguments else next_step(problem).words
 
 
-def _shell_words(problem: Problem) -> Sequence[str]:
+def _cli_arguments(problem: Problem) -> Sequence[str]:
     """Return the ktui arguments that carry out the problem's next step, or an empty sequence if no command applies."""
     about = problem.about
     match problem.next:

@@ -19,11 +19,11 @@ class Charset(Enum):
     """Only ASCII is sent, and other characters are escaped."""
 
 
-_FEW_SIGNS: Final = ("linux", "dumb", "vt52", "vt100", "vt102", "vt220", "ansi", "cons25")
+_LIMITED_TERMINALS: Final = ("linux", "dumb", "vt52", "vt100", "vt102", "vt220", "ansi", "cons25")
 """The TERM values of terminals whose fonts rarely have more than ASCII and box-drawing characters."""
-_PUT_BY_PYTHON: Final = ("C.UTF-8", "C.utf8", "UTF-8")
+_COERCED_LOCALES: Final = ("C.UTF-8", "C.utf8", "UTF-8")
 """The values that Python writes to LC_CTYPE when the locale is C (PEP 538)."""
-_C: Final = ("C", "POSIX")
+_C_LOCALES: Final = ("C", "POSIX")
 ASCII_VARIABLE: Final = "KTUI_ASCII"
 """The environment variable that forces ASCII (1) or Unicode (0). The `--ascii` option sets it, so child
 processes inherit it.
@@ -39,22 +39,24 @@ def charset_for(wants_ascii: bool | None = None, environ: Mapping[str, str] | No
         return Charset.UNICODE
     if not _is_utf8(env):
         return Charset.ASCII
-    return Charset.ASCII_SIGNS if wants_ascii or env.get("TERM", "") in _FEW_SIGNS else Charset.UNICODE
+    return (
+        Charset.ASCII_SIGNS if wants_ascii or env.get("TERM", "") in _LIMITED_TERMINALS else Charset.UNICODE
+    )
 
 
 def _is_utf8(env: Mapping[str, str]) -> bool:
     """Return whether the effective character locale is UTF-8. An unset locale counts as UTF-8, which modern
     terminals use.
     """
-    everything, characters, general = (env.get(name, "") for name in ("LC_ALL", "LC_CTYPE", "LANG"))
-    if not everything and characters in _PUT_BY_PYTHON and general in _C:
-        characters = ""
-    locale = everything or characters or general
+    lc_all, lc_ctype, lang = (env.get(name, "") for name in ("LC_ALL", "LC_CTYPE", "LANG"))
+    if not lc_all and lc_ctype in _COERCED_LOCALES and lang in _C_LOCALES:
+        lc_ctype = ""
+    locale = lc_all or lc_ctype or lang
     if not locale:
         return True
     _, _, codeset = locale.partition("@")[0].partition(".")
     if not codeset:
-        return locale in _PUT_BY_PYTHON
+        return locale in _COERCED_LOCALES
     try:
         return codecs.lookup(codeset).name == "utf-8"
     except LookupError:

@@ -19,7 +19,7 @@ from ktui import __version__
 log = logging.getLogger("ktui")
 
 _LIBRARIES: Final = ("textual", "rich", "aiokafka", "kazoo", "kio", "cramjam", "click", "plotext")
-_OF_CODE_ALONE: Final = (
+_SAFE_MESSAGE_ERRORS: Final = (
     AttributeError, ImportError, NameError, NotImplementedError, RecursionError, ZeroDivisionError,
 )  # fmt: skip
 """The errors whose messages name only code. Other messages may quote a topic, an address or a value."""
@@ -32,15 +32,15 @@ def crashed(error: BaseException, *, folder: Path | None = None) -> str:
     `folder` defaults to the user's state directory.
     """
     log.error("crashed with an internal error", exc_info=error)
-    where = _write(error, folder or _state_folder())
+    path = _write_report(error, folder or _state_directory())
     report = (
-        f"Please attach {where} to a bug report. It contains no names, addresses or secrets from your "
+        f"Please attach {path} to a bug report. It contains no names, addresses or secrets from your "
         "cluster. The log in the same directory has more context, but does include names."
-        if where is not None
+        if path is not None
         else "The crash report could not be written. Check the log for details."
     )
     return (
-        f"crashed with an internal error ({type(error).__name__} at {_place(error)}). {report} If a "
+        f"crashed with an internal error ({type(error).__name__} at {_error_location(error)}). {report} If a "
         "change was in progress, check whether it was applied before you retry."
     )
 
@@ -50,51 +50,54 @@ def report_of(error: BaseException) -> str:
 
     The report has no values or arguments, and nothing from the environment except the terminal type.
     """
-    return "\n".join(_lines(error)) + "\n"
+    return "\n".join(_report_lines(error)) + "\n"
 
 
-def _lines(error: BaseException) -> Iterator[str]:
+def _report_lines(error: BaseException) -> Iterator[str]:
     """Yield the lines of the crash report: versions, terminal, time and tracebacks."""
     yield f"ktui {__version__}, Python {platform.python_version()}, {platform.system()} {platform.machine()}"
-    yield ", ".join(f"{name} {_version(name)}" for name in _LIBRARIES)
+    yield ", ".join(f"{name} {_package_version(name)}" for name in _LIBRARIES)
     yield f"terminal {os.environ.get('TERM', 'unknown')}, encoding {sys.getfilesystemencoding()}"
     yield datetime.now(UTC).isoformat(timespec="seconds")
-    yield from _told(error)
+    yield from _traceback_lines(error)
 
 
-def _told(error: BaseException) -> Iterator[str]:
+def _traceback_lines(error: BaseException) -> Iterator[str]:
     """Yield the redacted traceback of an error, its chain of causes and the members of any exception group."""
-    shown: BaseException | None = error
-    while shown is not None:
+    current: BaseException | None = error
+    while current is not None:
         yield ""
-        yield f"{type(shown).__module__}.{type(shown).__qualname__}{_text_of(shown)}"
-        for frame in traceback.extract_tb(shown.__traceback__):
-            yield f"  {_short(frame.filename)}:{frame.lineno} in {frame.name}"
-        if isinstance(shown, BaseExceptionGroup):
-            for number, inner in enumerate(shown.exceptions, start=1):
-                yield f"{number} of {len(shown.exceptions)} in this group:"
-                yield from _told(inner)
-        before, shown = shown, shown.__cause__ or (None if shown.__suppress_context__ else shown.__context__)
-        if shown is not None:
-            yield "caused by" if shown is before.__cause__ else "while handling"
+        yield f"{type(current).__module__}.{type(current).__qualname__}{_redacted_message(current)}"
+        for frame in traceback.extract_tb(current.__traceback__):
+            yield f"  {_shorten_path(frame.filename)}:{frame.lineno} in {frame.name}"
+        if isinstance(current, BaseExceptionGroup):
+            for number, inner in enumerate(current.exceptions, start=1):
+                yield f"{number} of {len(current.exceptions)} in this group:"
+                yield from _traceback_lines(inner)
+        previous, current = (
+            current,
+            current.__cause__ or (None if current.__suppress_context__ else current.__context__),
+        )
+        if current is not None:
+            yield "caused by" if current is previous.__cause__ else "while handling"
 
 
-def _text_of(error: BaseException) -> str:
+def _redacted_message(error: BaseException) -> str:
     """Return the suffix for an error's line: its message with shortened paths, or a placeholder if it may hold
     cluster data.
     """
-    if not isinstance(error, _OF_CODE_ALONE):
+    if not isinstance(error, _SAFE_MESSAGE_ERRORS):
         return "  (message omitted)"
-    return ": " + _PATH.sub(lambda found: _short(found[0]), str(error))
+    return ": " + _PATH.sub(lambda match: _shorten_path(match[0]), str(error))
 
 
-def _place(error: BaseException) -> str:
+def _error_location(error: BaseException) -> str:
     """Return the file and line where the error was raised."""
     frames = traceback.extract_tb(error.__traceback__)
-    return f"{_short(frames[-1].filename)}:{frames[-1].lineno}" if frames else "an unknown location"
+    return f"{_shorten_path(frames[-1].filename)}:{frames[-1].lineno}" if frames else "an unknown location"
 
 
-def _short(path: str) -> str:
+def _shorten_path(path: str) -> str:
     """Return a source path relative to its package or library, without this machine's directories."""
     parts = Path(path).parts
     for root in ("site-packages", "ktui"):
@@ -104,7 +107,7 @@ def _short(path: str) -> str:
     return "/".join(parts[-2:])
 
 
-def _version(name: str) -> str:
+def _package_version(name: str) -> str:
     """Return the installed version of a package, or `unknown`."""
     try:
         return importlib.metadata.version(name)
@@ -112,11 +115,11 @@ def _version(name: str) -> str:
         return "unknown"
 
 
-def _write(error: BaseException, folder: Path) -> Path | None:
+def _write_report(error: BaseException, directory: Path) -> Path | None:
     """Write the crash report to a new private file and return its path, or None if that fails."""
-    path = folder / f"crash-{datetime.now(UTC):%Y%m%dT%H%M%SZ}-{os.getpid()}.txt"
+    path = directory / f"crash-{datetime.now(UTC):%Y%m%dT%H%M%SZ}-{os.getpid()}.txt"
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        directory.mkdir(parents=True, exist_ok=True)
         path.touch(mode=0o600, exist_ok=False)
         path.write_text(report_of(error), encoding="utf-8")
     except OSError:
@@ -124,7 +127,7 @@ def _write(error: BaseException, folder: Path) -> Path | None:
     return path
 
 
-def _state_folder() -> Path:
+def _state_directory() -> Path:
     """Return the user's state directory for ktui."""
     import platformdirs
 

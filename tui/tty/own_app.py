@@ -24,7 +24,7 @@ else:
         NewestFrames = App
 
 Result = TypeVar("Result")
-_FAILED: Final = 1
+_TEXTUAL_ERROR_CODE: Final = 1
 """Textual's exit code for an uncaught error. ktui uses other codes."""
 
 
@@ -45,20 +45,20 @@ class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
 
     def get_driver_class(self) -> type[Driver]:
         """Return ktui's terminal driver in place of Textual's Linux driver, and any other driver unchanged."""
-        found = super().get_driver_class()
-        if found.__name__ != "LinuxDriver":  # For example, the web driver.
-            return found
+        driver_class = super().get_driver_class()
+        if driver_class.__name__ != "LinuxDriver":  # For example, the web driver.
+            return driver_class
         try:
             from ktui.tui.tty.own_driver import OwnDriver
         except ImportError:
-            return found
+            return driver_class
         return OwnDriver
 
     @property
     def failure(self) -> Exception | None:
         """Return the error that ended the application, or None. The caller is responsible for reporting it."""
         error: Exception | None = getattr(self, "_exception", None)
-        if error is None and self.return_code == _FAILED:
+        if error is None and self.return_code == _TEXTUAL_ERROR_CODE:
             return RuntimeError("Textual exited without reporting a reason")
         return error
 
@@ -70,7 +70,7 @@ class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
 
 
 # The UI's event loop signals when it is busy, so that long computations on other threads can pause.
-class _TellingSelector(DefaultSelector):
+class _IdleReportingSelector(DefaultSelector):
     """A selector that marks the UI as idle while the event loop waits for events."""
 
     def __init__(self, screen: ScreenPriority) -> None:
@@ -94,7 +94,7 @@ def screen_loop(screen: ScreenPriority) -> Iterator[asyncio.AbstractEventLoop]:
     screen.is_taken = True
     try:
         with asyncio.Runner(
-            loop_factory=lambda: asyncio.SelectorEventLoop(_TellingSelector(screen))
+            loop_factory=lambda: asyncio.SelectorEventLoop(_IdleReportingSelector(screen))
         ) as runner:
             yield runner.get_loop()
     finally:

@@ -25,12 +25,12 @@ LOOK_AGAIN_S: Final = 0.1
 """The polling interval if the parser does not expose the deadline of a pending escape sequence."""
 
 
-def _fail(error: Exception) -> None:
+def _reraise(error: Exception) -> None:
     """Raise an error from the input thread on the application's event loop."""
     raise error
 
 
-class _Bell(Event):
+class _SelectableEvent(Event):
     """A threading event backed by a pipe, so that setting it also wakes a thread that is blocked in `select`."""
 
     def __init__(self) -> None:
@@ -57,13 +57,13 @@ class OwnDriver(LinuxDriver):
 
     def __init__(self, app: App[Any], **options: Any) -> None:
         super().__init__(app, **options)
-        self._ends: Callable[[Exception], object] = partial(app.call_later, _fail)
+        self._report_error: Callable[[Exception], object] = partial(app.call_later, _reraise)
         if hasattr(self, "exit_event"):
-            self.exit_event: _Bell = _Bell()
+            self.exit_event: _SelectableEvent = _SelectableEvent()
 
     def run_input_thread(self) -> None:
         """Read terminal input until shutdown. An error here ends the application like any internal error."""
-        parser = self._parser()
+        parser = self._create_parser()
         try:
             if parser is None:
                 super().run_input_thread()
@@ -72,9 +72,9 @@ class OwnDriver(LinuxDriver):
         except Exception as error:  # noqa: BLE001 - it is reported
             # The heartbeat ends the process if the terminal is gone.
             if not (isinstance(error, OSError) and terminal.is_lost()):
-                self._ends(error)
+                self._report_error(error)
 
-    def _parser(self) -> XTermParser | None:
+    def _create_parser(self) -> XTermParser | None:
         """Create the input parser, or return None if this Textual version lacks the internals that this driver needs."""
         if not hasattr(self, "exit_event") or not hasattr(XTermParser, "tick"):
             return None
@@ -89,10 +89,10 @@ class OwnDriver(LinuxDriver):
         decode = getincrementaldecoder("utf-8")("replace").decode
         sources = [self.exit_event.reader, self.fileno]
 
-        def read(sources: Sequence[int], patience_s: float | None) -> bool:
+        def read(sources: Sequence[int], timeout_s: float | None) -> bool:
             """Wait for input and dispatch the parsed events. Return False if the terminal is gone."""
             data = None
-            if self.fileno in select(sources, [], [], patience_s)[0]:
+            if self.fileno in select(sources, [], [], timeout_s)[0]:
                 data = os.read(self.fileno, 4096)
                 text = decode(data)
                 for event in parser.feed(text) if text else ():

@@ -17,8 +17,8 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import Charset
 
-_drawing: Final = threading.Lock()
-_stands: Final = threading.Event()
+_draw_lock: Final = threading.Lock()
+_is_visible: Final = threading.Event()
 
 
 @contextlib.contextmanager
@@ -33,49 +33,49 @@ def first_frame(name: str, words: str, charset: Charset = Charset.UNICODE) -> It
         yield
         return
     for number in terminal.CODE_OF_SIGNAL:
-        signal.signal(number, _end)
+        signal.signal(number, _exit_on_signal)
     with contextlib.suppress(OSError, termios.error):
         tty.setcbreak(0, termios.TCSANOW)
-    _write(_frame(name, words, charset))
-    _stands.set()
+    _write(_render_frame(name, words, charset))
+    _is_visible.set()
     try:
         yield
     except BaseException:
-        _take_down()
+        _stop_drawing()
         terminal.restore_screen()
         raise
     finally:
-        _take_down()
+        _stop_drawing()
         terminal.restore_mode()
 
 
 def draw(text: str) -> None:
     """Write text onto the splash frame if it is still visible. This is safe to call from any thread."""
-    with _drawing:
-        if _stands.is_set():
+    with _draw_lock:
+        if _is_visible.is_set():
             _write(text.encode(sys.stderr.encoding or "ascii", "replace"))
 
 
-def _take_down() -> None:
+def _stop_drawing() -> None:
     """Mark the splash frame as no longer visible, so that later draws are ignored."""
-    with _drawing:
-        _stands.clear()
+    with _draw_lock:
+        _is_visible.clear()
 
 
-def _frame(name: str, words: str, charset: Charset) -> bytes:
+def _render_frame(name: str, status: str, charset: Charset) -> bytes:
     """Return the bytes that switch to the alternate screen and draw the header as the console would."""
     try:
         columns = os.get_terminal_size(2).columns
     except OSError:
         columns = 80
     encoding = "ascii" if charset is Charset.ASCII else sys.stderr.encoding or "ascii"
-    has_signs = charset is Charset.UNICODE and _holds(encoding, "…")
-    head = f"{safe(name)}  {words if has_signs else words.replace('…', '~')}"[:columns]
+    has_symbols = charset is Charset.UNICODE and _can_encode(encoding, "…")
+    head = f"{safe(name)}  {status if has_symbols else status.replace('…', '~')}"[:columns]
     text = f"\x1b[?1049h\x1b[?25l\x1b[H\x1b[2J\x1b[1m{head}\x1b[m"
     return text.encode(encoding, "replace")
 
 
-def _holds(encoding: str, text: str) -> bool:
+def _can_encode(encoding: str, text: str) -> bool:
     """Return whether the encoding can represent the text."""
     try:
         text.encode(encoding)
@@ -90,6 +90,6 @@ def _write(data: bytes) -> None:
         os.write(2, data)
 
 
-def _end(number: int, _: FrameType | None) -> None:
+def _exit_on_signal(number: int, _: FrameType | None) -> None:
     """Restore the terminal and exit with the code for this signal."""
     terminal.end_now(terminal.CODE_OF_SIGNAL[signal.Signals(number)])

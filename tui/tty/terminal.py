@@ -38,7 +38,7 @@ _FEW_COLOURS: Final = (
     "cons25",
 )
 SWITCH_S: Final = 0.001
-_LEAVE_S: Final = 1.0
+_FEED_STOP_TIMEOUT_S: Final = 1.0
 LATEST_S: Final = 3.0
 """The time after which a process that is shutting down is forced to exit."""
 _RESTORE: Final = b"\x1b[?1000l\x1b[?1003l\x1b[?1015l\x1b[?1006l\x1b[?2004l\x1b[?1004l\x1b[?1049l\x1b[?25h"
@@ -135,9 +135,9 @@ def abandon() -> NoReturn:
 
 def end_at_latest(code: int, within_s: float = LATEST_S) -> None:
     """Start a timer that ends the process after `within_s` seconds, even if a write to the terminal blocks forever."""
-    watch = threading.Timer(within_s, end_now, args=(code,))
-    watch.daemon = True
-    watch.start()
+    timer = threading.Timer(within_s, end_now, args=(code,))
+    timer.daemon = True
+    timer.start()
 
 
 def restore_mode() -> None:
@@ -170,9 +170,11 @@ def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
     alive. Only an outstanding response from a ZooKeeper-mode broker is awaited a little longer.
     """
     if feed is not None:
-        stopping = threading.Thread(target=feed.stop, args=(_LEAVE_S,), name="ktui-stop", daemon=True)
+        stopping = threading.Thread(
+            target=feed.stop, args=(_FEED_STOP_TIMEOUT_S,), name="ktui-stop", daemon=True
+        )
         stopping.start()
-        stopping.join(_LEAVE_S + 0.1)
+        stopping.join(_FEED_STOP_TIMEOUT_S + 0.1)
     for handler in logging.root.handlers:
         handler.flush()
     for stream in (sys.stdout, sys.stderr):

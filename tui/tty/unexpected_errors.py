@@ -27,7 +27,7 @@ def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
     All such errors are logged. Task errors are also passed to `tell` as a message for the user.
     """
 
-    def of_loop(_: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    def handle_loop_error(_: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         """Log an uncaught error from the event loop and notify the user."""
         error = context.get("exception")
         if isinstance(error, BaseException):
@@ -35,12 +35,12 @@ def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
         else:
             log.error("loop: %s", context.get("message"))
 
-    def of_thread(arguments: threading.ExceptHookArgs) -> None:
+    def handle_thread_error(arguments: threading.ExceptHookArgs) -> None:
         """Log an uncaught error from a thread, unless a lost terminal caused it."""
         # The thread that writes to the terminal dies when the terminal does. The heartbeat detects that.
         is_lost_terminal = isinstance(arguments.exc_value, OSError) and terminal.is_lost()
         if arguments.exc_value is not None and not is_lost_terminal:
             note(arguments.exc_value, f"thread {arguments.thread.name if arguments.thread else '?'}")
 
-    loop.set_exception_handler(of_loop)
-    threading.excepthook = of_thread
+    loop.set_exception_handler(handle_loop_error)
+    threading.excepthook = handle_thread_error

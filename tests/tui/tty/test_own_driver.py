@@ -10,7 +10,7 @@ from textual import events
 from textual.message import Message
 
 from ktui.tui.tty import own_driver
-from ktui.tui.tty.own_driver import OwnDriver, _Bell
+from ktui.tui.tty.own_driver import OwnDriver, _SelectableEvent
 from tests.support.patience import PATIENCE_S
 
 
@@ -19,7 +19,7 @@ def test_a_terminal_that_is_gone_is_not_read_again_and_again(monkeypatch: pytest
     read = os.read
     driver = OwnDriver.__new__(OwnDriver)
     driver.fileno, keyboard = os.pipe()
-    driver.exit_event, driver._debug = _Bell(), False
+    driver.exit_event, driver._debug = _SelectableEvent(), False
 
     def noted(source: int, most: int) -> bytes:
         data = read(source, most)
@@ -39,7 +39,7 @@ def _reading(keyboard: bytes, monkeypatch: pytest.MonkeyPatch) -> tuple[list[str
     """Keys that come of these bytes, at the end of which the driver ends, and errors that end the application."""
     driver, keys, errors = OwnDriver.__new__(OwnDriver), list[str](), list[Exception]()
     driver.fileno, end = os.pipe()
-    driver.exit_event, driver._debug, driver._ends = _Bell(), False, errors.append
+    driver.exit_event, driver._debug, driver._report_error = _SelectableEvent(), False, errors.append
 
     def take(event: Message) -> None:
         assert isinstance(event, events.Key)
@@ -77,7 +77,7 @@ def test_who_reads_keys_wakes_for_keys_and_for_the_end_only(monkeypatch: pytest.
     monkeypatch.setattr(own_driver, "select", noted)
     driver, came = OwnDriver.__new__(OwnDriver), SimpleQueue[Message]()
     driver.fileno, keyboard = os.pipe()
-    driver.exit_event, driver._debug = _Bell(), False
+    driver.exit_event, driver._debug = _SelectableEvent(), False
     monkeypatch.setattr(driver, "process_message", came.put)
 
     def pressed(data: bytes) -> str:

@@ -28,7 +28,7 @@ async def describe_forever(**_):
         await fetch_topic_settings(feed.cluster.pool.bootstrap_link(Lane.BULK, timeout_s=600), ["orders"], [])
 
 guard.DRAIN_S = slots.DRAIN_S = 600
-terminal._LEAVE_S = 0
+terminal._FEED_STOP_TIMEOUT_S = 0
 feed = Feed(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", int(sys.argv[1])),)))
 feed.cluster.pool.identity = None
 feed.cluster.run = describe_forever
