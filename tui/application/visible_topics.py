@@ -1,4 +1,4 @@
-"""Reporting of the visible topics and groups to the feed, which polls them more often or only while they are visible."""
+"""Reporting of visible topics and groups to the feed, which polls them more often, or only while visible."""
 
 from __future__ import annotations
 

@@ -60,7 +60,7 @@ def is_heard(shown: Shown, command: Command) -> bool:
 
 
 def why_never(shown: Shown, command: Command) -> str | None:
-    """Return the reason that the command cannot run on any screen, even with an explicit argument, or None if it can."""
+    """Return the reason that the command cannot run on any screen, even with an argument, or None if it can."""
     return _unsupported_reason(shown, command) or _forbidden_reason(shown, command)
 
 

@@ -90,7 +90,7 @@ def keeps_up(detail: GroupDetail) -> bool:
 
 
 def behind_cell(seen: GroupDetail | GroupPart | None) -> Run:
-    """Format the age of the first unread record as a cell, with `?` if there is such a record but its age is unknown."""
+    """Format the age of the first unread record as a cell, with `?` if that record exists but its age is unknown."""
     if isinstance(seen, GroupDetail) and seen.is_partial:
         return Run(UNKNOWN, Tone.MUTED)
     if seen is None or (isinstance(seen, GroupDetail) and seen.parts == ()):

@@ -54,7 +54,7 @@ class FeedPort(Protocol):
         """Return the monotonic time of the cluster's last response, or None if there was none."""
 
     def last_error(self) -> str | None:
-        """Return the most recent connection error, or None."""
+        """Return the reason that the cluster cannot be read at the moment, or None if it can."""
 
     def period_s(self) -> float:
         """Return the expected interval between updates, in seconds."""

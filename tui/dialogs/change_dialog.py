@@ -234,7 +234,7 @@ class ChangeDialog(ConfirmName):
             self.action_leave()
 
     def make_way(self) -> None:
-        """Close the dialog, first moving any displayed failure to a notification."""
+        """Close the dialog because the user has moved on, first copying any displayed failure to a notification."""
         if self._failure_lines and self.is_open:
             self._notify_outcome(self._failure_lines, went_well=False)
         super().make_way()

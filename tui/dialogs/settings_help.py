@@ -42,7 +42,7 @@ def about(key: str, known: Known, *, tells_value: bool = True) -> str:
 
 
 def _type_phrase(value: ConfigValue, prefix: str) -> str:
-    """Return the prefix followed by the config's type, such as `, an int`, or an empty string if the type is unknown."""
+    """Return the prefix followed by the config's type, such as `, an int`, or an empty string if it is unknown."""
     if value.type is None:
         return ""
     return f"{prefix} {'an' if value.type.value == 'int' else 'a'} {value.type.value}"

@@ -36,7 +36,9 @@ def entry_document(entry: Entry) -> dict[str, Any]:
         "tasks": list(entry.tasks) or None,
         "from": _to_json_value(entry.before),
         "to": _to_json_value(entry.after),
-        "cause": None if cause is None else _drop_none({"seq": cause.seq, "kind": str(cause.kind), "broker": cause.broker}),
+        "cause": None if cause is None else _drop_none(
+            {"seq": cause.seq, "kind": str(cause.kind), "broker": cause.broker}
+        ),
         "detail": ", ".join(detail) or None,
     }  # fmt: skip
     return _drop_none(document)

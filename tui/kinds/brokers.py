@@ -60,8 +60,8 @@ def _complete_broker_or_rack(snapshot: ClusterSnapshot, prefix: str) -> Iterator
 
 
 BROKER: Final = Argument(
-    "ID", "a broker ID, for example 1", read=_parse_broker_id, about=lambda text: Selection(thing=BrokerHere(_parse_broker_id(text))),
-    names=_complete_broker_id,
+    "ID", "a broker ID, for example 1", read=_parse_broker_id,
+    about=lambda text: Selection(thing=BrokerHere(_parse_broker_id(text))), names=_complete_broker_id,
 )  # fmt: skip
 
 NODES: Final = Argument("[ID...|RACK]", names=_complete_broker_or_rack)

@@ -74,8 +74,8 @@ def _find_connector(key: str, picture: ClusterPicture) -> ConnectorHere | None:
     return None if found is None else ConnectorHere(found.name, found.connect)
 
 
-def _is_connect_polled(picture: ClusterPicture) -> bool:
-    """Return whether the cluster state comes from a console or recorder that polls Kafka Connect."""
+def _is_connect_configured(picture: ClusterPicture) -> bool:
+    """Return whether a Connect worker address was configured for this cluster state."""
     return picture.connectors.is_asked
 
 
@@ -110,11 +110,11 @@ KIND: Final = Kind(
         Screen("connectors", "connectors.view.ConnectorListView", "0", "list connectors and failed tasks",
                ("connectors",), argument=FILTER, tab=("Connectors", "Conn"),
                problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
-               is_useful=_is_connect_polled, is_recorded=_is_connect_polled,
+               is_useful=_is_connect_configured, is_recorded=_is_connect_configured,
                keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker"),
         Screen("connector", "connectors.connector_view.ConnectorView", "",
                "show a connector's tasks, errors and offsets", ("connectors",), argument=CONNECTOR, under="connectors",
-               is_recorded=_is_connect_polled, keywords="describe connector, stack trace, connector offsets"),
+               is_recorded=_is_connect_configured, keywords="describe connector, stack trace, connector offsets"),
     ),
     (
         Command("connected", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
@@ -125,8 +125,9 @@ KIND: Final = Kind(
         replace(_connector_command("resume-connector", "resume the selected connector"), skips_plan=True),
         _connector_command("stop-connector", "stop the connector and shut down its tasks"),
         _connector_command("edit-connector", "edit the connector's config", stands_for="edit-config",
-                keywords="connector config, reconfigure connector"),
-        _connector_command("create-connector", "create a connector", where=Where("connectors"), keywords="deploy connector"),
+                           keywords="connector config, reconfigure connector"),
+        _connector_command("create-connector", "create a connector", where=Where("connectors"),
+                           keywords="deploy connector"),
         _connector_command("delete-connector", "delete the selected connector", stands_for="delete"),
     ),
     _read_access,

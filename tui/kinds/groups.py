@@ -109,7 +109,8 @@ KIND: Final = Kind(
     ),
     (
         Command("why-here", "W", "diagnose lag", "find out why the group is lagging", HelpGroup.MOVING,
-                words=("diagnose",), leads=_diagnosis_location, helps=True, is_local=True, in_replay=False, where=_SELECT,
+                words=("diagnose",), leads=_diagnosis_location, helps=True, is_local=True, in_replay=False,
+                where=_SELECT,
                 keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause"),
         Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
                 words=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",

@@ -79,8 +79,8 @@ def _sort_command(name: str, help_text: str, *, keywords: str, word: str = "") -
     """Create a command that opens the topic list in the named order."""
     location = Place(ScreenName.TOPICS, aspect=name)
     words = (word, name) if word else (name,)
-    return Command(name, "", words[0], help_text, HelpGroup.SCREENS, words=words, keywords=keywords, leads=lambda _: location,
-                   starts_over=True)  # fmt: skip
+    return Command(name, "", words[0], help_text, HelpGroup.SCREENS, words=words, keywords=keywords,
+                   leads=lambda _: location, starts_over=True)  # fmt: skip
 
 
 TOPIC: Final = Argument("TOPIC", "a topic name", about=_topic_selection, names=names_from)
@@ -126,7 +126,8 @@ KIND: Final = Kind(
                "messages per second, message rate"),
     ),
     (
-        _sort_command("busiest", "sort topics by messages per second", keywords="top, top topics, hot topics, most active"),
+        _sort_command("busiest", "sort topics by messages per second",
+                      keywords="top, top topics, hot topics, most active"),
         _sort_command("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
         _sort_command("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
         Command("describe", "d", "configs", "show the configs of the topic or broker", HelpGroup.MOVING,

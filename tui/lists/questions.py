@@ -61,7 +61,7 @@ def troubled_only() -> PartitionsKept:
 
 
 def troubled_on(broker: int) -> PartitionsKept:
-    """Create a selector for the unhealthy partitions with a replica on this broker, even if it is their only replica."""
+    """Create a selector for the unhealthy partitions with a replica on this broker, even if it is the only one."""
     matcher = HoldsBroker(broker)
 
     def pick(topic: Topic) -> Iterable[int]:

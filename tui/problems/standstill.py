@@ -141,7 +141,7 @@ def _recovery_advice(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, 
 
 
 def _controller_with_newest_log(unresponsive: list[AskedController]) -> int | None:
-    """Return the ID of the controller whose log is known to be ahead of the others, or None if there is no clear one."""
+    """Return the ID of the controller whose log is known to be ahead of the others, or None if there is none."""
     ends = {node.id: node.log_end for node in unresponsive if node.log_end is not None}
     newest = [controller for controller, end in ends.items() if end == max(ends.values())]
     return newest[0] if len(newest) == 1 < len(ends) else None

@@ -147,7 +147,7 @@ def _unclean_election_title(problem: Problem) -> str:
 
 
 def _certificate_title(problem: Problem) -> str:
-    """Return the title for an expiring certificate, naming the first server that presents it and counting the others."""
+    """Return the title for an expiring certificate, naming the first server that presents it and counting the rest."""
     more = (problem.effect.count or 1) - 1
     owner = safe(next(iter(problem.about.shown_at), "a broker").removeprefix("of "))
     return f"certificate expiry: {owner}{f' and {more} more' if more else ''}"

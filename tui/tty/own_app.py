@@ -34,7 +34,7 @@ class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
     def __init__(
         self, *, screen_priority: ScreenPriority | None = None, ansi_color: bool | None = None
     ) -> None:
-        """Set up the application. Background work that shares `screen_priority` pauses while the application is busy."""
+        """Set up the application. Background work that shares `screen_priority` pauses while the UI is busy."""
         super().__init__(ansi_color=ansi_color)
         self.screen_priority = screen_priority or ScreenPriority()
 

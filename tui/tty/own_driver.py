@@ -75,7 +75,7 @@ class OwnDriver(LinuxDriver):
                 self._report_error(error)
 
     def _create_parser(self) -> XTermParser | None:
-        """Create the input parser, or return None if this Textual version lacks the internals that this driver needs."""
+        """Create the input parser, or return None if this Textual version lacks the required internals."""
         if not hasattr(self, "exit_event") or not hasattr(XTermParser, "tick"):
             return None
         try:
