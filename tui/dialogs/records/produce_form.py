@@ -48,7 +48,7 @@ class ProduceForm(FormScreen):
         """The confirmation message with the record's partition and offset, set after a successful send."""
         topic_state = state.newest.topics.get(topic)
         partitions = topic_state.partition_count if topic_state is not None else None
-        resend_hint = f"To resend a record, select it in Records ({state.key('tail-here')}) and press {state.key('produce')}."
+        hint = f"To resend a record, select it in Records ({state.key('tail-here')}) and press {state.key('produce')}."
         super().__init__(
             "Produce a record",
             _input_specs(
@@ -60,7 +60,7 @@ class ProduceForm(FormScreen):
             intro=(
                 where_line(topic, state.settings.name, state.settings.environment),
                 line(Run("The record is produced with acks=all. This cannot be undone.", Tone.MUTED)),
-                line(Run(resend_hint, Tone.MUTED)),
+                line(Run(hint, Tone.MUTED)),
             ),
         )
 
