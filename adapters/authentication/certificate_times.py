@@ -1,4 +1,7 @@
-"""From when to when a certificate is good. The ssl module tells it of verified peers only, and never of one's own."""
+"""Reads the validity period of an X.509 certificate.
+
+The ssl module reports it only for verified peers, never for the client's own certificate.
+"""
 
 from __future__ import annotations
 
@@ -18,36 +21,41 @@ _BLOCK: Final = re.compile(r"-{5}BEGIN CERTIFICATE-{5}.*?-{5}END CERTIFICATE-{5}
 _SEQUENCE: Final = 0x30
 _VERSION: Final = 0xA0
 _FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
-"""UTCTime and GeneralizedTime as RFC 5280, 4.1.2.5, has them."""
+"""The formats of UTCTime and GeneralizedTime by ASN.1 tag (RFC 5280, 4.1.2.5)."""
 
 
 @frozen
 class Lifetime:
-    """Both in seconds since the epoch."""
+    """The validity period of a certificate, with both bounds in seconds since the epoch."""
 
     begins: float
     ends: float
 
     def is_over(self, now: float) -> bool:
+        """Return whether the certificate has expired."""
         return now > self.ends
 
     def is_early(self, now: float) -> bool:
-        """Not valid yet."""
+        """Return whether the certificate is not valid yet."""
         return now < self.begins
 
     def is_good(self, now: float) -> bool:
+        """Return whether the certificate is valid at the given time."""
         return self.begins <= now <= self.ends
 
     def is_nearly_over(self, now: float) -> bool:
-        """Within 30 days, and within its last quarter: many are renewed every day or every few weeks."""
+        """Return whether the certificate expires within 30 days and is in the last quarter of its validity period.
+
+        The second condition matters because many certificates are renewed every day or every few weeks.
+        """
         return self.ends - now < min(_EARLY_S, (self.ends - self.begins) * _LAST_PART)
 
     def is_almost_over(self, now: float) -> bool:
-        """Within 7 days, or as small a part of the last quarter as these are of 30."""
+        """Return whether the certificate expires within 7 days and within 7/30 of a quarter of its validity period."""
         return self.ends - now < min(_LATE_S, (self.ends - self.begins) * _LAST_PART * _LATE_S / _EARLY_S)
 
     def sentence(self, now: float) -> str:
-        """`expires in 4 days, on 2026-11-29`, `expired on …`, `is not valid before …`."""
+        """Return a phrase such as `expires in 4 days, on 2026-11-29`, `expired on …` or `is not valid before …`."""
         if self.is_early(now):
             return f"is not valid before {datetime.fromtimestamp(self.begins, UTC).date().isoformat()}"
         day = datetime.fromtimestamp(self.ends, UTC).date().isoformat()
@@ -62,10 +70,10 @@ class Lifetime:
 
 
 def lifetime_of(certificate: bytes) -> Lifetime | None:
-    """Of a certificate in DER; None: it cannot be read.
+    """Return the validity period of a DER certificate, or None if it cannot be parsed.
 
-    Certificate and TBSCertificate are sequences; in the latter validity is the fourth field, or the fifth when the
-    version is given (RFC 5280, 4.1).
+    Certificate and TBSCertificate are sequences. Validity is the fourth field of TBSCertificate, or the fifth
+    if the version is present (RFC 5280, 4.1).
     """
     try:
         _, body, _ = _element(certificate, 0)
@@ -84,7 +92,9 @@ def lifetime_of(certificate: bytes) -> Lifetime | None:
 
 
 def lifetime_of_identity(settings: TlsSettings) -> Lifetime | None:
-    """Of the client's own certificate, the first in its chain; None: there is none."""
+    """Return the validity period of the first certificate in the client's chain, or None if it is missing or
+    unreadable.
+    """
     if settings.identity is None:
         return None
     block = _BLOCK.search(settings.identity.reveal())
@@ -95,7 +105,10 @@ def lifetime_of_identity(settings: TlsSettings) -> Lifetime | None:
 
 
 def _element(data: bytes, at: int) -> tuple[int, int, int]:
-    """The tag of an element, where its content begins and where it ends (X.690, 8.1). IndexError, ValueError."""
+    """Return the tag of the DER element at a position, and the start and end of its content (X.690, 8.1).
+
+    Raises IndexError or ValueError if the data is truncated.
+    """
     tag, length, at = data[at], data[at + 1], at + 2
     if length > 127:
         width = length & 127
@@ -106,6 +119,7 @@ def _element(data: bytes, at: int) -> tuple[int, int, int]:
 
 
 def _time(data: bytes, at: int) -> tuple[float, int]:
+    """Parse the DER time at a position, and return it in epoch seconds with the position that follows it."""
     tag, begin, end = _element(data, at)
     moment = datetime.strptime(data[begin:end].decode("ascii"), _FORMATS[tag]).replace(tzinfo=UTC)
     return moment.timestamp(), end

@@ -1,4 +1,4 @@
-"""The `sasl.*` keys of a client.properties file."""
+"""Parses the `sasl.*` properties of a client.properties file."""
 
 from __future__ import annotations
 
@@ -51,7 +51,11 @@ _HANDLER: Final = "sasl.login.callback.handler.class"
 
 
 def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin:
-    """Raises ConfigError; values of options are never quoted."""
+    """Build the SASL credentials from the `sasl.*` properties.
+
+    Raises ConfigError if they are incomplete or unsupported. The message never quotes the value of a JAAS
+    option.
+    """
     if (properties.text(_MECHANISM) or "").upper() == _AWS_MECHANISM:
         return _aws(properties, _MECHANISM, _options(properties, _AWS_MECHANISM, _AWS_MODULE))
     mechanism = _mechanism(properties)
@@ -79,6 +83,7 @@ def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogi
 
 
 def _mechanism(properties: PropertyValues) -> Mechanism:
+    """Return the value of `sasl.mechanism`. Raises ConfigError if it is missing or unsupported."""
     named = properties.text(_MECHANISM)
     if named is None:
         raise properties.bad(
@@ -89,6 +94,10 @@ def _mechanism(properties: PropertyValues) -> Mechanism:
 
 
 def _options(properties: PropertyValues, mechanism: str, wanted: str) -> Mapping[str, str]:
+    """Return the options in `sasl.jaas.config`, or an empty mapping if the property is not set.
+
+    Raises ConfigError if the value is malformed or names a login module other than the expected one.
+    """
     text = properties.text(_JAAS)
     if text is None:
         return {}
@@ -105,6 +114,7 @@ def _options(properties: PropertyValues, mechanism: str, wanted: str) -> Mapping
 
 
 def _needed(properties: PropertyValues, options: Mapping[str, str], option: str) -> str:
+    """Return the value of a JAAS option. Raises ConfigError if it is missing or empty."""
     value = options.get(option)
     if not value:
         raise properties.bad(_JAAS, f"the option {option} is missing")
@@ -112,6 +122,7 @@ def _needed(properties: PropertyValues, options: Mapping[str, str], option: str)
 
 
 def _kerberos(properties: PropertyValues, options: Mapping[str, str]) -> KerberosLogin:
+    """Build the Kerberos settings. Raises ConfigError if gssapi is not installed or a required setting is missing."""
     if find_spec("gssapi") is None:
         reason = (
             "GSSAPI requires a Kerberos library and an optional dependency; install 'kafka-ktui[kerberos]'"
@@ -129,7 +140,10 @@ def _kerberos(properties: PropertyValues, options: Mapping[str, str]) -> Kerbero
 
 
 def _aws(properties: PropertyValues, key: str, options: Mapping[str, str]) -> AwsLogin:
-    """An identity of AWS's IAM, as its library for Java reads it."""
+    """Build the AWS IAM settings from the JAAS options that AWS's Java library uses.
+
+    Raises ConfigError if the signer is not installed or an option is unsupported.
+    """
     if find_spec(_AWS_PACKAGE) is None:
         raise properties.bad(
             key, "AWS IAM authentication requires an optional dependency; install 'kafka-ktui[msk-iam]'"
@@ -145,6 +159,9 @@ def _aws(properties: PropertyValues, key: str, options: Mapping[str, str]) -> Aw
 
 
 def _oauth(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin:
+    """Build the OAUTHBEARER settings. Raises ConfigError if the token endpoint or the credentials are missing
+    or invalid.
+    """
     url = properties.text(_TOKEN_URL)
     if url is None:
         _refuse_other_oauth(properties, options)
@@ -178,7 +195,10 @@ def _oauth(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin
 
 
 def _refuse_other_oauth(properties: PropertyValues, options: Mapping[str, str]) -> None:
-    """ConfigError that names what takes the place of what is missing, and is not supported here."""
+    """Raise ConfigError if the properties use an unsupported way to get tokens.
+
+    This is called when a required setting is missing, so that the error names what is used in its place.
+    """
     for key, known in ((_HANDLER, (_OWN_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
         name = _short(properties.text(key))
         if name and name not in known:
@@ -192,5 +212,5 @@ def _refuse_other_oauth(properties: PropertyValues, options: Mapping[str, str]) 
 
 
 def _short(name: str | None) -> str:
-    """Of a Java class."""
+    """Return a Java class name without its package."""
     return (name or "").rpartition(".")[2]

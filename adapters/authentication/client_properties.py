@@ -1,4 +1,4 @@
-"""A Java `client.properties` file to `Security`. Keys that are not about security are ignored."""
+"""Reads `Security` settings from a Java `client.properties` file. Properties unrelated to security are ignored."""
 
 from __future__ import annotations
 
@@ -28,7 +28,10 @@ from ktui.adapters.common.java_properties import (
 
 
 def read_security(path: str | Path) -> Security:
-    """Raises ConfigError that names the file, the line, the key and the reason, and never a secret."""
+    """Read the TLS and SASL settings from a client.properties file.
+
+    Raises ConfigError with the file, line, key and reason. The message never contains a secret.
+    """
     entries, as_java = read_both_ways(path)
     security = replace(security_from(_values(entries, str(path))), reread=partial(read_security, path))
     if as_java is None or not isinstance(security.login, PasswordLogin):
@@ -43,16 +46,17 @@ def read_security(path: str | Path) -> Security:
 
 
 def security_of(text: str, what: str) -> Security:
-    """The same from text; `what` names it in messages."""
+    """Parse TLS and SASL settings from properties text. `what` names the source in error messages."""
     return security_from(_values(parse_properties(text, what), what))
 
 
 def _values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyValues:
+    """Translate the entries to Java's property names, and wrap them for typed access."""
     return PropertyValues(with_java_names(entries, what), what)
 
 
 def security_from(properties: PropertyValues) -> Security:
-    """The same from entries that were read."""
+    """Build the TLS and SASL settings from parsed properties. Raises ConfigError if they are invalid."""
     protocol = properties.one_of("security.protocol", SecurityProtocol, SecurityProtocol.PLAINTEXT)
     return Security(
         protocol=protocol,
@@ -62,7 +66,10 @@ def security_from(properties: PropertyValues) -> Security:
 
 
 def read_rack(path: str | Path) -> str | None:
-    """`client.rack`: where this client stands, so that brokers can offer a near replica to read from. ConfigError."""
+    """Return the `client.rack` property of a file, or None if it is not set.
+
+    Brokers use the rack to offer a nearby replica to fetch from. Raises ConfigError if the file cannot be read.
+    """
     return PropertyValues(read_properties(path), str(path)).text("client.rack")
 
 

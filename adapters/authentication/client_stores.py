@@ -1,4 +1,4 @@
-"""The `ssl.*` keys of a client.properties file."""
+"""Parses the `ssl.*` properties of a client.properties file."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ _KEY: Final = "ssl.keystore.key"
 
 
 def tls_of(properties: PropertyValues) -> TlsSettings:
-    """Raises ConfigError, also when a store cannot be read."""
+    """Build the TLS settings from the `ssl.*` properties.
+
+    Raises ConfigError if a property is invalid or a store cannot be read.
+    """
     password = properties.text("ssl.key.password") or properties.text("ssl.keystore.password")
     return TlsSettings(
         trusted=_trusted(properties),
@@ -29,6 +32,7 @@ def tls_of(properties: PropertyValues) -> TlsSettings:
 
 
 def _checks_host_name(properties: PropertyValues) -> bool:
+    """Return whether host name verification is enabled. An empty algorithm disables it."""
     if properties.is_empty(_HOST_CHECK):
         return False
     algorithm = properties.text(_HOST_CHECK) or "https"
@@ -38,6 +42,7 @@ def _checks_host_name(properties: PropertyValues) -> bool:
 
 
 def _trusted(properties: PropertyValues) -> str | None:
+    """Return the inline CA certificates or the trust store as PEM, or None if neither is configured."""
     inline = properties.text("ssl.truststore.certificates")
     if inline is not None:
         return checked_pem(inline, properties.where("ssl.truststore.certificates"), StorePurpose.TRUST)
@@ -45,6 +50,7 @@ def _trusted(properties: PropertyValues) -> str | None:
 
 
 def _identity(properties: PropertyValues) -> Secret | None:
+    """Return the client's private key and certificate chain as PEM, or None if they are not configured."""
     chain, key = properties.text(_CHAIN), properties.text(_KEY)
     if chain is None and key is None:
         store = _store(properties, "ssl.keystore", StorePurpose.IDENTITY)
@@ -57,6 +63,7 @@ def _identity(properties: PropertyValues) -> Secret | None:
 
 
 def _store(properties: PropertyValues, prefix: str, role: StorePurpose) -> str | None:
+    """Return the PEM text of the store at `<prefix>.location`, or None if that property is not set."""
     location = properties.text(f"{prefix}.location")
     if location is None:
         return None

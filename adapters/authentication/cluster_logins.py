@@ -1,4 +1,7 @@
-"""The logins to all brokers of a cluster, which may count as one where accounts are locked after a few refusals."""
+"""Paces authentication attempts across the brokers of a cluster.
+
+Failures on different brokers may count against the same account, which is often locked after a few of them.
+"""
 
 from __future__ import annotations
 
@@ -13,17 +16,20 @@ from ktui.adapters.common.errors import ConnectStep, LoginHeldBack, LoginRefused
 from ktui.adapters.common.login_tries import MOST_TRIES, Clock, LoginTries
 
 PATIENCE_S: Final = 2.0
-"""A broker that hangs in the middle of a login holds the others up for no longer."""
+"""The longest time that a broker which hangs during authentication delays the others."""
 _OTHERS_FIRST_S: Final = 60.0
-"""Extra wait for a broker that refused a login which none has accepted yet: another one may know the user."""
+"""The extra backoff for a broker that rejects credentials which no broker has accepted yet. Another broker may
+know the user.
+"""
 
 
 class ClusterLogins:
-    """Says which broker may be sent the login, and when.
+    """A limiter that decides which brokers may be sent the credentials, and when.
 
-    One goes first, then two, then four: of many that begin together all would be refused. A broker that alone
-    refuses what others take (its users come from a file of its own, or are not there yet) is left alone, and nobody
-    else: the next broker that is asked tells which of both it is.
+    Concurrent attempts ramp up from one to two to four, because attempts that start together would all be
+    rejected together. If one broker rejects credentials that others accept (it has its own user file, or does
+    not have the user yet), only that broker is backed off. The next attempt on another broker shows whether the
+    broker or the credentials are at fault.
     """
 
     def __init__(self, clock: Clock = time.monotonic) -> None:
@@ -31,53 +37,57 @@ class ClusterLogins:
         self._wanted = 0
         self._under_way = 0
         self._accepted = 0
-        """Of those that are wanted at this moment."""
+        """The number of successful attempts in the current burst."""
         self._ended = asyncio.Event()
-        """One of them."""
+        """Set whenever an attempt finishes."""
         self.forget()
 
     def forget(self) -> None:
-        """There is another login."""
+        """Clear all backoffs and past results, because the credentials have changed."""
         self._of_all = LoginTries(self._clock)
         self._of: dict[Address, LoginTries] = {}
         self._refused_by: set[Address] = set()
-        """Since any broker accepted it."""
+        """The brokers that have rejected the credentials since the last success on any broker."""
         self._accepted_by: set[Address] = set()
         self._refusals: dict[Address, LoginRefused] = {}
-        """What each said, the newest last."""
+        """The last rejection from each broker, with the newest last."""
 
     @property
     def is_in_doubt(self) -> bool:
-        """Whether it was refused since it was accepted last."""
+        """Return whether the credentials were rejected since they were last accepted."""
         return self._of_all.refusals > 0
 
     @property
     def is_proven(self) -> bool:
-        """Whether any of them has accepted it."""
+        """Return whether any broker has accepted the credentials."""
         return bool(self._accepted_by)
 
     @property
     def wait_s(self) -> float:
-        """Until it is tried again where every broker may refuse it; 0: it is not waited for."""
+        """Return the seconds left in the cluster-wide backoff, or 0 if there is none."""
         return 0.0 if self._is_one_alone else self._of_all.wait_s
 
     def wish(self) -> None:
-        """Somebody wants it to be tried now."""
+        """End all backoffs, so that the next attempt is made immediately."""
         self._refused_by.clear()
         for tries in (self._of_all, *self._of.values()):
             tries.wish()
 
     def check(self, address: Address) -> None:
-        """Raises LoginHeldBack, with its refusal or that of another broker, while this one is not to be asked."""
+        """Raise LoginHeldBack if attempts on this broker are currently backed off.
+
+        The error repeats the broker's own rejection, or else that of another broker.
+        """
         if self._wait_s(address):
             raise self._held_back(address)
 
     def check_all(self) -> None:
-        """Raises LoginHeldBack while it may be wrong for every broker: then nobody else is to be asked."""
+        """Raise LoginHeldBack if the credentials may be wrong for every broker, so that no other broker is tried."""
         if self.is_in_doubt and not self._is_one_alone:
             raise self._held_back()
 
     def _held_back(self, address: Address | None = None) -> LoginHeldBack:
+        """Build the error for a skipped attempt from this broker's last rejection, or else from the newest one."""
         own = None if address is None else self._refusals.get(address)
         refusal = own or list(self._refusals.values())[-1]
         return LoginHeldBack(refusal.address, refusal.step, refusal.reason)
@@ -85,7 +95,10 @@ class ClusterLogins:
     async def tried(
         self, address: Address, log_in: Callable[[], Awaitable[None]], *, may_be_wrong: Callable[[], bool]
     ) -> None:
-        """Log in when it is this one's turn. Raises what that raises, and LoginRefused where it may not be tried."""
+        """Wait for a turn, then call `log_in` and record the result.
+
+        Propagates errors from `log_in`. Raises LoginHeldBack if the broker is backed off.
+        """
         self._wanted += 1
         try:
             await self._turn()
@@ -100,7 +113,10 @@ class ClusterLogins:
             self._ended = asyncio.Event()
 
     async def _turn(self) -> None:
-        """Wait while there are more under way than were accepted; not for long, while there are tries left."""
+        """Wait while more attempts are in flight than have succeeded.
+
+        The wait ends after a timeout, provided that the limit on attempts is not used up.
+        """
         while self._under_way > self._accepted:
             try:
                 async with asyncio.timeout(PATIENCE_S):
@@ -112,6 +128,7 @@ class ClusterLogins:
     async def _judged(
         self, address: Address, log_in: Callable[[], Awaitable[None]], may_be_wrong: Callable[[], bool]
     ) -> None:
+        """Call `log_in`, and record whether the broker accepted or rejected the credentials."""
         self._under_way += 1
         try:
             await log_in()
@@ -119,7 +136,7 @@ class ClusterLogins:
             self._refused(address, refusal)
             raise
         except asyncio.CancelledError:
-            # Some directories let a wrong password wait for longer than anybody here does.
+            # Some directory services delay their response to a wrong password beyond any of our timeouts.
             if may_be_wrong() and not self._accepted_by:
                 reason = "authentication timed out"
                 self._refused(address, LoginRefused(str(address), ConnectStep.SASL, reason))
@@ -132,6 +149,7 @@ class ClusterLogins:
         self._accepted_by.add(address)
 
     def _refused(self, address: Address, refusal: LoginRefused) -> None:
+        """Record a broker's rejection, and extend its own backoff and the cluster-wide one."""
         self._accepted = 0
         self._refusals.pop(address, None)
         self._refusals[address] = refusal
@@ -142,14 +160,16 @@ class ClusterLogins:
 
     @property
     def _is_one_alone(self) -> bool:
+        """Return whether exactly one broker rejects credentials that another broker has accepted."""
         return len(self._refused_by) == 1 and bool(self._accepted_by - self._refused_by)
 
     def _wait_s(self, address: Address) -> float:
+        """Return the seconds until this broker may be tried again."""
         own = self._of.get(address)
         if own is not None and own.wait_s:
             return own.wait_s
         if not self._is_one_alone:
             return self._of_all.wait_s
         if address in self._refused_by and self._of_all.refusals >= MOST_TRIES - 1:
-            return math.inf  # the last try is for another broker
+            return math.inf  # Save the last attempt for another broker.
         return 0.0

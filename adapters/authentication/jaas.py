@@ -1,4 +1,4 @@
-"""`sasl.jaas.config`: one login module and its options, as Java's JaasConfig reads it."""
+"""Parses `sasl.jaas.config` (one login module and its options) the way Java's JaasConfig does."""
 
 from __future__ import annotations
 
@@ -25,13 +25,14 @@ _LETTERS: Final = {"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "
 
 @frozen
 class LoginModule:
-    """The class and its options. Options hold passwords: do not print them."""
+    """A JAAS login module's class name and options. The options contain passwords, so never print them."""
 
     name: str
     options: Mapping[str, str]
 
     @property
     def short_name(self) -> str:
+        """Return the class name without its package."""
         return self.name.rpartition(".")[2]
 
     def __repr__(self) -> str:
@@ -39,7 +40,10 @@ class LoginModule:
 
 
 def parse_jaas(text: str) -> LoginModule:
-    """`Module required key="value" … ;`. Raises ConfigError, never quoting a value."""
+    """Parse a JAAS entry of the form `Module required key="value" … ;`.
+
+    Raises ConfigError if it is malformed. The message never quotes a value.
+    """
     tokens = _tokens(text)
     if len(tokens) < 2 or tokens[1][1].lower() not in _FLAGS:
         if text.startswith(("'", '"')):
@@ -61,6 +65,7 @@ def parse_jaas(text: str) -> LoginModule:
 
 
 def _tokens(text: str) -> list[tuple[str, str]]:
+    """Split a JAAS entry into (kind, text) tokens, dropping whitespace and comments."""
     tokens: list[tuple[str, str]] = []
     position = 0
     while position < len(text):
@@ -80,5 +85,6 @@ def _tokens(text: str) -> list[tuple[str, str]]:
 
 
 def _escaped(match: re.Match[str]) -> str:
+    """Return the character that a matched backslash escape stands for."""
     escape = match[1]
     return chr(int(escape, 8)) if escape[0] in "01234567" else _LETTERS.get(escape, escape)

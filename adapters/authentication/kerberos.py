@@ -1,4 +1,4 @@
-"""Logins by Kerberos: SASL GSSAPI, RFC 4752. The one import of gssapi."""
+"""Kerberos authentication over SASL GSSAPI (RFC 4752). No other module imports gssapi."""
 
 from __future__ import annotations
 
@@ -12,20 +12,23 @@ from ktui.adapters.common import daemon_thread
 
 _CAUSE: Final = re.compile(r"Minor \(\d+\): (?P<cause>.+)", re.DOTALL)
 _REFUSED: Final = re.compile("preauthentication|revoked|password", re.IGNORECASE)
-"""What is said of a key table that is out of date; the account may be locked for it."""
+"""The pattern of errors caused by an outdated keytab, which may lock the account."""
 _NO_PROTECTION: Final = b"\x01\x00\x00\x00"
-"""Neither integrity nor encryption by Kerberos, and no size for it: that is what TLS is for."""
+"""The security layer choice: no integrity, no encryption and no buffer size. TLS provides the protection."""
 
 
 class KerberosSteps:
-    """What is said in turn; any step may ask the key distribution centre, so each has a thread."""
+    """The client side of a SASL GSSAPI exchange. Each step runs on a thread, because it may contact the KDC."""
 
     def __init__(self, login: KerberosLogin, host: str) -> None:
         self._talk = _talk(login, host)
         self._has_key = login.keytab is not None
 
     async def step(self, answer: bytes | None) -> tuple[bytes, bool] | None:
-        """The next message and whether it is answered; None at the end. Raises NoToken."""
+        """Process the broker's response, and return the next message and whether it expects a response.
+
+        Returns None when the exchange is complete. Raises NoToken if no ticket can be obtained.
+        """
         outcome = await daemon_thread.start(lambda: self._after(answer), "Kerberos")
         if isinstance(outcome, Exception):
             cause = _CAUSE.search(str(outcome))
@@ -34,6 +37,7 @@ class KerberosSteps:
         return outcome
 
     def _after(self, answer: bytes | None) -> tuple[bytes, bool] | None:
+        """Pass the broker's response to the exchange, and return its next message or None at the end."""
         try:
             return self._talk.send(answer)
         except StopIteration:
@@ -41,6 +45,7 @@ class KerberosSteps:
 
 
 def _talk(login: KerberosLogin, host: str) -> Generator[tuple[bytes, bool], bytes | None, None]:
+    """Yield each client message of the GSSAPI handshake, and receive the broker's response to it."""
     import gssapi
 
     service = gssapi.Name(f"{login.service}@{host}", gssapi.NameType.hostbased_service)
@@ -50,13 +55,15 @@ def _talk(login: KerberosLogin, host: str) -> Generator[tuple[bytes, bool], byte
     answer = None
     while not context.complete:
         answer = yield context.step(answer) or b"", True
-    # What the broker offers is of no interest: its name is proven, and the rest is for TLS.
+    # Ignore the security layers that the broker offers. Its identity is proven, and TLS does the rest.
     context.unwrap(answer)
     yield context.wrap(_NO_PROTECTION, False).message, True
 
 
 def _credentials(gssapi: Any, login: KerberosLogin) -> Any:
-    """None: those of the user's own tickets."""
+    """Return GSSAPI credentials for the configured keytab, cache or principal, or None to use the user's
+    default tickets.
+    """
     store = {"ccache": login.ticket_cache} if login.ticket_cache else {}
     if login.keytab:
         store = {"client_keytab": login.keytab, "ccache": "MEMORY:ktui"}

@@ -1,4 +1,7 @@
-"""Trust stores and key stores as Java's clients name them, to PEM text. JKS and PKCS12 need another library."""
+"""Loads the trust stores and key stores that Java clients configure, as PEM text.
+
+JKS and PKCS12 stores would need another library, so errors explain how to convert them.
+"""
 
 from __future__ import annotations
 
@@ -22,24 +25,27 @@ _OTHER_FORMS: Final = {
     "PKCS7": "openssl pkcs7 -print_certs -in {path} -out {pem}",
     "CMS": "openssl pkcs7 -print_certs -in {path} -out {pem}",
 }
-"""PEM blocks with certificates that the ssl module does not read, and what converts them."""
+"""The conversion command for each kind of PEM certificate block that the ssl module cannot read."""
 _JKS: Final = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
 _SEQUENCE: Final = 0x30
 _SIGNED_DATA: Final = b"\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02"
 _TEXT: Final = re.compile(rb"[\t\n\r\x20-\x7e]*")
 _OWN_TYPES: Final = frozenset({"", "PEM", "JKS", "PKCS12"})
-"""Types whose files are known by their first bytes."""
+"""The store types that can be recognized from a file's first bytes."""
 
 
 class StorePurpose(Enum):
-    """What a store is for."""
+    """The role of a store: it holds either trusted CAs or the client's own certificate and key."""
 
     TRUST = "trust"
     IDENTITY = "identity"
 
 
 def read_pem_store(path: str, what: str, role: StorePurpose, *, given_type: str | None = None) -> str:
-    """The PEM text of a store; what it holds decides, not its type. Raises ConfigError that says how to convert."""
+    """Read a trust store or key store as PEM text. The format is detected from the content, not from `given_type`.
+
+    Raises ConfigError, with conversion instructions if the format is unsupported.
+    """
     try:
         data = read_data(path, largest=_LARGEST)
         is_text = b"-----BEGIN " in data or is_utf_16(data)
@@ -57,7 +63,10 @@ def read_pem_store(path: str, what: str, role: StorePurpose, *, given_type: str 
 
 
 def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE") -> str:
-    """Normal PEM that holds what its role needs; ConfigError says what is missing."""
+    """Check that PEM text has the certificate and key that its role requires, and return it normalized.
+
+    Raises ConfigError that says what is missing.
+    """
     labels = [label for label, _ in _BLOCK.findall(text)]
     for label in labels:
         if label in _OTHER_FORMS:
@@ -76,12 +85,15 @@ def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE")
 
 
 def _for_shell(path: str) -> str:
-    """As one word of a command that is pasted; a shell does not expand ~ inside of quotes."""
+    """Quote a path for a shell command. `~` is expanded first, because a shell does not expand it inside quotes."""
     return shlex.quote(str(Path(path).expanduser()))
 
 
 def normal_pem(text: str, what: str) -> str:
-    """PEM blocks with lines as OpenSSL wants them: in a properties file they are often written in one line."""
+    """Return the text's PEM blocks with the line breaks that OpenSSL requires.
+
+    Properties files often have a block on one line. Raises ConfigError if there is no block.
+    """
     blocks = [_wrapped(label, body) for label, body in _BLOCK.findall(text)]
     if not blocks:
         raise ConfigError(f"{what}: no PEM block (-----BEGIN …-----) found")
@@ -89,7 +101,8 @@ def normal_pem(text: str, what: str) -> str:
 
 
 def _wrapped(label: str, body: str) -> str:
-    if ":" in body:  # headers of an encrypted key in the traditional form; their lines matter
+    """Return a PEM block with its body wrapped at 64 characters."""
+    if ":" in body:  # A traditional encrypted key has headers, whose line breaks matter.
         lines = body.strip().splitlines()
     else:
         packed = "".join(body.split())
@@ -97,15 +110,15 @@ def _wrapped(label: str, body: str) -> str:
     return "\n".join([f"-----BEGIN {label}-----", *lines, f"-----END {label}-----", ""])
 
 
-# What a store is that holds no PEM, by its first bytes, and how to make PEM of it.
+# Detecting the format of a non-PEM store, and explaining how to convert it.
 class StoreKind(Enum):
-    """Of a file without a PEM block."""
+    """The format of a store file that contains no PEM block."""
 
     EMPTY = auto()
     JKS = auto()
     PKCS12 = auto()
     CERTIFICATE = auto()
-    """One, in DER, as Windows exports it first."""
+    """A single DER certificate, which is the default export format on Windows."""
     KEY = auto()
     PKCS7 = auto()
     TEXT = auto()
@@ -113,7 +126,7 @@ class StoreKind(Enum):
 
 
 def kind_of(data: bytes, given_type: str | None) -> StoreKind:
-    """The type that somebody gave counts only where the bytes say nothing."""
+    """Detect the format of a non-PEM store from its bytes. `given_type` is used only if they are inconclusive."""
     if not data.strip():
         return StoreKind.EMPTY
     if data.startswith(_JKS):
@@ -125,7 +138,7 @@ def kind_of(data: bytes, given_type: str | None) -> StoreKind:
 
 
 def _der_kind(data: bytes) -> StoreKind:
-    """By what the outermost sequence begins with (RFC 7292, 5958 and 2315)."""
+    """Classify DER data by the start of its outermost sequence (RFC 7292, 5958 and 2315)."""
     if lifetime_of(data) is not None:
         return StoreKind.CERTIFICATE
     inside = data[2 + (data[1] & 0x7F) :]
@@ -135,7 +148,10 @@ def _der_kind(data: bytes) -> StoreKind:
 
 
 def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
-    """What it is and what to do, after the file's name; `has_key`: a private key is wanted from it."""
+    """Return the text that follows a store's file name in an error: what the file is and how to convert it.
+
+    `has_key` means that the store must supply a private key.
+    """
     source, pem = _for_shell(path), _for_shell(f"{Path(path).stem}.pem")
     match kind:
         case StoreKind.EMPTY:
@@ -155,6 +171,7 @@ def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: b
 
 
 def _conversion(kind: StoreKind, path: str, given_type: str | None, pem: str, *, has_key: bool) -> str:
+    """Return instructions for converting a JKS, PKCS12 or unrecognized store to PEM."""
     name = (given_type or "JKS").upper() if kind is StoreKind.OTHER else kind.name
     source = _for_shell(path)
     pkcs12 = source if kind is StoreKind.PKCS12 else _for_shell(f"{Path(path).stem}.p12")

@@ -1,4 +1,4 @@
-"""A login whose file can be read in two ways: which one the servers take."""
+"""Finds out which decoding of non-ASCII credentials (UTF-8 or Java's ISO-8859-1) the servers accept."""
 
 from __future__ import annotations
 
@@ -14,19 +14,20 @@ T = TypeVar("T")
 
 
 class HasSecurity(Protocol):
-    """Logs in as its security says at that moment."""
+    """An object that authenticates with the current value of its `security` attribute."""
 
     security: Security
 
     def try_other_reading(self) -> None:
-        """A refusal of one reading does not hold back the other."""
+        """Lift the backoff, so that the rejection of one decoding of the credentials does not delay the other."""
 
 
 class LoginReadings:
-    """Finds the right one with one wrong password more than without it: accounts are locked after a few.
+    """A resolver that finds which of two decodings of the credentials is right.
 
-    So connections log in one after the other until a reading is accepted, and both are tried at once only the first
-    time; later attempts take turns.
+    It costs at most one extra failed attempt, because accounts are locked after a few. Connections authenticate
+    one at a time until a decoding is accepted. Both are tried back to back only the first time, and later
+    attempts alternate.
     """
 
     def __init__(self, holder: HasSecurity) -> None:
@@ -35,7 +36,10 @@ class LoginReadings:
         self._has_tried_both = False
 
     async def accepted(self, attempt: Callable[[], Awaitable[T]]) -> T:
-        """What the attempt gives. Raises what it raises; LoginRefused when no reading is accepted."""
+        """Run `attempt`, switching to the other decoding of the credentials if it is rejected, and return its result.
+
+        Propagates errors from `attempt`. Raises LoginRefused if no decoding is accepted.
+        """
         if self._open_question() is None:
             return await attempt()
         async with self._one_at_a_time:
@@ -45,7 +49,7 @@ class LoginReadings:
                 except LoginHeldBack:
                     raise
                 except LoginRefused:
-                    if self._open_question() is not login:  # its file was read again meanwhile
+                    if self._open_question() is not login:  # The credentials were reloaded in the meantime.
                         raise
                     self._take(login.exchanged())
                     if self._has_tried_both:
@@ -58,8 +62,10 @@ class LoginReadings:
         return await attempt()
 
     def _open_question(self) -> PasswordLogin | None:
+        """Return the current credentials if they still have two possible decodings, or else None."""
         login = self._holder.security.login
         return login if isinstance(login, PasswordLogin) and login.other is not None else None
 
     def _take(self, login: PasswordLogin) -> None:
+        """Replace the credentials in the holder's security settings."""
         self._holder.security = replace(self._holder.security, login=login)

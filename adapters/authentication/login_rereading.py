@@ -1,4 +1,4 @@
-"""A login that was refused may be another one in its file by now: passwords are changed while a console is open."""
+"""Reloads rejected credentials from their file, since passwords can be rotated while the console is open."""
 
 from __future__ import annotations
 
@@ -12,26 +12,29 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.login_tries import Clock
 
 LOOK_S: Final = 5.0
-"""The shortest time between two looks."""
+"""The minimum time between two reloads."""
 log = logging.getLogger(__name__)
 
 
 class LoginRereading:
-    """Reads it again, once for all who ask at the same time."""
+    """A rate-limited reloader of credentials. Concurrent callers share one reload."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._next_at = 0.0
         self._is_wished = False
         self._under_way: asyncio.Future[Security | Exception] | None = None
-        """It may take longer than who asks can wait."""
+        """The reload in progress, which may outlast the caller that started it."""
 
     def wish(self) -> None:
-        """Somebody is there and wants it: a program that tells the secret may be started too."""
+        """Allow an immediate reload at the user's request, even one that runs a command to get the secret."""
         self._is_wished = True
 
     async def renewed(self, before: Security) -> Security | None:
-        """None: it is the same, or cannot be read; or it is too early to look again."""
+        """Reload the security settings, and return them if the credentials have changed.
+
+        Returns None if they are unchanged or unreadable, or if it is too early to reload.
+        """
         if self._under_way is None:
             if before.reread is None or not (self._is_wished or self._is_due(before)):
                 return None
@@ -42,7 +45,7 @@ class LoginRereading:
         now = await asyncio.shield(reading)
         if self._under_way is reading:
             self._under_way = None
-        if isinstance(now, Exception):  # it may just be being written
+        if isinstance(now, Exception):  # The file may be in the middle of being written.
             log.info("cannot reload the credentials: %s", now)
             return None
         if _is_same(before, now):
@@ -50,11 +53,12 @@ class LoginRereading:
         return replace(now, via=before.via, places=before.places)
 
     def _is_due(self, before: Security) -> bool:
+        """Return whether an automatic reload is allowed now. It never is if reloading runs a command."""
         return not before.reread_starts_program and self._clock() >= self._next_at
 
 
 def _is_same(before: Security, now: Security) -> bool:
-    """Whichever of its readings was settled on."""
+    """Return whether two settings have the same credentials, whichever decoding of them was chosen."""
     old, new = before.login, now.login
     if isinstance(old, PasswordLogin) and isinstance(new, PasswordLogin):
         return replace(old, other=None) in (replace(new, other=None), new.other)

@@ -1,4 +1,7 @@
-"""Tokens for Amazon MSK: a request to AWS, signed with an identity of IAM. The one import of AWS's signer."""
+"""Generates Amazon MSK tokens, which are AWS requests signed with an IAM identity.
+
+No other module imports AWS's signer.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,10 @@ _VARIABLES: Final = ("AWS_REGION", "AWS_DEFAULT_REGION")
 
 
 def signed(login: AwsLogin, host: str) -> FetchedToken:
-    """A token for the region in which the host is. Raises NoToken, and what AWS's libraries raise."""
+    """Generate an IAM token for the broker's region, and return it with its lifetime in seconds.
+
+    Raises NoToken if there is no region or no credentials. Errors from AWS's libraries propagate.
+    """
     from aws_msk_iam_sasl_signer import MSKAuthTokenProvider
 
     region = region_of(host)
@@ -29,7 +35,7 @@ def signed(login: AwsLogin, host: str) -> FetchedToken:
         else:
             made = MSKAuthTokenProvider.generate_auth_token(region)
     except (AttributeError, ValueError):
-        # What the signer makes of having nothing to sign with.
+        # The signer raises these when it finds no credentials.
         raise NoToken(
             "cannot get a token from AWS: no credentials found in the standard AWS locations"
         ) from None
@@ -38,6 +44,7 @@ def signed(login: AwsLogin, host: str) -> FetchedToken:
 
 
 def region_of(host: str) -> str:
+    """Return the AWS region from an MSK host name, or else from the environment. Raises NoToken if neither has one."""
     match = _REGION.search(host)
     region = match[1] if match else next(filter(None, map(os.environ.get, _VARIABLES)), None)
     if region is None:

@@ -1,4 +1,4 @@
-"""Settings as clients other than Java's write them: librdkafka's names, prefixes of frameworks, JSON and YAML."""
+"""Translates librdkafka's property names to Java's, and rejects settings with framework prefixes or in JSON or YAML."""
 
 from __future__ import annotations
 
@@ -19,16 +19,18 @@ RENAMED: Final = {
     "sasl.oauthbearer.client.id": "sasl.oauthbearer.client.credentials.client.id",
     "sasl.oauthbearer.client.secret": "sasl.oauthbearer.client.credentials.client.secret",
 }
-"""librdkafka's names whose values mean the same as Java's under another name."""
+"""The Java name of each librdkafka property that differs only in name."""
 FILES: Final = {
     "ssl.certificate.location": "ssl.keystore.certificate.chain",
     "ssl.key.location": "ssl.keystore.key",
 }
-"""librdkafka's names of files; Java takes what is in them."""
+"""The librdkafka properties that name a file, each with the Java property that takes the file's content."""
 HOST_CHECK: Final = "ssl.endpoint.identification.algorithm"
 _PROTOCOL: Final = "security.protocol"
 _AS_PROTOCOL: Final = re.compile(r"security[._]protocol(?!\.map)")
-"""Not the map of a broker's own listeners, which says nothing of a client."""
+"""The pattern of `security.protocol` within a longer key. It excludes a broker's listener map, which does not
+apply to clients.
+"""
 _WITHOUT_ENCRYPTION: Final = re.compile(r"\W*PLAINTEXT\W*", re.IGNORECASE)
 _AUTHORITY: Final = "ssl.ca.location"
 _NAME_AND_PASSWORD: Final = ("sasl.username", "sasl.password")
@@ -36,9 +38,10 @@ _MODULES: Final = {"PLAIN": "plain.PlainLoginModule"}
 
 
 def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[str, PropertyEntry]:
-    """The entries of a file as Java has them. ConfigError, which names the file `what`.
+    """Return the entries under Java's property names. `what` names the file in errors.
 
-    Also for a file whose encryption would be passed over, as it stands under another name.
+    Raises ConfigError if an entry is invalid, or if the security protocol is set under a misspelled key, which
+    would silently disable encryption.
     """
     found = {
         plain_key(key): PropertyEntry(trimmed(entry.value), entry.line) for key, entry in entries.items()
@@ -76,7 +79,10 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
 
 
 def join_login(entries: dict[str, PropertyEntry], bad: Callable[[str, str], ConfigError]) -> None:
-    """A name and a password of their own, as librdkafka has them, as the login module that Java has."""
+    """Replace librdkafka's `sasl.username` and `sasl.password` in `entries` with an equivalent `sasl.jaas.config`.
+
+    `bad` builds the error to raise if only one of the two is set.
+    """
     user, password = (entries.pop(name, None) for name in _NAME_AND_PASSWORD)
     if "sasl.jaas.config" in entries or (user is None and password is None):
         return
@@ -94,4 +100,5 @@ def join_login(entries: dict[str, PropertyEntry], bad: Callable[[str, str], Conf
 
 
 def _quoted(text: str) -> str:
+    """Escape backslashes and double quotes for use in a quoted JAAS value."""
     return text.replace("\\", "\\\\").replace('"', '\\"')

@@ -1,4 +1,4 @@
-"""Values of a client.properties file, with complaints that name file, line and key."""
+"""Typed access to the values of a client.properties file, with errors that name the file, line and key."""
 
 from __future__ import annotations
 
@@ -13,14 +13,17 @@ E = TypeVar("E", bound=StrEnum)
 
 
 class PropertyValues:
-    """The entries of one file."""
+    """The entries of one properties file, with typed accessors. `what` names the file in errors."""
 
     def __init__(self, entries: Mapping[str, PropertyEntry], what: str) -> None:
         self._entries = {plain_key(key): entry for key, entry in entries.items()}
         self.what = what
 
     def text(self, key: str) -> str | None:
-        """A value without the blanks around it; None when it is absent or empty."""
+        """Return a property's trimmed value, or None if it is absent or empty.
+
+        Raises ConfigError if the value uses a config provider.
+        """
         entry = self._entries.get(key)
         if entry is None or not trimmed(entry.value):
             return None
@@ -29,17 +32,21 @@ class PropertyValues:
         return plain_value(entry, self.where(key))
 
     def is_empty(self, key: str) -> bool:
-        """Whether the key is there with nothing behind it."""
+        """Return whether the key is present with an empty value."""
         entry = self._entries.get(key)
         return entry is not None and not trimmed(entry.value)
 
     def flag(self, key: str) -> bool:
+        """Return a boolean property, which defaults to false. Raises ConfigError for any other value."""
         value = (self.text(key) or "false").lower()
         if value not in ("true", "false"):
             raise self.bad(key, f"must be true or false, not {value!r}")
         return value == "true"
 
     def one_of(self, key: str, choices: type[E], default: E) -> E:
+        """Return a property as a member of `choices`, or `default` if it is not set. Raises ConfigError if it
+        is invalid.
+        """
         value = self.text(key)
         if value is None:
             return default
@@ -49,9 +56,10 @@ class PropertyValues:
             raise self.bad(key, f"{value!r} is not one of {', '.join(choices)}") from None
 
     def where(self, key: str) -> str:
-        """`FILE: line 3: key`, for complaints about a value that was read; no line where there is none."""
+        """Return `FILE: line 3: key` as a prefix for error messages, without the line if it is unknown."""
         entry = self._entries.get(key)
         return f"{self.what}: line {entry.line}: {key}" if entry and entry.line else f"{self.what}: {key}"
 
     def bad(self, key: str, reason: str) -> ConfigError:
+        """Build a ConfigError that names the file, line and key."""
         return ConfigError(f"{self.where(key)}: {reason}")

@@ -1,4 +1,4 @@
-"""How to talk to a listener: encryption, login and trust, as a client.properties file says it."""
+"""The encryption, authentication and trust settings for a listener, as configured in a client.properties file."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.frozen import frozen
 
 
 class SecurityProtocol(StrEnum):
-    """`security.protocol` of Kafka's clients."""
+    """The values of Kafka's `security.protocol` property."""
 
     PLAINTEXT = "PLAINTEXT"
     SSL = "SSL"
@@ -30,7 +30,7 @@ class SecurityProtocol(StrEnum):
 
 
 class Mechanism(StrEnum):
-    """`sasl.mechanism`, as far as it is supported."""
+    """The supported values of `sasl.mechanism`."""
 
     PLAIN = "PLAIN"
     SCRAM_SHA_256 = "SCRAM-SHA-256"
@@ -41,22 +41,22 @@ class Mechanism(StrEnum):
 
 @frozen
 class PasswordLogin:
-    """PLAIN or SCRAM with a name and a password."""
+    """A username and password for SASL PLAIN or SCRAM."""
 
     mechanism: Mechanism
     username: str
     password: Secret
     other: PasswordLogin | None = field(default=None, repr=False)
-    """The same letters beyond ASCII in the encoding in which Java reads the file, where that makes another login."""
+    """The same credentials decoded as ISO-8859-1, the way Java reads the file, if that gives a different result."""
 
     def exchanged(self) -> PasswordLogin:
-        """The other reading first, this one as the other."""
+        """Return a copy in which the alternative decoding is primary and this one is the alternative."""
         return self if self.other is None else replace(self.other, other=replace(self, other=None))
 
 
 @frozen
 class OAuthLogin:
-    """OAUTHBEARER: a token from an endpoint by client credentials, or from a file (`file:` URL)."""
+    """The OAUTHBEARER settings for getting a token from an endpoint with client credentials, or from a `file:` URL."""
 
     token_url: str
     client_id: str = ""
@@ -64,77 +64,82 @@ class OAuthLogin:
     scope: str | None = None
     extensions: tuple[tuple[str, str], ...] = ()
     encodes_header: bool = False
-    """`sasl.oauthbearer.header.urlencode`: RFC 6749 wants it, Kafka's default is off."""
+    """The value of `sasl.oauthbearer.header.urlencode`. RFC 6749 requires the encoding, but Kafka's default is off."""
     assertion: str | None = None
-    """A file with a signed token, which is sent in place of the secret (RFC 7523)."""
+    """The path of a signed JWT that is sent instead of the client secret (RFC 7523)."""
     is_assertion_all: bool = False
-    """Whether it says who wants a token, too."""
+    """True if the assertion is the grant itself (jwt-bearer) and does not just authenticate the client."""
     tls: TlsSettings | None = None
-    """Whom to trust at the endpoint; None: as for brokers."""
+    """The TLS settings for the token endpoint, or None to trust the same CAs as for brokers."""
     mechanism: Mechanism = Mechanism.OAUTHBEARER
 
 
 @frozen
 class AwsLogin:
-    """OAUTHBEARER with a request to AWS that is signed and never sent: how MSK takes identities of IAM."""
+    """The settings for Amazon MSK IAM authentication, in which the OAUTHBEARER token is a signed but unsent AWS
+    request.
+    """
 
     profile: str | None = None
     role: str | None = None
-    """The ARN of a role to take on."""
+    """The ARN of the role to assume."""
     session: str | None = None
-    """What the role is to be seen as in AWS's logs."""
+    """The role session name, which appears in AWS's logs."""
     mechanism: Mechanism = Mechanism.OAUTHBEARER
 
 
 @frozen
 class KerberosLogin:
-    """GSSAPI with a ticket that `kinit` has got, or one that a key table gets."""
+    """The GSSAPI settings for authenticating with a ticket from `kinit` or with a keytab."""
 
     service: str
-    """The first part of the brokers' principal; the other is their host."""
+    """The service name in the brokers' principal. The other part is the broker's host name."""
     keytab: str | None = None
     principal: str | None = None
-    """Of the key table, or of the tickets."""
+    """The client principal to use from the keytab or the ticket cache."""
     ticket_cache: str | None = None
     mechanism: Mechanism = Mechanism.GSSAPI
 
 
 @frozen
 class TlsSettings:
-    """Trust and identity in PEM; without `trusted` the system's authorities are trusted."""
+    """The trusted CAs and the client certificate, in PEM. Without `trusted`, the system's CAs are used."""
 
     trusted: str | None = None
     identity: Secret | None = None
-    """Certificate chain and private key, one PEM text."""
+    """The client's certificate chain and private key, as one PEM text."""
     key_password: Secret | None = None
     checks_host_name: bool = True
     key_password_name: str = "ssl.key.password"
-    """For messages: the setting that holds the key's password."""
+    """The name of the setting that holds the key's password, for error messages."""
     source: str = "the TLS settings"
-    """For messages: the file that these settings came from."""
+    """The file that these settings came from, for error messages."""
     reread: Callable[[], TlsSettings] | None = field(default=None, repr=False, compare=False)
-    """Reads the certificates and the key from their files again, or now where the listener needs none."""
+    """A function that reloads the certificates and key, or loads them for the first time if the listener has no TLS.
+    """
 
 
 @frozen
 class Security:
-    """Everything that a connection needs besides an address."""
+    """The protocol, credentials, TLS settings and tunnel: everything that a connection needs besides an address."""
 
     protocol: SecurityProtocol = SecurityProtocol.PLAINTEXT
     login: PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin | None = None
     tls: TlsSettings = field(default=TlsSettings())
     via: Route | None = None
-    """What leads to addresses that are not reached directly."""
+    """The tunnel for addresses that cannot be reached directly."""
     places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict, hash=False)
-    """Where to connect in place of what brokers are called, by HOST or HOST:PORT; None: at the same port."""
+    """Overrides for advertised broker addresses, keyed by HOST or HOST:PORT. A port of None keeps the
+    advertised port.
+    """
     reread: Callable[[], Security] | None = field(default=None, repr=False, compare=False)
-    """Reads all this from its file again; None: nobody knows where it came from."""
+    """A function that reloads these settings from their file, or None if their source is unknown."""
     reread_starts_program: bool = field(default=False, repr=False, compare=False)
-    """For the secret; it may ask somebody."""
+    """True if reloading runs a command to get the secret, which may prompt the user."""
 
     @property
     def principal(self) -> str | None:
-        """As whom brokers see us; None where only they can tell: of a certificate, of a token."""
+        """Return the principal that brokers see, or None if they derive it from a certificate or token."""
         if isinstance(self.login, PasswordLogin):
             return f"User:{self.login.username}"
         return None if self.login is not None or self.tls.identity is not None else "User:ANONYMOUS"

@@ -1,4 +1,4 @@
-"""TLS settings to the context that connections use. Everything is PEM by now."""
+"""Builds SSL contexts from TLS settings, whose certificates and keys are already in PEM."""
 
 from __future__ import annotations
 
@@ -16,13 +16,14 @@ _DESCRIPTORS = Path("/proc/self/fd")
 
 
 def context_of(settings: TlsSettings) -> ssl.SSLContext:
-    """Raises ConfigError when a certificate or a key cannot be used.
+    """Create a client SSL context. Raises ConfigError if a certificate or key cannot be used.
 
-    Not `ssl.create_default_context`: from Python 3.13 on it refuses many private authorities that Java takes.
+    This avoids `ssl.create_default_context`, which since Python 3.13 rejects many private CAs that Java
+    accepts.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = settings.checks_host_name
-    # As Java does: what is trusted need not be a root; it may be an authority below one, or the server's certificate.
+    # As in Java, a trust anchor need not be a root. It may be an intermediate CA or the server's own certificate.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if settings.trusted is None:
         context.load_default_certs()
@@ -37,9 +38,10 @@ def context_of(settings: TlsSettings) -> ssl.SSLContext:
 
 
 def web_context_of(settings: TlsSettings | None) -> ssl.SSLContext | None:
-    """For what speaks HTTPS beside a cluster: it may have its certificate from there or from anywhere.
+    """Create an SSL context that trusts both the cluster's CAs and the system's, for HTTPS services next to a
+    cluster.
 
-    Without settings None, which is what Python trusts.
+    Returns None if there are no settings, which selects Python's default trust.
     """
     if settings is None:
         return None
@@ -49,10 +51,11 @@ def web_context_of(settings: TlsSettings | None) -> ssl.SSLContext | None:
 
 
 def _load_identity(context: ssl.SSLContext, settings: TlsSettings, identity: Secret) -> None:
+    """Load the client's certificate chain and private key into the context. Raises ConfigError on failure."""
     password = settings.key_password.reveal() if settings.key_password else ""
     with _as_file(identity.reveal().encode()) as path:
         try:
-            # A callable: without any password OpenSSL would ask on the terminal.
+            # Pass a callable, because without a password OpenSSL would prompt on the terminal.
             context.load_cert_chain(path, password=lambda: password)
         except ssl.SSLError as error:
             reason = _identity_reason(error, settings.key_password_name, password)
@@ -62,6 +65,7 @@ def _load_identity(context: ssl.SSLContext, settings: TlsSettings, identity: Sec
 
 
 def _identity_reason(error: ssl.SSLError, setting: str, password: str) -> str:
+    """Explain why the client certificate or its private key could not be loaded."""
     match error.reason:
         case "KEY_VALUES_MISMATCH":
             return "the private key does not match the certificate"
@@ -75,7 +79,10 @@ def _identity_reason(error: ssl.SSLError, setting: str, password: str) -> str:
 
 @contextmanager
 def _as_file(data: bytes) -> Iterator[str]:
-    """The ssl module reads keys from files only: one in memory where the system has that, else one that is private."""
+    """Yield the path of a file that contains `data`, because the ssl module reads keys only from files.
+
+    The file is in memory if the system supports that. Otherwise it is a private temporary file.
+    """
     if hasattr(os, "memfd_create") and _DESCRIPTORS.exists():
         descriptor = os.memfd_create("identity")
         try:

@@ -1,4 +1,7 @@
-"""Tokens from a token endpoint, over HTTP, or from a file. Loads all of HTTP, which most starts do not need."""
+"""Fetches OAuth tokens from an HTTP token endpoint or from a file.
+
+This module is imported lazily, because it loads the HTTP stack, which most runs do not need.
+"""
 
 from __future__ import annotations
 
@@ -25,13 +28,17 @@ _LARGEST_ANSWER: Final = 1 << 20
 _OAUTH: Final = "urn:ietf:params:oauth"
 _REDIRECTS: Final = range(300, 400)
 _REFUSALS: Final = frozenset({400, 401, 403})
-"""Of the client's id or secret: RFC 6749, 5.2."""
+"""The HTTP statuses that mean the client ID or secret was rejected (RFC 6749, 5.2)."""
 
 
 def granted(
     login: OAuthLogin, via: Route | None = None, trust: Callable[[], TlsSettings] | None = None
 ) -> FetchedToken:
-    """Raises NoToken. `trust`: whom to trust beside the system's authorities, for HTTPS. ConfigError."""
+    """Fetch a token from the endpoint or file, and return it with its lifetime in seconds.
+
+    `trust` returns the CAs to trust for HTTPS in addition to the system's. Raises NoToken if no token can be
+    obtained, and ConfigError if the settings are unusable.
+    """
     where = endpoint_of(login)
     url = urllib.parse.urlsplit(login.token_url)
     if url.scheme == "file":
@@ -42,7 +49,7 @@ def granted(
         return Secret(text.strip()), 0.0
     tls = web_context_of(trust()) if trust is not None and url.scheme == "https" else None
     answer = _post(_request(login), where, opener(via, NoRedirects, tls=tls))
-    # Java takes the other name, too.
+    # Java also accepts `id_token`.
     token, lifetime = answer.get("access_token") or answer.get("id_token"), answer.get("expires_in", 0)
     if not isinstance(token, str) or not token:
         raise NoToken(f"cannot get a token from {where}: the response has no access_token")
@@ -50,7 +57,7 @@ def granted(
 
 
 def _seconds(told: object) -> float:
-    """A number, which some endpoints write as a text; 0 for what is none."""
+    """Convert `expires_in`, which some endpoints send as a string, to seconds. Returns 0 if it is not a number."""
     try:
         return float(told) if isinstance(told, int | float | str) else 0.0
     except ValueError:
@@ -58,7 +65,7 @@ def _seconds(told: object) -> float:
 
 
 def _request(login: OAuthLogin) -> urllib.request.Request:
-    """ConfigError for an assertion that cannot be read."""
+    """Build the POST request for the token endpoint. Raises ConfigError if the assertion file cannot be read."""
     fields, headers = {"grant_type": "client_credentials"}, {"Accept": "application/json"}
     if login.assertion is None:
         headers["Authorization"] = f"Basic {_pair(login)}"
@@ -76,6 +83,7 @@ def _request(login: OAuthLogin) -> urllib.request.Request:
 
 
 def _pair(login: OAuthLogin) -> str:
+    """Encode the client ID and secret for HTTP Basic authentication."""
     pair = (login.client_id, login.client_secret.reveal())
     if login.encodes_header:
         pair = (urllib.parse.quote_plus(pair[0]), urllib.parse.quote_plus(pair[1]))
@@ -85,6 +93,7 @@ def _pair(login: OAuthLogin) -> str:
 def _post(
     request: urllib.request.Request, where: str, asking: urllib.request.OpenerDirector
 ) -> dict[str, object]:
+    """Send a token request and return the JSON object in the response. Raises NoToken on any failure."""
     try:
         with asking.open(request, timeout=_TIMEOUT_S) as response:
             answer = json.loads(response.read(_LARGEST_ANSWER))

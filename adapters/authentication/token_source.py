@@ -1,4 +1,4 @@
-"""The tokens of OAUTHBEARER, whoever gives them."""
+"""Fetches and caches OAUTHBEARER tokens, from an OAuth endpoint or from AWS."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from ktui.adapters.routes.route import Route
 
 _KEPT_PART_OF_LIFE: Final = 0.8
 FAILURE_HOLDS_S: Final = 10.0
-"""All connections that want a token share the failure to get one; it may come when nobody waits any more."""
+"""The time for which all connections share a failed fetch. The failure may arrive when no caller is waiting."""
 
 
 def tokens_of(security: Security) -> TokenSource | None:
-    """None: its login needs none."""
+    """Create a token source for the settings, or return None if their mechanism uses no tokens."""
     login = security.login
     if not isinstance(login, OAuthLogin | AwsLogin):
         return None
@@ -29,7 +29,10 @@ def tokens_of(security: Security) -> TokenSource | None:
 
 
 def _trust(security: Security) -> TlsSettings:
-    """Of what the brokers' settings say only that; ConfigError."""
+    """Return the token endpoint's own TLS settings, or else only the CAs that are trusted for brokers.
+
+    Raises ConfigError if they cannot be read.
+    """
     login = security.login
     if isinstance(login, OAuthLogin) and login.tls is not None:
         return login.tls
@@ -38,7 +41,7 @@ def _trust(security: Security) -> TlsSettings:
 
 
 class TokenSource:
-    """Gives a token that is still good for a while; without one, a daemon thread fetches it for all who ask."""
+    """A cache for one token, refreshed before it expires. Concurrent callers share one fetch on a daemon thread."""
 
     def __init__(
         self,
@@ -51,13 +54,18 @@ class TokenSource:
         self._trust = trust
         self._token: Secret | None = None
         self._good_until = (0.0, 0.0)
-        """By both clocks: the steady one stands still while a laptop sleeps, and the other one may be set."""
+        """The deadline on both clocks. The monotonic clock stops while a laptop sleeps, and the wall clock can
+        be changed.
+        """
         self._failure: NoToken | None = None
         self._failed_at = 0.0
         self._under_way: asyncio.Future[FetchedToken | Exception] | None = None
 
     async def token(self, host: str) -> Secret:
-        """For this broker, and the others of its cluster. Raises NoToken."""
+        """Return a valid token for this broker and the rest of its cluster, fetching one if needed.
+
+        Raises NoToken if the fetch fails.
+        """
         if self._token is not None and self._is_good:
             return self._token
         if self._under_way is None:
@@ -71,15 +79,15 @@ class TokenSource:
         return outcome[0]
 
     def forget(self) -> None:
-        """The token was refused: fetch a new one next time."""
+        """Discard the cached token after a broker rejects it, so that the next call fetches a new one."""
         self._token = None
 
     def wish(self) -> None:
-        """Somebody wants a token to be asked for now."""
+        """Discard the cached failure, so that the next call fetches a token immediately."""
         self._failure = None
 
     def _keep(self, fetched: asyncio.Future[FetchedToken | Exception]) -> None:
-        """Keep the token for the next caller, even if nobody waits for it any more."""
+        """Cache the token or failure of a finished fetch, even if no caller is still waiting for it."""
         self._under_way, outcome = None, fetched.result()
         if isinstance(outcome, Exception):
             self._failure, self._failed_at = self._named(outcome), time.monotonic()
@@ -90,26 +98,30 @@ class TokenSource:
 
     @property
     def _is_good(self) -> bool:
+        """Return whether the cached token can still be used according to both clocks."""
         steady, wall = self._good_until
         return time.monotonic() <= steady and time.time() <= wall
 
     def _named(self, error: Exception) -> NoToken:
+        """Wrap any other exception in a NoToken that names the source of the tokens."""
         return (
             error if isinstance(error, NoToken) else NoToken(f"cannot get a token from {self.where}: {error}")
         )
 
     @property
     def extensions(self) -> tuple[tuple[str, str], ...]:
+        """Return the SASL extensions to send with the token."""
         return self._login.extensions if isinstance(self._login, OAuthLogin) else ()
 
     @property
     def where(self) -> str:
-        """Tokens come from."""
+        """Return the source of the tokens for use in messages: the endpoint's URL, or "AWS"."""
         return endpoint_of(self._login) if isinstance(self._login, OAuthLogin) else "AWS"
 
     def _fetch(self, host: str) -> FetchedToken:
+        """Fetch a new token from the OAuth endpoint or from AWS. This blocks."""
         if isinstance(self._login, OAuthLogin):
-            from ktui.adapters.authentication.token_endpoint import granted  # with all of HTTP
+            from ktui.adapters.authentication.token_endpoint import granted  # This loads the HTTP stack.
 
             return granted(self._login, self._via, self._trust)
         return signed(self._login, host)
