@@ -14,13 +14,13 @@ from ktui.adapters.authentication.security import TlsSettings
 from ktui.frozen import frozen
 
 _DAY_S: Final = 86_400
-_EARLY_S: Final = 30 * _DAY_S
-_LATE_S: Final = 7 * _DAY_S
-_LAST_PART: Final = 0.25
-_BLOCK: Final = re.compile(r"-{5}BEGIN CERTIFICATE-{5}.*?-{5}END CERTIFICATE-{5}", re.DOTALL)
+_WARNING_WINDOW_S: Final = 30 * _DAY_S
+_CRITICAL_WINDOW_S: Final = 7 * _DAY_S
+_FINAL_FRACTION: Final = 0.25
+_PEM_BLOCK: Final = re.compile(r"-{5}BEGIN CERTIFICATE-{5}.*?-{5}END CERTIFICATE-{5}", re.DOTALL)
 _SEQUENCE: Final = 0x30
 _VERSION: Final = 0xA0
-_FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
+_TIME_FORMATS: Final = {0x17: "%y%m%d%H%M%SZ", 0x18: "%Y%m%d%H%M%SZ"}
 """The formats of UTCTime and GeneralizedTime by ASN.1 tag (RFC 5280, 4.1.2.5)."""
 
 
@@ -48,11 +48,14 @@ class Lifetime:
 
         The second condition matters because many certificates are renewed every day or every few weeks.
         """
-        return self.ends - now < min(_EARLY_S, (self.ends - self.begins) * _LAST_PART)
+        return self.ends - now < min(_WARNING_WINDOW_S, (self.ends - self.begins) * _FINAL_FRACTION)
 
     def is_almost_over(self, now: float) -> bool:
         """Return whether the certificate expires within 7 days and within 7/30 of a quarter of its validity period."""
-        return self.ends - now < min(_LATE_S, (self.ends - self.begins) * _LAST_PART * _LATE_S / _EARLY_S)
+        return self.ends - now < min(
+            _CRITICAL_WINDOW_S,
+            (self.ends - self.begins) * _FINAL_FRACTION * _CRITICAL_WINDOW_S / _WARNING_WINDOW_S,
+        )
 
     def sentence(self, now: float) -> str:
         """Return a phrase such as `expires in 4 days, on 2026-11-29`, `expired on …` or `is not valid before …`."""
@@ -76,16 +79,16 @@ def lifetime_of(certificate: bytes) -> Lifetime | None:
     if the version is present (RFC 5280, 4.1).
     """
     try:
-        _, body, _ = _element(certificate, 0)
-        _, at, _ = _element(certificate, body)
-        first, _, end = _element(certificate, at)
-        for _ in range(4 if first == _VERSION else 3):
-            at = end
-            kind, inside, end = _element(certificate, at)
-        if kind != _SEQUENCE:
+        _, body, _ = _read_element(certificate, 0)
+        _, position, _ = _read_element(certificate, body)
+        first_tag, _, end = _read_element(certificate, position)
+        for _ in range(4 if first_tag == _VERSION else 3):
+            position = end
+            tag, content_start, end = _read_element(certificate, position)
+        if tag != _SEQUENCE:
             return None
-        begins, at = _time(certificate, inside)
-        ends, _ = _time(certificate, at)
+        begins, position = _read_time(certificate, content_start)
+        ends, _ = _read_time(certificate, position)
     except (IndexError, ValueError, KeyError):
         return None
     return Lifetime(begins, ends)
@@ -97,29 +100,29 @@ def lifetime_of_identity(settings: TlsSettings) -> Lifetime | None:
     """
     if settings.identity is None:
         return None
-    block = _BLOCK.search(settings.identity.reveal())
+    block = _PEM_BLOCK.search(settings.identity.reveal())
     try:
         return lifetime_of(ssl.PEM_cert_to_DER_cert(block[0])) if block else None
     except ValueError:
         return None
 
 
-def _element(data: bytes, at: int) -> tuple[int, int, int]:
+def _read_element(data: bytes, position: int) -> tuple[int, int, int]:
     """Return the tag of the DER element at a position, and the start and end of its content (X.690, 8.1).
 
     Raises IndexError or ValueError if the data is truncated.
     """
-    tag, length, at = data[at], data[at + 1], at + 2
+    tag, length, position = data[position], data[position + 1], position + 2
     if length > 127:
         width = length & 127
-        length, at = int.from_bytes(data[at : at + width], "big"), at + width
-    if at + length > len(data):
+        length, position = int.from_bytes(data[position : position + width], "big"), position + width
+    if position + length > len(data):
         raise ValueError(length)
-    return tag, at, at + length
+    return tag, position, position + length
 
 
-def _time(data: bytes, at: int) -> tuple[float, int]:
+def _read_time(data: bytes, position: int) -> tuple[float, int]:
     """Parse the DER time at a position, and return it in epoch seconds with the position that follows it."""
-    tag, begin, end = _element(data, at)
-    moment = datetime.strptime(data[begin:end].decode("ascii"), _FORMATS[tag]).replace(tzinfo=UTC)
-    return moment.timestamp(), end
+    tag, begin, end = _read_element(data, position)
+    parsed = datetime.strptime(data[begin:end].decode("ascii"), _TIME_FORMATS[tag]).replace(tzinfo=UTC)
+    return parsed.timestamp(), end

@@ -28,12 +28,12 @@ _CLIENT_ID: Final = "sasl.oauthbearer.client.credentials.client.id"
 _CLIENT_SECRET: Final = "sasl.oauthbearer.client.credentials.client.secret"
 _ASSERTION: Final = "sasl.oauthbearer.assertion.file"
 _RETRIEVER: Final = "sasl.oauthbearer.jwt.retriever.class"
-_BY_ASSERTION: Final = "JwtBearerJwtRetriever"
+_JWT_BEARER_RETRIEVER: Final = "JwtBearerJwtRetriever"
 _RETRIEVERS: Final = (
-    _BY_ASSERTION, "ClientCredentialsJwtRetriever", "FileJwtRetriever", "DefaultJwtRetriever",
+    _JWT_BEARER_RETRIEVER, "ClientCredentialsJwtRetriever", "FileJwtRetriever", "DefaultJwtRetriever",
 )  # fmt: skip
-_SIGNING: Final = "sasl.oauthbearer.assertion.private.key.file"
-_OWN_HANDLER: Final = "OAuthBearerLoginCallbackHandler"
+_SIGNING_KEY: Final = "sasl.oauthbearer.assertion.private.key.file"
+_DEFAULT_HANDLER: Final = "OAuthBearerLoginCallbackHandler"
 _MODULES: Final = {
     Mechanism.PLAIN: "PlainLoginModule",
     Mechanism.SCRAM_SHA_256: "ScramLoginModule",
@@ -41,7 +41,7 @@ _MODULES: Final = {
     Mechanism.OAUTHBEARER: "OAuthBearerLoginModule",
     Mechanism.GSSAPI: "Krb5LoginModule",
 }
-_EXTENSION: Final = "extension_"
+_EXTENSION_PREFIX: Final = "extension_"
 _SERVICE: Final = "sasl.kerberos.service.name"
 _AWS_MECHANISM: Final = "AWS_MSK_IAM"
 _AWS_MODULE: Final = "IAMLoginModule"
@@ -57,8 +57,10 @@ def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogi
     option.
     """
     if (properties.text(_MECHANISM) or "").upper() == _AWS_MECHANISM:
-        return _aws(properties, _MECHANISM, _options(properties, _AWS_MECHANISM, _AWS_MODULE))
-    mechanism = _mechanism(properties)
+        return _parse_aws_login(
+            properties, _MECHANISM, _jaas_options(properties, _AWS_MECHANISM, _AWS_MODULE)
+        )
+    mechanism = _parse_mechanism(properties)
     has_id = properties.text(_CLIENT_ID) is not None or properties.text(_ASSERTION) is not None
     if properties.text(_JAAS) is None and not (mechanism is Mechanism.OAUTHBEARER and has_id):
         reason = (
@@ -66,26 +68,26 @@ def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogi
             "KAFKA_OPTS) into this property"
         )
         raise properties.bad(_JAAS, reason)
-    options = _options(properties, mechanism, _MODULES[mechanism])
+    options = _jaas_options(properties, mechanism, _MODULES[mechanism])
     if mechanism is Mechanism.OAUTHBEARER:
         if (properties.text(_HANDLER) or "").endswith(f".{_AWS_HANDLER}"):
-            return _aws(properties, _HANDLER, options)
-        return _oauth(properties, options)
+            return _parse_aws_login(properties, _HANDLER, options)
+        return _parse_oauth_login(properties, options)
     if mechanism is Mechanism.GSSAPI:
-        return _kerberos(properties, options)
+        return _parse_kerberos_login(properties, options)
     if options.get("tokenauth", "").lower() == "true":
         raise properties.bad(_JAAS, "delegation tokens (tokenauth) are not supported")
     return PasswordLogin(
         mechanism,
-        username=_needed(properties, options, "username"),
-        password=Secret(_needed(properties, options, "password")),
+        username=_required_option(properties, options, "username"),
+        password=Secret(_required_option(properties, options, "password")),
     )
 
 
-def _mechanism(properties: PropertyValues) -> Mechanism:
+def _parse_mechanism(properties: PropertyValues) -> Mechanism:
     """Return the value of `sasl.mechanism`. Raises ConfigError if it is missing or unsupported."""
-    named = properties.text(_MECHANISM)
-    if named is None:
+    name = properties.text(_MECHANISM)
+    if name is None:
         raise properties.bad(
             _MECHANISM,
             f"not set (Java clients default to GSSAPI); set it to one of {', '.join(Mechanism)}",
@@ -93,7 +95,7 @@ def _mechanism(properties: PropertyValues) -> Mechanism:
     return properties.one_of(_MECHANISM, Mechanism, Mechanism.PLAIN)
 
 
-def _options(properties: PropertyValues, mechanism: str, wanted: str) -> Mapping[str, str]:
+def _jaas_options(properties: PropertyValues, mechanism: str, expected_module: str) -> Mapping[str, str]:
     """Return the options in `sasl.jaas.config`, or an empty mapping if the property is not set.
 
     Raises ConfigError if the value is malformed or names a login module other than the expected one.
@@ -105,15 +107,13 @@ def _options(properties: PropertyValues, mechanism: str, wanted: str) -> Mapping
         module: LoginModule = parse_jaas(text)
     except ConfigError as error:
         raise properties.bad(_JAAS, str(error)) from None
-    if module.short_name != wanted:
-        reason = (
-            f"{module.short_name} cannot be used with sasl.mechanism {mechanism}, which requires {wanted}"
-        )
+    if module.short_name != expected_module:
+        reason = f"{module.short_name} cannot be used with sasl.mechanism {mechanism}, which requires {expected_module}"
         raise properties.bad(_JAAS, reason)
     return module.options
 
 
-def _needed(properties: PropertyValues, options: Mapping[str, str], option: str) -> str:
+def _required_option(properties: PropertyValues, options: Mapping[str, str], option: str) -> str:
     """Return the value of a JAAS option. Raises ConfigError if it is missing or empty."""
     value = options.get(option)
     if not value:
@@ -121,7 +121,7 @@ def _needed(properties: PropertyValues, options: Mapping[str, str], option: str)
     return value
 
 
-def _kerberos(properties: PropertyValues, options: Mapping[str, str]) -> KerberosLogin:
+def _parse_kerberos_login(properties: PropertyValues, options: Mapping[str, str]) -> KerberosLogin:
     """Build the Kerberos settings. Raises ConfigError if gssapi is not installed or a required setting is missing."""
     if find_spec("gssapi") is None:
         reason = (
@@ -133,13 +133,15 @@ def _kerberos(properties: PropertyValues, options: Mapping[str, str]) -> Kerbero
         raise properties.bad(_SERVICE, "required for GSSAPI; the value is usually kafka")
     return KerberosLogin(
         service,
-        keytab=_needed(properties, options, "keyTab") if options.get("useKeyTab") == "true" else None,
+        keytab=_required_option(properties, options, "keyTab")
+        if options.get("useKeyTab") == "true"
+        else None,
         principal=options.get("principal"),
         ticket_cache=options.get("ticketCache"),
     )
 
 
-def _aws(properties: PropertyValues, key: str, options: Mapping[str, str]) -> AwsLogin:
+def _parse_aws_login(properties: PropertyValues, key: str, options: Mapping[str, str]) -> AwsLogin:
     """Build the AWS IAM settings from the JAAS options that AWS's Java library uses.
 
     Raises ConfigError if the signer is not installed or an option is unsupported.
@@ -158,13 +160,13 @@ def _aws(properties: PropertyValues, key: str, options: Mapping[str, str]) -> Aw
     )
 
 
-def _oauth(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin:
+def _parse_oauth_login(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin:
     """Build the OAUTHBEARER settings. Raises ConfigError if the token endpoint or the credentials are missing
     or invalid.
     """
     url = properties.text(_TOKEN_URL)
     if url is None:
-        _refuse_other_oauth(properties, options)
+        _reject_unsupported_oauth(properties, options)
         raise properties.bad(_TOKEN_URL, "required for OAUTHBEARER; set it to the URL of the token endpoint")
     scheme = urllib.parse.urlsplit(url).scheme
     if scheme not in ("https", "http", "file"):
@@ -173,12 +175,12 @@ def _oauth(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin
     secret = properties.text(_CLIENT_SECRET) or options.get("clientSecret", "")
     assertion = properties.text(_ASSERTION)
     if scheme != "file" and not assertion and not (client_id and secret):
-        _refuse_other_oauth(properties, options)
+        _reject_unsupported_oauth(properties, options)
         raise properties.bad(_JAAS, "the options clientId and clientSecret are missing")
     extensions = [
-        (name.removeprefix(_EXTENSION), value)
+        (name.removeprefix(_EXTENSION_PREFIX), value)
         for name, value in options.items()
-        if name.startswith(_EXTENSION)
+        if name.startswith(_EXTENSION_PREFIX)
     ]
     trust = {name: PropertyEntry(value, 0) for name, value in options.items() if name.startswith("ssl.")}
     return OAuthLogin(
@@ -189,28 +191,28 @@ def _oauth(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin
         extensions=tuple(extensions),
         encodes_header=properties.flag("sasl.oauthbearer.header.urlencode"),
         assertion=assertion,
-        is_assertion_all=_short(properties.text(_RETRIEVER)) == _BY_ASSERTION,
+        is_assertion_all=_simple_class_name(properties.text(_RETRIEVER)) == _JWT_BEARER_RETRIEVER,
         tls=tls_of(PropertyValues(trust, properties.where(_JAAS))) if trust else None,
     )
 
 
-def _refuse_other_oauth(properties: PropertyValues, options: Mapping[str, str]) -> None:
+def _reject_unsupported_oauth(properties: PropertyValues, options: Mapping[str, str]) -> None:
     """Raise ConfigError if the properties use an unsupported way to get tokens.
 
     This is called when a required setting is missing, so that the error names what is used in its place.
     """
-    for key, known in ((_HANDLER, (_OWN_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
-        name = _short(properties.text(key))
+    for key, known in ((_HANDLER, (_DEFAULT_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
+        name = _simple_class_name(properties.text(key))
         if name and name not in known:
             raise properties.bad(key, f"{name} is not supported; use {known[-1]} or remove the property")
-    if properties.text(_SIGNING) and not properties.text(_ASSERTION):
+    if properties.text(_SIGNING_KEY) and not properties.text(_ASSERTION):
         raise properties.bad(
-            _SIGNING, f"ktui cannot sign assertions; provide a signed assertion with {_ASSERTION}"
+            _SIGNING_KEY, f"ktui cannot sign assertions; provide a signed assertion with {_ASSERTION}"
         )
     if any(name.startswith("unsecuredLogin") for name in options):
         raise properties.bad(_JAAS, "unsecured tokens (unsecuredLogin…) are not supported")
 
 
-def _short(name: str | None) -> str:
+def _simple_class_name(name: str | None) -> str:
     """Return a Java class name without its package."""
     return (name or "").rpartition(".")[2]

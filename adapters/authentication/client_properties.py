@@ -33,11 +33,11 @@ def read_security(path: str | Path) -> Security:
     Raises ConfigError with the file, line, key and reason. The message never contains a secret.
     """
     entries, as_java = read_both_ways(path)
-    security = replace(security_from(_values(entries, str(path))), reread=partial(read_security, path))
+    security = replace(security_from(_java_values(entries, str(path))), reread=partial(read_security, path))
     if as_java is None or not isinstance(security.login, PasswordLogin):
         return security
     try:
-        other = login_of(_values(as_java, str(path)))
+        other = login_of(_java_values(as_java, str(path)))
     except ConfigError:
         return security
     if other == security.login or not isinstance(other, PasswordLogin):
@@ -47,10 +47,10 @@ def read_security(path: str | Path) -> Security:
 
 def security_of(text: str, what: str) -> Security:
     """Parse TLS and SASL settings from properties text. `what` names the source in error messages."""
-    return security_from(_values(parse_properties(text, what), what))
+    return security_from(_java_values(parse_properties(text, what), what))
 
 
-def _values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyValues:
+def _java_values(entries: Mapping[str, PropertyEntry], what: str) -> PropertyValues:
     """Translate the entries to Java's property names, and wrap them for typed access."""
     return PropertyValues(with_java_names(entries, what), what)
 

@@ -22,16 +22,16 @@ def tls_of(properties: PropertyValues) -> TlsSettings:
     """
     password = properties.text("ssl.key.password") or properties.text("ssl.keystore.password")
     return TlsSettings(
-        trusted=_trusted(properties),
-        identity=_identity(properties),
+        trusted=_load_trusted_certificates(properties),
+        identity=_load_client_identity(properties),
         key_password=Secret(password) if password else None,
-        checks_host_name=_checks_host_name(properties),
+        checks_host_name=_should_verify_host_name(properties),
         source=properties.what,
         reread=partial(tls_of, properties),
     )
 
 
-def _checks_host_name(properties: PropertyValues) -> bool:
+def _should_verify_host_name(properties: PropertyValues) -> bool:
     """Return whether host name verification is enabled. An empty algorithm disables it."""
     if properties.is_empty(_HOST_CHECK):
         return False
@@ -41,28 +41,28 @@ def _checks_host_name(properties: PropertyValues) -> bool:
     return True
 
 
-def _trusted(properties: PropertyValues) -> str | None:
+def _load_trusted_certificates(properties: PropertyValues) -> str | None:
     """Return the inline CA certificates or the trust store as PEM, or None if neither is configured."""
     inline = properties.text("ssl.truststore.certificates")
     if inline is not None:
         return checked_pem(inline, properties.where("ssl.truststore.certificates"), StorePurpose.TRUST)
-    return _store(properties, "ssl.truststore", StorePurpose.TRUST)
+    return _read_store(properties, "ssl.truststore", StorePurpose.TRUST)
 
 
-def _identity(properties: PropertyValues) -> Secret | None:
+def _load_client_identity(properties: PropertyValues) -> Secret | None:
     """Return the client's private key and certificate chain as PEM, or None if they are not configured."""
     chain, key = properties.text(_CHAIN), properties.text(_KEY)
     if chain is None and key is None:
-        store = _store(properties, "ssl.keystore", StorePurpose.IDENTITY)
+        store = _read_store(properties, "ssl.keystore", StorePurpose.IDENTITY)
         return Secret(store) if store is not None else None
     if chain is None or key is None:
         missing, given = (_CHAIN, _KEY) if chain is None else (_KEY, _CHAIN)
         raise properties.bad(missing, f"required when {given} is set")
-    own_key = normal_pem(key, properties.where(_KEY))
-    return Secret(own_key + checked_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST))
+    key_pem = normal_pem(key, properties.where(_KEY))
+    return Secret(key_pem + checked_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST))
 
 
-def _store(properties: PropertyValues, prefix: str, role: StorePurpose) -> str | None:
+def _read_store(properties: PropertyValues, prefix: str, role: StorePurpose) -> str | None:
     """Return the PEM text of the store at `<prefix>.location`, or None if that property is not set."""
     location = properties.text(f"{prefix}.location")
     if location is None:

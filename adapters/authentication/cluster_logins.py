@@ -34,18 +34,18 @@ class ClusterLogins:
 
     def __init__(self, clock: Clock = time.monotonic) -> None:
         self._clock = clock
-        self._wanted = 0
-        self._under_way = 0
+        self._pending = 0
+        self._in_flight = 0
         self._accepted = 0
         """The number of successful attempts in the current burst."""
-        self._ended = asyncio.Event()
+        self._attempt_finished = asyncio.Event()
         """Set whenever an attempt finishes."""
         self.forget()
 
     def forget(self) -> None:
         """Clear all backoffs and past results, because the credentials have changed."""
-        self._of_all = LoginTries(self._clock)
-        self._of: dict[Address, LoginTries] = {}
+        self._cluster_backoff = LoginTries(self._clock)
+        self._broker_backoffs: dict[Address, LoginTries] = {}
         self._refused_by: set[Address] = set()
         """The brokers that have rejected the credentials since the last success on any broker."""
         self._accepted_by: set[Address] = set()
@@ -55,7 +55,7 @@ class ClusterLogins:
     @property
     def is_in_doubt(self) -> bool:
         """Return whether the credentials were rejected since they were last accepted."""
-        return self._of_all.refusals > 0
+        return self._cluster_backoff.refusals > 0
 
     @property
     def is_proven(self) -> bool:
@@ -65,31 +65,31 @@ class ClusterLogins:
     @property
     def wait_s(self) -> float:
         """Return the seconds left in the cluster-wide backoff, or 0 if there is none."""
-        return 0.0 if self._is_one_alone else self._of_all.wait_s
+        return 0.0 if self._is_isolated_rejection else self._cluster_backoff.wait_s
 
     def wish(self) -> None:
         """End all backoffs, so that the next attempt is made immediately."""
         self._refused_by.clear()
-        for tries in (self._of_all, *self._of.values()):
-            tries.wish()
+        for backoff in (self._cluster_backoff, *self._broker_backoffs.values()):
+            backoff.wish()
 
     def check(self, address: Address) -> None:
         """Raise LoginHeldBack if attempts on this broker are currently backed off.
 
         The error repeats the broker's own rejection, or else that of another broker.
         """
-        if self._wait_s(address):
-            raise self._held_back(address)
+        if self._broker_wait_s(address):
+            raise self._backoff_error(address)
 
     def check_all(self) -> None:
         """Raise LoginHeldBack if the credentials may be wrong for every broker, so that no other broker is tried."""
-        if self.is_in_doubt and not self._is_one_alone:
-            raise self._held_back()
+        if self.is_in_doubt and not self._is_isolated_rejection:
+            raise self._backoff_error()
 
-    def _held_back(self, address: Address | None = None) -> LoginHeldBack:
+    def _backoff_error(self, address: Address | None = None) -> LoginHeldBack:
         """Build the error for a skipped attempt from this broker's last rejection, or else from the newest one."""
-        own = None if address is None else self._refusals.get(address)
-        refusal = own or list(self._refusals.values())[-1]
+        broker_refusal = None if address is None else self._refusals.get(address)
+        refusal = broker_refusal or list(self._refusals.values())[-1]
         return LoginHeldBack(refusal.address, refusal.step, refusal.reason)
 
     async def tried(
@@ -99,77 +99,77 @@ class ClusterLogins:
 
         Propagates errors from `log_in`. Raises LoginHeldBack if the broker is backed off.
         """
-        self._wanted += 1
+        self._pending += 1
         try:
-            await self._turn()
+            await self._wait_for_turn()
             self.check(address)
-            await self._judged(address, log_in, may_be_wrong)
+            await self._attempt_login(address, log_in, may_be_wrong)
             self._accepted += 1
         finally:
-            self._wanted -= 1
-            if not self._wanted:
+            self._pending -= 1
+            if not self._pending:
                 self._accepted = 0
-            self._ended.set()
-            self._ended = asyncio.Event()
+            self._attempt_finished.set()
+            self._attempt_finished = asyncio.Event()
 
-    async def _turn(self) -> None:
+    async def _wait_for_turn(self) -> None:
         """Wait while more attempts are in flight than have succeeded.
 
         The wait ends after a timeout, provided that the limit on attempts is not used up.
         """
-        while self._under_way > self._accepted:
+        while self._in_flight > self._accepted:
             try:
                 async with asyncio.timeout(PATIENCE_S):
-                    await self._ended.wait()
+                    await self._attempt_finished.wait()
             except TimeoutError:
-                if self._under_way + self._of_all.refusals < MOST_TRIES:
+                if self._in_flight + self._cluster_backoff.refusals < MOST_TRIES:
                     return
 
-    async def _judged(
+    async def _attempt_login(
         self, address: Address, log_in: Callable[[], Awaitable[None]], may_be_wrong: Callable[[], bool]
     ) -> None:
         """Call `log_in`, and record whether the broker accepted or rejected the credentials."""
-        self._under_way += 1
+        self._in_flight += 1
         try:
             await log_in()
         except LoginRefused as refusal:
-            self._refused(address, refusal)
+            self._record_rejection(address, refusal)
             raise
         except asyncio.CancelledError:
             # Some directory services delay their response to a wrong password beyond any of our timeouts.
             if may_be_wrong() and not self._accepted_by:
                 reason = "authentication timed out"
-                self._refused(address, LoginRefused(str(address), ConnectStep.SASL, reason))
+                self._record_rejection(address, LoginRefused(str(address), ConnectStep.SASL, reason))
             raise
         finally:
-            self._under_way -= 1
-        self._of.pop(address, None)
-        self._of_all.accepted()
+            self._in_flight -= 1
+        self._broker_backoffs.pop(address, None)
+        self._cluster_backoff.accepted()
         self._refused_by.clear()
         self._accepted_by.add(address)
 
-    def _refused(self, address: Address, refusal: LoginRefused) -> None:
+    def _record_rejection(self, address: Address, refusal: LoginRefused) -> None:
         """Record a broker's rejection, and extend its own backoff and the cluster-wide one."""
         self._accepted = 0
         self._refusals.pop(address, None)
         self._refusals[address] = refusal
         self._refused_by.add(address)
-        self._of_all.refused()
-        own = self._of.setdefault(address, LoginTries(self._clock))
-        own.refused(0.0 if self._accepted_by else _OTHERS_FIRST_S)
+        self._cluster_backoff.refused()
+        broker_backoff = self._broker_backoffs.setdefault(address, LoginTries(self._clock))
+        broker_backoff.refused(0.0 if self._accepted_by else _OTHERS_FIRST_S)
 
     @property
-    def _is_one_alone(self) -> bool:
+    def _is_isolated_rejection(self) -> bool:
         """Return whether exactly one broker rejects credentials that another broker has accepted."""
         return len(self._refused_by) == 1 and bool(self._accepted_by - self._refused_by)
 
-    def _wait_s(self, address: Address) -> float:
+    def _broker_wait_s(self, address: Address) -> float:
         """Return the seconds until this broker may be tried again."""
-        own = self._of.get(address)
-        if own is not None and own.wait_s:
-            return own.wait_s
-        if not self._is_one_alone:
-            return self._of_all.wait_s
-        if address in self._refused_by and self._of_all.refusals >= MOST_TRIES - 1:
+        broker_backoff = self._broker_backoffs.get(address)
+        if broker_backoff is not None and broker_backoff.wait_s:
+            return broker_backoff.wait_s
+        if not self._is_isolated_rejection:
+            return self._cluster_backoff.wait_s
+        if address in self._refused_by and self._cluster_backoff.refusals >= MOST_TRIES - 1:
             return math.inf  # Save the last attempt for another broker.
         return 0.0

@@ -20,7 +20,7 @@ _TOKEN: Final = re.compile(
     re.VERBOSE | re.DOTALL,
 )
 _ESCAPE: Final = re.compile(r"\\([0-7]{1,3}|.)", re.DOTALL)
-_LETTERS: Final = {"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v"}
+_ESCAPED_CHARACTERS: Final = {"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v"}
 
 
 @frozen
@@ -44,7 +44,7 @@ def parse_jaas(text: str) -> LoginModule:
 
     Raises ConfigError if it is malformed. The message never quotes a value.
     """
-    tokens = _tokens(text)
+    tokens = _tokenize(text)
     if len(tokens) < 2 or tokens[1][1].lower() not in _FLAGS:
         if text.startswith(("'", '"')):
             raise ConfigError("remove the quotes around the value")
@@ -64,7 +64,7 @@ def parse_jaas(text: str) -> LoginModule:
     return LoginModule(name, options)
 
 
-def _tokens(text: str) -> list[tuple[str, str]]:
+def _tokenize(text: str) -> list[tuple[str, str]]:
     """Split a JAAS entry into (kind, text) tokens, dropping whitespace and comments."""
     tokens: list[tuple[str, str]] = []
     position = 0
@@ -75,16 +75,16 @@ def _tokens(text: str) -> list[tuple[str, str]]:
         position = match.end()
         kind = match.lastgroup
         if kind in ("double", "single"):
-            tokens.append(("text", _ESCAPE.sub(_escaped, match[kind])))
+            tokens.append(("text", _ESCAPE.sub(_unescape, match[kind])))
         elif kind is not None:
-            complaint = quote_complaint(match[kind][0] + match[kind][-1])
-            if complaint is not None:
-                raise ConfigError(complaint)
+            problem = quote_complaint(match[kind][0] + match[kind][-1])
+            if problem is not None:
+                raise ConfigError(problem)
             tokens.append((kind, match[kind]))
     return tokens
 
 
-def _escaped(match: re.Match[str]) -> str:
+def _unescape(match: re.Match[str]) -> str:
     """Return the character that a matched backslash escape stands for."""
     escape = match[1]
-    return chr(int(escape, 8)) if escape[0] in "01234567" else _LETTERS.get(escape, escape)
+    return chr(int(escape, 8)) if escape[0] in "01234567" else _ESCAPED_CHARACTERS.get(escape, escape)

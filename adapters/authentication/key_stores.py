@@ -16,21 +16,21 @@ from ktui.adapters.authentication.certificate_times import lifetime_of
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import is_utf_16, read_data, text_of
 
-_LARGEST: Final = 16 << 20
-_BLOCK: Final = re.compile(r"-{5}BEGIN ([A-Z0-9 ]+)-{5}(.*?)-{5}END \1-{5}", re.DOTALL)
-_LINE: Final = 64
-_CERTIFICATES: Final = frozenset({"CERTIFICATE", "X509 CERTIFICATE"})
-_OTHER_FORMS: Final = {
+_MAX_STORE_BYTES: Final = 16 << 20
+_PEM_BLOCK: Final = re.compile(r"-{5}BEGIN ([A-Z0-9 ]+)-{5}(.*?)-{5}END \1-{5}", re.DOTALL)
+_PEM_LINE_LENGTH: Final = 64
+_CERTIFICATE_LABELS: Final = frozenset({"CERTIFICATE", "X509 CERTIFICATE"})
+_CONVERSION_COMMANDS: Final = {
     "TRUSTED CERTIFICATE": "openssl x509 -in {path} -out {pem}",
     "PKCS7": "openssl pkcs7 -print_certs -in {path} -out {pem}",
     "CMS": "openssl pkcs7 -print_certs -in {path} -out {pem}",
 }
 """The conversion command for each kind of PEM certificate block that the ssl module cannot read."""
-_JKS: Final = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
+_JKS_MAGIC: Final = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
 _SEQUENCE: Final = 0x30
 _SIGNED_DATA: Final = b"\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02"
 _TEXT: Final = re.compile(rb"[\t\n\r\x20-\x7e]*")
-_OWN_TYPES: Final = frozenset({"", "PEM", "JKS", "PKCS12"})
+_DETECTABLE_TYPES: Final = frozenset({"", "PEM", "JKS", "PKCS12"})
 """The store types that can be recognized from a file's first bytes."""
 
 
@@ -47,7 +47,7 @@ def read_pem_store(path: str, what: str, role: StorePurpose, *, given_type: str 
     Raises ConfigError, with conversion instructions if the format is unsupported.
     """
     try:
-        data = read_data(path, largest=_LARGEST)
+        data = read_data(path, largest=_MAX_STORE_BYTES)
         is_text = b"-----BEGIN " in data or is_utf_16(data)
         text = text_of(data, path, otherwise="latin-1") if is_text else ""
     except ConfigError as error:
@@ -67,24 +67,26 @@ def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE")
 
     Raises ConfigError that says what is missing.
     """
-    labels = [label for label, _ in _BLOCK.findall(text)]
+    labels = [label for label, _ in _PEM_BLOCK.findall(text)]
     for label in labels:
-        if label in _OTHER_FORMS:
-            how = _OTHER_FORMS[label].format(
-                path=_for_shell(path), pem=_for_shell(f"{Path(path).stem}-plain.pem")
+        if label in _CONVERSION_COMMANDS:
+            instructions = _CONVERSION_COMMANDS[label].format(
+                path=_shell_quote(path), pem=_shell_quote(f"{Path(path).stem}-plain.pem")
             )
-            raise ConfigError(f"{what}: BEGIN {label} blocks are not supported; convert the file ({how})")
-    normal = normal_pem(text, what)
-    has_certificate = not _CERTIFICATES.isdisjoint(labels)
+            raise ConfigError(
+                f"{what}: BEGIN {label} blocks are not supported; convert the file ({instructions})"
+            )
+    normalized = normal_pem(text, what)
+    has_certificate = not _CERTIFICATE_LABELS.isdisjoint(labels)
     has_key = any(label.endswith("PRIVATE KEY") for label in labels)
     if not has_certificate:
         raise ConfigError(f"{what}: no certificate found, only {', '.join(dict.fromkeys(labels))}")
     if role is StorePurpose.IDENTITY and not has_key:
         raise ConfigError(f"{what}: found a certificate but no private key; the PEM file must contain both")
-    return normal
+    return normalized
 
 
-def _for_shell(path: str) -> str:
+def _shell_quote(path: str) -> str:
     """Quote a path for a shell command. `~` is expanded first, because a shell does not expand it inside quotes."""
     return shlex.quote(str(Path(path).expanduser()))
 
@@ -94,19 +96,21 @@ def normal_pem(text: str, what: str) -> str:
 
     Properties files often have a block on one line. Raises ConfigError if there is no block.
     """
-    blocks = [_wrapped(label, body) for label, body in _BLOCK.findall(text)]
+    blocks = [_format_pem_block(label, body) for label, body in _PEM_BLOCK.findall(text)]
     if not blocks:
         raise ConfigError(f"{what}: no PEM block (-----BEGIN …-----) found")
     return "".join(blocks)
 
 
-def _wrapped(label: str, body: str) -> str:
+def _format_pem_block(label: str, body: str) -> str:
     """Return a PEM block with its body wrapped at 64 characters."""
     if ":" in body:  # A traditional encrypted key has headers, whose line breaks matter.
         lines = body.strip().splitlines()
     else:
         packed = "".join(body.split())
-        lines = [packed[start : start + _LINE] for start in range(0, len(packed), _LINE)]
+        lines = [
+            packed[start : start + _PEM_LINE_LENGTH] for start in range(0, len(packed), _PEM_LINE_LENGTH)
+        ]
     return "\n".join([f"-----BEGIN {label}-----", *lines, f"-----END {label}-----", ""])
 
 
@@ -129,22 +133,22 @@ def kind_of(data: bytes, given_type: str | None) -> StoreKind:
     """Detect the format of a non-PEM store from its bytes. `given_type` is used only if they are inconclusive."""
     if not data.strip():
         return StoreKind.EMPTY
-    if data.startswith(_JKS):
+    if data.startswith(_JKS_MAGIC):
         return StoreKind.JKS
     if data[0] == _SEQUENCE and len(data) > 1 and data[1] >= 0x80:
-        return _der_kind(data)
-    is_own = (given_type or "").upper() in _OWN_TYPES
-    return StoreKind.TEXT if is_own and _TEXT.fullmatch(data) else StoreKind.OTHER
+        return _detect_der_kind(data)
+    is_detectable = (given_type or "").upper() in _DETECTABLE_TYPES
+    return StoreKind.TEXT if is_detectable and _TEXT.fullmatch(data) else StoreKind.OTHER
 
 
-def _der_kind(data: bytes) -> StoreKind:
+def _detect_der_kind(data: bytes) -> StoreKind:
     """Classify DER data by the start of its outermost sequence (RFC 7292, 5958 and 2315)."""
     if lifetime_of(data) is not None:
         return StoreKind.CERTIFICATE
-    inside = data[2 + (data[1] & 0x7F) :]
-    if inside.startswith((b"\x02\x01\x00", b"\x02\x01\x01")):
+    content = data[2 + (data[1] & 0x7F) :]
+    if content.startswith((b"\x02\x01\x00", b"\x02\x01\x01")):
         return StoreKind.KEY
-    return StoreKind.PKCS7 if inside.startswith(_SIGNED_DATA) else StoreKind.PKCS12
+    return StoreKind.PKCS7 if content.startswith(_SIGNED_DATA) else StoreKind.PKCS12
 
 
 def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
@@ -152,7 +156,7 @@ def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: b
 
     `has_key` means that the store must supply a private key.
     """
-    source, pem = _for_shell(path), _for_shell(f"{Path(path).stem}.pem")
+    source, pem = _shell_quote(path), _shell_quote(f"{Path(path).stem}.pem")
     match kind:
         case StoreKind.EMPTY:
             return "is empty"
@@ -161,22 +165,22 @@ def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: b
         case StoreKind.CERTIFICATE:
             return "is a DER certificate without a private key; use a PEM file that contains both"
         case StoreKind.KEY:
-            how = f"openssl pkey -inform DER -in {source} -out {pem}"
-            return f"is a DER private key; convert it ({how}) and append its certificate to the .pem file"
+            instructions = f"openssl pkey -inform DER -in {source} -out {pem}"
+            return f"is a DER private key; convert it ({instructions}) and append its certificate to the .pem file"
         case StoreKind.PKCS7:
-            how = f"openssl pkcs7 -inform DER -print_certs -in {source} -out {pem}"
-            return f"is a PKCS7 file; convert it ({how}) and use the .pem file instead"
+            instructions = f"openssl pkcs7 -inform DER -print_certs -in {source} -out {pem}"
+            return f"is a PKCS7 file; convert it ({instructions}) and use the .pem file instead"
         case _:
-            return _conversion(kind, path, given_type, pem, has_key=has_key)
+            return _java_store_advice(kind, path, given_type, pem, has_key=has_key)
 
 
-def _conversion(kind: StoreKind, path: str, given_type: str | None, pem: str, *, has_key: bool) -> str:
+def _java_store_advice(kind: StoreKind, path: str, given_type: str | None, pem: str, *, has_key: bool) -> str:
     """Return instructions for converting a JKS, PKCS12 or unrecognized store to PEM."""
     name = (given_type or "JKS").upper() if kind is StoreKind.OTHER else kind.name
-    source = _for_shell(path)
-    pkcs12 = source if kind is StoreKind.PKCS12 else _for_shell(f"{Path(path).stem}.p12")
+    source = _shell_quote(path)
+    pkcs12 = source if kind is StoreKind.PKCS12 else _shell_quote(f"{Path(path).stem}.p12")
     to_pkcs12 = f"keytool -importkeystore -srckeystore {source} -destkeystore {pkcs12} -deststoretype PKCS12"
     to_pem = f"openssl pkcs12 {'' if has_key else '-nokeys '}-in {pkcs12} -out {pem}"
     steps = to_pem if kind is StoreKind.PKCS12 else f"{to_pkcs12}; {to_pem}"
-    how = f"Convert it ({steps}) and use the .pem file with store type PEM"
-    return f'is a {name} store, which is not supported. {how}. If openssl reports "unsupported", add -legacy'
+    instructions = f"Convert it ({steps}) and use the .pem file with store type PEM"
+    return f'is a {name} store, which is not supported. {instructions}. If openssl reports "unsupported", add -legacy'

@@ -40,32 +40,32 @@ class LoginReadings:
 
         Propagates errors from `attempt`. Raises LoginRefused if no decoding is accepted.
         """
-        if self._open_question() is None:
+        if self._ambiguous_login() is None:
             return await attempt()
         async with self._one_at_a_time:
-            while (login := self._open_question()) is not None:
+            while (login := self._ambiguous_login()) is not None:
                 try:
-                    done = await attempt()
+                    result = await attempt()
                 except LoginHeldBack:
                     raise
                 except LoginRefused:
-                    if self._open_question() is not login:  # The credentials were reloaded in the meantime.
+                    if self._ambiguous_login() is not login:  # The credentials were reloaded in the meantime.
                         raise
-                    self._take(login.exchanged())
+                    self._use_login(login.exchanged())
                     if self._has_tried_both:
                         raise
                     self._has_tried_both = True
                     self._holder.try_other_reading()
                 else:
-                    self._take(replace(login, other=None))
-                    return done
+                    self._use_login(replace(login, other=None))
+                    return result
         return await attempt()
 
-    def _open_question(self) -> PasswordLogin | None:
+    def _ambiguous_login(self) -> PasswordLogin | None:
         """Return the current credentials if they still have two possible decodings, or else None."""
         login = self._holder.security.login
         return login if isinstance(login, PasswordLogin) and login.other is not None else None
 
-    def _take(self, login: PasswordLogin) -> None:
+    def _use_login(self, login: PasswordLogin) -> None:
         """Replace the credentials in the holder's security settings."""
         self._holder.security = replace(self._holder.security, login=login)

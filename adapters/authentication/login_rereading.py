@@ -22,44 +22,44 @@ class LoginRereading:
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._next_at = 0.0
-        self._is_wished = False
-        self._under_way: asyncio.Future[Security | Exception] | None = None
+        self._is_requested = False
+        self._pending_reload: asyncio.Future[Security | Exception] | None = None
         """The reload in progress, which may outlast the caller that started it."""
 
     def wish(self) -> None:
         """Allow an immediate reload at the user's request, even one that runs a command to get the secret."""
-        self._is_wished = True
+        self._is_requested = True
 
     async def renewed(self, before: Security) -> Security | None:
         """Reload the security settings, and return them if the credentials have changed.
 
         Returns None if they are unchanged or unreadable, or if it is too early to reload.
         """
-        if self._under_way is None:
-            if before.reread is None or not (self._is_wished or self._is_due(before)):
+        if self._pending_reload is None:
+            if before.reread is None or not (self._is_requested or self._is_due(before)):
                 return None
-            self._is_wished = False
+            self._is_requested = False
             self._next_at = self._clock() + LOOK_S
-            self._under_way = daemon_thread.start(before.reread, "read the login again")
-        reading = self._under_way
-        now = await asyncio.shield(reading)
-        if self._under_way is reading:
-            self._under_way = None
-        if isinstance(now, Exception):  # The file may be in the middle of being written.
-            log.info("cannot reload the credentials: %s", now)
+            self._pending_reload = daemon_thread.start(before.reread, "read the login again")
+        reload = self._pending_reload
+        reloaded = await asyncio.shield(reload)
+        if self._pending_reload is reload:
+            self._pending_reload = None
+        if isinstance(reloaded, Exception):  # The file may be in the middle of being written.
+            log.info("cannot reload the credentials: %s", reloaded)
             return None
-        if _is_same(before, now):
+        if _has_same_credentials(before, reloaded):
             return None
-        return replace(now, via=before.via, places=before.places)
+        return replace(reloaded, via=before.via, places=before.places)
 
     def _is_due(self, before: Security) -> bool:
         """Return whether an automatic reload is allowed now. It never is if reloading runs a command."""
         return not before.reread_starts_program and self._clock() >= self._next_at
 
 
-def _is_same(before: Security, now: Security) -> bool:
+def _has_same_credentials(before: Security, reloaded: Security) -> bool:
     """Return whether two settings have the same credentials, whichever decoding of them was chosen."""
-    old, new = before.login, now.login
+    old, new = before.login, reloaded.login
     if isinstance(old, PasswordLogin) and isinstance(new, PasswordLogin):
         return replace(old, other=None) in (replace(new, other=None), new.other)
     return old == new

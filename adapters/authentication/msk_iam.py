@@ -15,7 +15,7 @@ from ktui.adapters.authentication.security import AwsLogin
 from ktui.adapters.common.secret import Secret
 
 _REGION: Final = re.compile(r"\.kafka(?:-serverless)?\.([a-z0-9-]+)\.amazonaws\.com(?:\.cn)?\Z")
-_VARIABLES: Final = ("AWS_REGION", "AWS_DEFAULT_REGION")
+_REGION_VARIABLES: Final = ("AWS_REGION", "AWS_DEFAULT_REGION")
 
 
 def signed(login: AwsLogin, host: str) -> FetchedToken:
@@ -29,24 +29,24 @@ def signed(login: AwsLogin, host: str) -> FetchedToken:
     try:
         if login.role:
             session = login.session or "ktui"
-            made = MSKAuthTokenProvider.generate_auth_token_from_role_arn(region, login.role, session)
+            generated = MSKAuthTokenProvider.generate_auth_token_from_role_arn(region, login.role, session)
         elif login.profile:
-            made = MSKAuthTokenProvider.generate_auth_token_from_profile(region, login.profile)
+            generated = MSKAuthTokenProvider.generate_auth_token_from_profile(region, login.profile)
         else:
-            made = MSKAuthTokenProvider.generate_auth_token(region)
+            generated = MSKAuthTokenProvider.generate_auth_token(region)
     except (AttributeError, ValueError):
         # The signer raises these when it finds no credentials.
         raise NoToken(
             "cannot get a token from AWS: no credentials found in the standard AWS locations"
         ) from None
-    token, expires_at_ms = made
+    token, expires_at_ms = generated
     return Secret(token), expires_at_ms / 1000 - time.time()
 
 
 def region_of(host: str) -> str:
     """Return the AWS region from an MSK host name, or else from the environment. Raises NoToken if neither has one."""
     match = _REGION.search(host)
-    region = match[1] if match else next(filter(None, map(os.environ.get, _VARIABLES)), None)
+    region = match[1] if match else next(filter(None, map(os.environ.get, _REGION_VARIABLES)), None)
     if region is None:
         raise NoToken(
             f"cannot get a token from AWS: the host name {host} does not include a region; set AWS_REGION"

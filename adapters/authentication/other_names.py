@@ -27,13 +27,13 @@ FILES: Final = {
 """The librdkafka properties that name a file, each with the Java property that takes the file's content."""
 HOST_CHECK: Final = "ssl.endpoint.identification.algorithm"
 _PROTOCOL: Final = "security.protocol"
-_AS_PROTOCOL: Final = re.compile(r"security[._]protocol(?!\.map)")
+_PROTOCOL_KEY_PATTERN: Final = re.compile(r"security[._]protocol(?!\.map)")
 """The pattern of `security.protocol` within a longer key. It excludes a broker's listener map, which does not
 apply to clients.
 """
-_WITHOUT_ENCRYPTION: Final = re.compile(r"\W*PLAINTEXT\W*", re.IGNORECASE)
-_AUTHORITY: Final = "ssl.ca.location"
-_NAME_AND_PASSWORD: Final = ("sasl.username", "sasl.password")
+_PLAINTEXT_VALUE: Final = re.compile(r"\W*PLAINTEXT\W*", re.IGNORECASE)
+_CA_LOCATION: Final = "ssl.ca.location"
+_CREDENTIAL_KEYS: Final = ("sasl.username", "sasl.password")
 _MODULES: Final = {"PLAIN": "plain.PlainLoginModule"}
 
 
@@ -43,35 +43,37 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     Raises ConfigError if an entry is invalid, or if the security protocol is set under a misspelled key, which
     would silently disable encryption.
     """
-    found = {
+    normalized = {
         plain_key(key): PropertyEntry(trimmed(entry.value), entry.line) for key, entry in entries.items()
     }
 
     def bad(key: str, reason: str) -> ConfigError:
-        return ConfigError(f"{what}: line {found[key].line}: {key}: {reason}")
+        return ConfigError(f"{what}: line {normalized[key].line}: {key}: {reason}")
 
-    stray = next(
+    misnamed_key = next(
         (
             key
-            for key, entry in found.items()
-            if _AS_PROTOCOL.search(key) and not _WITHOUT_ENCRYPTION.fullmatch(entry.value)
+            for key, entry in normalized.items()
+            if _PROTOCOL_KEY_PATTERN.search(key) and not _PLAINTEXT_VALUE.fullmatch(entry.value)
         ),
         None,
     )
-    if stray is not None and _PROTOCOL not in found:
-        raise bad(stray, f"property names must have no prefix, with one property per line: {_PROTOCOL}=…")
-    java = dict(found)
-    for name, entry in found.items():
+    if misnamed_key is not None and _PROTOCOL not in normalized:
+        raise bad(
+            misnamed_key, f"property names must have no prefix, with one property per line: {_PROTOCOL}=…"
+        )
+    java = dict(normalized)
+    for name, entry in normalized.items():
         if name in FILES:
             try:
                 entry = PropertyEntry(read_text(entry.value, otherwise="latin-1"), entry.line)
             except ConfigError as error:
                 raise bad(name, str(error)) from None
-        if (meant := RENAMED.get(name) or FILES.get(name)) is not None:
+        if (java_name := RENAMED.get(name) or FILES.get(name)) is not None:
             del java[name]
-            java.setdefault(meant, entry)
-    if _AUTHORITY in found:
-        java.setdefault("ssl.truststore.type", PropertyEntry("PEM", found[_AUTHORITY].line))
+            java.setdefault(java_name, entry)
+    if _CA_LOCATION in normalized:
+        java.setdefault("ssl.truststore.type", PropertyEntry("PEM", normalized[_CA_LOCATION].line))
     if HOST_CHECK in java and java[HOST_CHECK].value.lower() == "none":
         java[HOST_CHECK] = PropertyEntry("", java[HOST_CHECK].line)
     join_login(java, bad)
@@ -83,22 +85,22 @@ def join_login(entries: dict[str, PropertyEntry], bad: Callable[[str, str], Conf
 
     `bad` builds the error to raise if only one of the two is set.
     """
-    user, password = (entries.pop(name, None) for name in _NAME_AND_PASSWORD)
+    user, password = (entries.pop(name, None) for name in _CREDENTIAL_KEYS)
     if "sasl.jaas.config" in entries or (user is None and password is None):
         return
     if user is None or password is None:
         if not entries.get(_PROTOCOL, PropertyEntry("", 0)).value.upper().startswith("SASL"):
             return
-        missing, given = _NAME_AND_PASSWORD if user is None else reversed(_NAME_AND_PASSWORD)
+        missing, given = _CREDENTIAL_KEYS if user is None else reversed(_CREDENTIAL_KEYS)
         raise bad(given, f"{missing} must also be set")
     mechanism = entries.get("sasl.mechanism", PropertyEntry("PLAIN", user.line))
     entries.setdefault("sasl.mechanism", mechanism)
     module = _MODULES.get(mechanism.value.upper(), "scram.ScramLoginModule")
-    options = f'username="{_quoted(user.value)}" password="{_quoted(password.value)}"'
+    options = f'username="{_escape_jaas(user.value)}" password="{_escape_jaas(password.value)}"'
     text = f"org.apache.kafka.common.security.{module} required {options};"
     entries["sasl.jaas.config"] = PropertyEntry(text, password.line)
 
 
-def _quoted(text: str) -> str:
+def _escape_jaas(text: str) -> str:
     """Escape backslashes and double quotes for use in a quoted JAAS value."""
     return text.replace("\\", "\\\\").replace('"', '\\"')

@@ -53,18 +53,18 @@ def web_context_of(settings: TlsSettings | None) -> ssl.SSLContext | None:
 def _load_identity(context: ssl.SSLContext, settings: TlsSettings, identity: Secret) -> None:
     """Load the client's certificate chain and private key into the context. Raises ConfigError on failure."""
     password = settings.key_password.reveal() if settings.key_password else ""
-    with _as_file(identity.reveal().encode()) as path:
+    with _temporary_key_file(identity.reveal().encode()) as path:
         try:
             # Pass a callable, because without a password OpenSSL would prompt on the terminal.
             context.load_cert_chain(path, password=lambda: password)
         except ssl.SSLError as error:
-            reason = _identity_reason(error, settings.key_password_name, password)
+            reason = _describe_identity_error(error, settings.key_password_name, password)
             raise ConfigError(f"{settings.source}: cannot use the client certificate: {reason}") from None
         except (OSError, ValueError) as error:
             raise ConfigError(f"{settings.source}: cannot use the client certificate: {error}") from None
 
 
-def _identity_reason(error: ssl.SSLError, setting: str, password: str) -> str:
+def _describe_identity_error(error: ssl.SSLError, setting: str, password: str) -> str:
     """Explain why the client certificate or its private key could not be loaded."""
     match error.reason:
         case "KEY_VALUES_MISMATCH":
@@ -78,7 +78,7 @@ def _identity_reason(error: ssl.SSLError, setting: str, password: str) -> str:
 
 
 @contextmanager
-def _as_file(data: bytes) -> Iterator[str]:
+def _temporary_key_file(data: bytes) -> Iterator[str]:
     """Yield the path of a file that contains `data`, because the ssl module reads keys only from files.
 
     The file is in memory if the system supports that. Otherwise it is a private temporary file.

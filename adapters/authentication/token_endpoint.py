@@ -24,10 +24,10 @@ from ktui.adapters.routes.route import Route
 from ktui.adapters.routes.web import NoRedirects, opener
 
 _TIMEOUT_S: Final = 10.0
-_LARGEST_ANSWER: Final = 1 << 20
-_OAUTH: Final = "urn:ietf:params:oauth"
-_REDIRECTS: Final = range(300, 400)
-_REFUSALS: Final = frozenset({400, 401, 403})
+_MAX_RESPONSE_BYTES: Final = 1 << 20
+_OAUTH_URN: Final = "urn:ietf:params:oauth"
+_REDIRECT_STATUSES: Final = range(300, 400)
+_REJECTION_STATUSES: Final = frozenset({400, 401, 403})
 """The HTTP statuses that mean the client ID or secret was rejected (RFC 6749, 5.2)."""
 
 
@@ -39,42 +39,42 @@ def granted(
     `trust` returns the CAs to trust for HTTPS in addition to the system's. Raises NoToken if no token can be
     obtained, and ConfigError if the settings are unusable.
     """
-    where = endpoint_of(login)
+    endpoint = endpoint_of(login)
     url = urllib.parse.urlsplit(login.token_url)
     if url.scheme == "file":
         try:
-            text = read_text(urllib.request.url2pathname(url.path), largest=_LARGEST_ANSWER)
+            text = read_text(urllib.request.url2pathname(url.path), largest=_MAX_RESPONSE_BYTES)
         except ConfigError as error:
-            raise NoToken(f"cannot get a token from {where}: {error}") from None
+            raise NoToken(f"cannot get a token from {endpoint}: {error}") from None
         return Secret(text.strip()), 0.0
     tls = web_context_of(trust()) if trust is not None and url.scheme == "https" else None
-    answer = _post(_request(login), where, opener(via, NoRedirects, tls=tls))
+    body = _send_request(_build_request(login), endpoint, opener(via, NoRedirects, tls=tls))
     # Java also accepts `id_token`.
-    token, lifetime = answer.get("access_token") or answer.get("id_token"), answer.get("expires_in", 0)
+    token, lifetime = body.get("access_token") or body.get("id_token"), body.get("expires_in", 0)
     if not isinstance(token, str) or not token:
-        raise NoToken(f"cannot get a token from {where}: the response has no access_token")
-    return Secret(token), _seconds(lifetime)
+        raise NoToken(f"cannot get a token from {endpoint}: the response has no access_token")
+    return Secret(token), _parse_lifetime(lifetime)
 
 
-def _seconds(told: object) -> float:
+def _parse_lifetime(value: object) -> float:
     """Convert `expires_in`, which some endpoints send as a string, to seconds. Returns 0 if it is not a number."""
     try:
-        return float(told) if isinstance(told, int | float | str) else 0.0
+        return float(value) if isinstance(value, int | float | str) else 0.0
     except ValueError:
         return 0.0
 
 
-def _request(login: OAuthLogin) -> urllib.request.Request:
+def _build_request(login: OAuthLogin) -> urllib.request.Request:
     """Build the POST request for the token endpoint. Raises ConfigError if the assertion file cannot be read."""
     fields, headers = {"grant_type": "client_credentials"}, {"Accept": "application/json"}
     if login.assertion is None:
-        headers["Authorization"] = f"Basic {_pair(login)}"
+        headers["Authorization"] = f"Basic {_basic_credentials(login)}"
     else:
-        assertion = read_text(login.assertion, largest=_LARGEST_ANSWER).strip()
+        assertion = read_text(login.assertion, largest=_MAX_RESPONSE_BYTES).strip()
         if login.is_assertion_all:
-            fields = {"grant_type": f"{_OAUTH}:grant-type:jwt-bearer", "assertion": assertion}
+            fields = {"grant_type": f"{_OAUTH_URN}:grant-type:jwt-bearer", "assertion": assertion}
         else:
-            fields["client_assertion_type"] = f"{_OAUTH}:client-assertion-type:jwt-bearer"
+            fields["client_assertion_type"] = f"{_OAUTH_URN}:client-assertion-type:jwt-bearer"
             fields["client_assertion"] = assertion
             fields |= {"client_id": login.client_id} if login.client_id else {}
     if login.scope:
@@ -82,7 +82,7 @@ def _request(login: OAuthLogin) -> urllib.request.Request:
     return urllib.request.Request(login.token_url, urllib.parse.urlencode(fields).encode(), headers)
 
 
-def _pair(login: OAuthLogin) -> str:
+def _basic_credentials(login: OAuthLogin) -> str:
     """Encode the client ID and secret for HTTP Basic authentication."""
     pair = (login.client_id, login.client_secret.reveal())
     if login.encodes_header:
@@ -90,27 +90,27 @@ def _pair(login: OAuthLogin) -> str:
     return base64.b64encode(":".join(pair).encode()).decode()
 
 
-def _post(
-    request: urllib.request.Request, where: str, asking: urllib.request.OpenerDirector
+def _send_request(
+    request: urllib.request.Request, endpoint: str, url_opener: urllib.request.OpenerDirector
 ) -> dict[str, object]:
     """Send a token request and return the JSON object in the response. Raises NoToken on any failure."""
     try:
-        with asking.open(request, timeout=_TIMEOUT_S) as response:
-            answer = json.loads(response.read(_LARGEST_ANSWER))
+        with url_opener.open(request, timeout=_TIMEOUT_S) as response:
+            body = json.loads(response.read(_MAX_RESPONSE_BYTES))
     except urllib.error.HTTPError as error:
         error.close()
-        said = f"cannot get a token from {where}: HTTP {error.code} {error.reason}"
-        if error.code in _REDIRECTS:
+        message = f"cannot get a token from {endpoint}: HTTP {error.code} {error.reason}"
+        if error.code in _REDIRECT_STATUSES:
             raise NoToken(
-                f"{said}; ktui does not follow redirects, which could expose the client secret"
+                f"{message}; ktui does not follow redirects, which could expose the client secret"
             ) from None
-        raise (TokenRefused if error.code in _REFUSALS else NoToken)(said) from None
+        raise (TokenRefused if error.code in _REJECTION_STATUSES else NoToken)(message) from None
     except urllib.error.URLError as error:
-        raise NoToken(f"cannot get a token from {where}: {error.reason}") from None
+        raise NoToken(f"cannot get a token from {endpoint}: {error.reason}") from None
     except (OSError, http.client.HTTPException) as error:
-        raise NoToken(f"cannot get a token from {where}: {error}") from None
+        raise NoToken(f"cannot get a token from {endpoint}: {error}") from None
     except ValueError:
-        raise NoToken(f"cannot get a token from {where}: the response is not JSON") from None
-    if not isinstance(answer, dict):
-        raise NoToken(f"cannot get a token from {where}: the response is not a JSON object")
-    return answer
+        raise NoToken(f"cannot get a token from {endpoint}: the response is not JSON") from None
+    if not isinstance(body, dict):
+        raise NoToken(f"cannot get a token from {endpoint}: the response is not a JSON object")
+    return body

@@ -15,7 +15,7 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.routes.route import Route
 
-_KEPT_PART_OF_LIFE: Final = 0.8
+_CACHED_FRACTION: Final = 0.8
 FAILURE_HOLDS_S: Final = 10.0
 """The time for which all connections share a failed fetch. The failure may arrive when no caller is waiting."""
 
@@ -25,10 +25,10 @@ def tokens_of(security: Security) -> TokenSource | None:
     login = security.login
     if not isinstance(login, OAuthLogin | AwsLogin):
         return None
-    return TokenSource(login, security.via, partial(_trust, security))
+    return TokenSource(login, security.via, partial(_endpoint_tls_settings, security))
 
 
-def _trust(security: Security) -> TlsSettings:
+def _endpoint_tls_settings(security: Security) -> TlsSettings:
     """Return the token endpoint's own TLS settings, or else only the CAs that are trusted for brokers.
 
     Raises ConfigError if they cannot be read.
@@ -51,31 +51,31 @@ class TokenSource:
     ) -> None:
         self._login = login
         self._via = via
-        self._trust = trust
+        self._endpoint_tls_settings = trust
         self._token: Secret | None = None
-        self._good_until = (0.0, 0.0)
+        self._valid_until = (0.0, 0.0)
         """The deadline on both clocks. The monotonic clock stops while a laptop sleeps, and the wall clock can
         be changed.
         """
         self._failure: NoToken | None = None
         self._failed_at = 0.0
-        self._under_way: asyncio.Future[FetchedToken | Exception] | None = None
+        self._pending_fetch: asyncio.Future[FetchedToken | Exception] | None = None
 
     async def token(self, host: str) -> Secret:
         """Return a valid token for this broker and the rest of its cluster, fetching one if needed.
 
         Raises NoToken if the fetch fails.
         """
-        if self._token is not None and self._is_good:
+        if self._token is not None and self._is_fresh:
             return self._token
-        if self._under_way is None:
+        if self._pending_fetch is None:
             if self._failure is not None and time.monotonic() < self._failed_at + FAILURE_HOLDS_S:
                 raise self._failure.with_traceback(None) from None
-            self._under_way = daemon_thread.start(lambda: self._fetch(host), "fetch a token")
-            self._under_way.add_done_callback(self._keep)
-        outcome = await asyncio.shield(self._under_way)
+            self._pending_fetch = daemon_thread.start(lambda: self._fetch(host), "fetch a token")
+            self._pending_fetch.add_done_callback(self._cache_result)
+        outcome = await asyncio.shield(self._pending_fetch)
         if isinstance(outcome, Exception):
-            raise self._named(outcome)
+            raise self._as_token_error(outcome)
         return outcome[0]
 
     def forget(self) -> None:
@@ -86,23 +86,23 @@ class TokenSource:
         """Discard the cached failure, so that the next call fetches a token immediately."""
         self._failure = None
 
-    def _keep(self, fetched: asyncio.Future[FetchedToken | Exception]) -> None:
+    def _cache_result(self, fetched: asyncio.Future[FetchedToken | Exception]) -> None:
         """Cache the token or failure of a finished fetch, even if no caller is still waiting for it."""
-        self._under_way, outcome = None, fetched.result()
+        self._pending_fetch, outcome = None, fetched.result()
         if isinstance(outcome, Exception):
-            self._failure, self._failed_at = self._named(outcome), time.monotonic()
+            self._failure, self._failed_at = self._as_token_error(outcome), time.monotonic()
         else:
             self._token, lifetime_s = outcome
-            kept_s = lifetime_s * _KEPT_PART_OF_LIFE
-            self._good_until = (time.monotonic() + kept_s, time.time() + kept_s)
+            cached_s = lifetime_s * _CACHED_FRACTION
+            self._valid_until = (time.monotonic() + cached_s, time.time() + cached_s)
 
     @property
-    def _is_good(self) -> bool:
+    def _is_fresh(self) -> bool:
         """Return whether the cached token can still be used according to both clocks."""
-        steady, wall = self._good_until
-        return time.monotonic() <= steady and time.time() <= wall
+        monotonic_deadline, wall_deadline = self._valid_until
+        return time.monotonic() <= monotonic_deadline and time.time() <= wall_deadline
 
-    def _named(self, error: Exception) -> NoToken:
+    def _as_token_error(self, error: Exception) -> NoToken:
         """Wrap any other exception in a NoToken that names the source of the tokens."""
         return (
             error if isinstance(error, NoToken) else NoToken(f"cannot get a token from {self.where}: {error}")
@@ -123,5 +123,5 @@ class TokenSource:
         if isinstance(self._login, OAuthLogin):
             from ktui.adapters.authentication.token_endpoint import granted  # This loads the HTTP stack.
 
-            return granted(self._login, self._via, self._trust)
+            return granted(self._login, self._via, self._endpoint_tls_settings)
         return signed(self._login, host)

@@ -27,7 +27,7 @@ async def test_what_counts_as_a_refusal(
         raise RuntimeError(f"Major (851968): Unspecified. Minor (2529638936): {says}")
         yield b"", True
 
-    monkeypatch.setattr(kerberos, "_talk", talk)
+    monkeypatch.setattr(kerberos, "_gssapi_exchange", talk)
     with pytest.raises(NoToken, match=f"cannot get a Kerberos ticket: {says}") as caught:
         await KerberosSteps(KerberosLogin("kafka", keytab), "b1").step(None)
     assert isinstance(caught.value, TokenRefused) is is_refusal
