@@ -1,1 +1,6 @@
-"""Shared by all rooms: errors, addresses, secrets, users' files, typed times, masks, yielding to the screen."""
+"""Utilities shared by all packages.
+
+Start with `errors.py`, which defines the exception hierarchy. The other modules are independent helpers for
+addresses, secrets, user-supplied files, record masking, incremental work (`steps.py`) and giving the UI thread
+priority (`ui_priority.py`).
+"""

@@ -1,4 +1,4 @@
-"""host:port lists as users and properties files write them."""
+"""Parses lists of host:port addresses from options and properties files."""
 
 from __future__ import annotations
 
@@ -10,14 +10,16 @@ from typing import Final
 from ktui.adapters.common.errors import ConfigError
 
 _BETWEEN: Final = re.compile(r"[\s,;\ufeff\u200b]+")
-"""With the marks without a width that come along with texts from files and pages."""
+"""The separators between addresses, including zero-width characters that come with text copied from files and
+web pages.
+"""
 _QUOTES: Final = frozenset("'\"`\N{LEFT DOUBLE QUOTATION MARK}\N{RIGHT DOUBLE QUOTATION MARK}")
 _HOST: Final = re.compile(r"[\w.:%-]+")
 
 
 @dataclass(frozen=True, slots=True, order=True)
 class Address:
-    """Where something listens; the host is a name, an IPv4 or an IPv6 address without brackets."""
+    """A host and port. The host is a name, an IPv4 address, or an IPv6 address without brackets."""
 
     host: str
     port: int
@@ -27,7 +29,10 @@ class Address:
 
 
 def parse_addresses(text: str, what: str) -> tuple[Address, ...]:
-    """`h:p,[v6]:p` to addresses; ConfigError names the part that is wrong and `what` it belongs to."""
+    """Parse a list such as `host:9092,[::1]:9092`.
+
+    Raises ConfigError that names the invalid address and the setting (`what`) that it belongs to.
+    """
     parts = separate(text)
     if not parts:
         raise ConfigError(f"{what}: no address given; expected HOST:PORT")
@@ -35,14 +40,14 @@ def parse_addresses(text: str, what: str) -> tuple[Address, ...]:
 
 
 def parse_place(text: str, what: str) -> tuple[str, int | None]:
-    """HOST or HOST:PORT; None: no port is written. ConfigError."""
+    """Parse HOST or HOST:PORT. The port is None if it is omitted. Raises ConfigError if the text is invalid."""
     has_port = ":" in text.rpartition("]")[2]
     address = _parse_one(text if has_port else f"{text}:1", what)
     return address.host, address.port if has_port else None
 
 
 def is_loopback(host: str) -> bool:
-    """Whether only this machine reaches it; a name other than localhost may be any address."""
+    """Return whether a host is a loopback address or `localhost`. Other names are not resolved and do not count."""
     try:
         return ipaddress.ip_address(host.strip("[]")).is_loopback
     except ValueError:
@@ -50,11 +55,12 @@ def is_loopback(host: str) -> bool:
 
 
 def separate(text: str) -> list[str]:
-    """The addresses in one text; people put commas, semicolons or blanks between them."""
+    """Split a list of addresses at commas, semicolons and whitespace."""
     return [part for part in _BETWEEN.split(text) if part]
 
 
 def _parse_one(part: str, what: str) -> Address:
+    """Parse one HOST:PORT, ignoring any `scheme://` prefix. Raises ConfigError if it is invalid."""
     if _QUOTES.intersection(part):
         raise ConfigError(f"{what}: {part}: remove the quotes; expected HOST:PORT")
     bare = part.split("://", 1)[-1]

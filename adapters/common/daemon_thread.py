@@ -1,4 +1,4 @@
-"""Blocking calls that may hang for minutes, in threads that do not hold up the end of the process."""
+"""Runs blocking calls that may hang for minutes on daemon threads, which do not delay the process's exit."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ T = TypeVar("T")
 
 
 def start(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
-    """Run `work` in a daemon thread of its own; the future gets its result or, as a value, its exception.
+    """Run `work` on a new daemon thread, and return a future whose result is its return value or its exception.
 
-    The default executor is not used: its threads are joined at exit, and a name server that is silent would fill it.
+    The default executor is avoided because its threads are joined at exit, and an unresponsive DNS server would
+    exhaust them.
     """
     loop = asyncio.get_running_loop()
     future: asyncio.Future[T | Exception] = loop.create_future()
@@ -34,6 +35,6 @@ def start(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
 
     try:
         threading.Thread(target=run, name=name, daemon=True).start()
-    except RuntimeError as error:  # a machine or a container limits the number of threads
+    except RuntimeError as error:  # The machine or container limits the number of threads.
         future.set_result(error)
     return future

@@ -1,4 +1,4 @@
-"""What bytes were read as."""
+"""The result types for decoding a record's key or value into text."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.frozen import frozen
 
 
 class TextForm(StrEnum):
-    """How bytes were turned into text."""
+    """The format in which bytes were decoded to text."""
 
     NULL = "null"
     TEXT = "text"
@@ -25,11 +25,11 @@ class TextForm(StrEnum):
     PROTOBUF = "protobuf"
     JSON_SCHEMA = "json schema"
     KAFKA = "kafka"
-    """A record that Kafka wrote for itself."""
+    """The format of Kafka's own internal records."""
 
 
 class RecordPart(StrEnum):
-    """Of a record."""
+    """A part of a record: its key or its value."""
 
     KEY = "key"
     VALUE = "value"
@@ -37,30 +37,36 @@ class RecordPart(StrEnum):
 
 @frozen
 class Reading:
-    """Text made of bytes. It is not safe for a terminal yet: control characters stand in it as they came."""
+    """A record's key or value, decoded to text. It may contain control characters, so it is not yet safe for a
+    terminal.
+    """
 
     text: str
     form: TextForm
     note: str = ""
-    """Why it is not read better, in a few words: the registry is down, the schema is not known, …"""
+    """A short reason why decoding fell back to a simpler format, such as an unreachable registry or an unknown
+    schema.
+    """
     is_masked: bool = False
-    """Whether something was replaced in it."""
+    """True if masking replaced part or all of the text."""
     schema: str = ""
-    """By what it was read: `schema 7`, or the kind of a record of Kafka's own."""
+    """The label of the schema that was used: `schema 7`, or the kind of internal Kafka record."""
     type_name: str = ""
-    """Which of the types that a schema may have: a record of Avro, a message of Protobuf."""
+    """The name of the Avro record or Protobuf message within the schema."""
     fingerprint: str = field(default="", compare=False)
-    """Of an Avro schema: by another one the same bytes may be other types."""
+    """The fingerprint of the Avro schema. Under another schema, the same bytes may have other types."""
     shows_bytes: bool = True
-    """Whether the bytes may be shown too. Where a rule masks fields, those of Protobuf may hold more than the text."""
+    """True if the raw bytes may be shown too. Under a field mask, Protobuf bytes may reveal more than the text does.
+    """
 
     @property
     def is_by_schema(self) -> bool:
+        """Return whether the bytes were decoded with a schema, including Kafka's internal ones."""
         return self.form in (TextForm.AVRO, TextForm.PROTOBUF, TextForm.JSON_SCHEMA, TextForm.KAFKA)
 
     @property
     def short_type(self) -> str:
-        """Without what it stands in."""
+        """Return the type name without its namespace or package."""
         return self.type_name.rpartition(".")[2]
 
     @property
@@ -73,12 +79,12 @@ NULL = Reading("", TextForm.NULL)
 
 @frozen
 class SchemaReader:
-    """What reads content by one schema. For bytes that do not fit it raises what its library does."""
+    """A decoder for payloads of one schema. If the bytes do not match, it raises the underlying library's error."""
 
     read: Callable[[bytes], str]
-    """From the payload to JSON text."""
+    """A function that converts a payload to JSON text."""
     type_of: Callable[[bytes], str] = lambda _: ""
-    """The name of its type; empty where types have none."""
+    """A function that returns a payload's type name, or an empty string if the format has no named types."""
     fingerprint: str = ""
 
     def __call__(self, payload: bytes) -> str:

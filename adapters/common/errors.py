@@ -1,4 +1,6 @@
-"""The errors of this package: each has a sentence for people; foreign errors are translated at the border."""
+"""The exceptions of the adapters. Each has a message for users, and library errors are translated to them at
+the boundary.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +11,7 @@ from ktui import old_names_of
 
 
 class ConnectStep(StrEnum):
-    """How far a connection came."""
+    """A stage of establishing a connection, used to report where it failed."""
 
     NAME = "name"
     CONNECT = "connect"
@@ -20,13 +22,13 @@ class ConnectStep(StrEnum):
 
 
 class AdapterError(Exception):
-    """Something outside the process failed in a way that is expected now and then."""
+    """The base class for expected failures of anything outside the process."""
 
     is_retriable = True
 
 
 class ConnectFailed(AdapterError):
-    """No connection to an address: says which address, at which step, and why."""
+    """Raised when a connection cannot be established. It carries the address, the failed stage and the reason."""
 
     def __init__(self, address: str, step: ConnectStep, reason: str) -> None:
         super().__init__(f"{address}: {step}: {reason}")
@@ -36,17 +38,19 @@ class ConnectFailed(AdapterError):
 
     @property
     def is_refused(self) -> bool:
-        """Whether the machine is there and nobody listens at the port."""
+        """Return whether the connection was refused: the host is up, but nothing listens on the port."""
         return self.step is ConnectStep.CONNECT and "refused" in self.reason
 
     @property
     def is_silent(self) -> bool:
-        """Whether the time was over, at whatever step."""
+        """Return whether the attempt timed out, at any stage."""
         return self.reason.startswith("no response within")
 
 
 class WayFailed(ConnectFailed):
-    """What leads to the address failed; the reason says all of it, and is the same for other addresses."""
+    """Raised when the tunnel to an address fails. The message is just the reason, which is the same for other
+    addresses.
+    """
 
     def __init__(self, address: str, reason: str) -> None:
         super().__init__(address, ConnectStep.CONNECT, reason)
@@ -54,19 +58,19 @@ class WayFailed(ConnectFailed):
 
 
 class LoginRefused(ConnectFailed):
-    """The server knows no such user with this password."""
+    """Raised when the server rejects the credentials."""
 
 
 class LoginHeldBack(LoginRefused):
-    """It was refused before, by the server that the address names, and is not tried now."""
+    """Raised instead of retrying credentials that the server at `address` rejected earlier."""
 
 
 class ZooKeeperFailed(ConnectFailed):
-    """The same of a ZooKeeper server, where other settings help."""
+    """Raised when a connection to a ZooKeeper server fails. The fix involves different settings than for a broker."""
 
 
 class AdvertisedNameFailed(ConnectFailed):
-    """The bootstrap address answered, but a name that the cluster advertises cannot be reached."""
+    """Raised when the bootstrap server responds, but a broker's advertised address cannot be reached."""
 
     def __init__(self, failure: ConnectFailed, *, broker: int, bootstrap: str) -> None:
         super().__init__(failure.address, failure.step, failure.reason)
@@ -77,7 +81,7 @@ class AdvertisedNameFailed(ConnectFailed):
 
 
 class NobodyReached(ConnectFailed):
-    """No address of several could be reached: each with its step and reason, in one line."""
+    """Raised when none of several addresses can be reached. The message lists the failures on one line."""
 
     def __init__(self, failures: Sequence[ConnectFailed]) -> None:
         first = failures[0]
@@ -91,25 +95,25 @@ class NobodyReached(ConnectFailed):
 
 
 class NoResponseError(AdapterError):
-    """A connected peer did not answer in time, or the connection broke while waiting."""
+    """Raised when a connected peer does not respond in time, or the connection breaks during the wait."""
 
 
 class ConnectionBroke(NoResponseError):
-    """The connection broke after a request was sent: whether it took effect is not known."""
+    """Raised when the connection breaks after a request was sent. The request may or may not have taken effect."""
 
 
 class RequestWithheld(AdapterError):
-    """A request was not sent, because it could block a broker's request handler until ZooKeeper is back."""
+    """Raised instead of sending a request that could block a broker's request handler until ZooKeeper is back."""
 
 
 class NotSupported(AdapterError):
-    """The server does not know this request or not in any version that we know."""
+    """Raised when the server does not support a request, or supports none of the versions that ktui knows."""
 
     is_retriable = False
 
 
 class RequestError(AdapterError):
-    """The cluster answered with an error code."""
+    """Raised when the cluster responds with an error code."""
 
     def __init__(self, code: int, name: str, message: str | None = None) -> None:
         super().__init__(message or name.replace("_", " ").lower())
@@ -118,7 +122,7 @@ class RequestError(AdapterError):
 
 
 class NothingToDo(RequestError):
-    """What was asked for is so already; nothing was sent."""
+    """Raised when the cluster is already in the requested state, so nothing was sent."""
 
     is_retriable = False
 
@@ -127,38 +131,40 @@ class NothingToDo(RequestError):
 
 
 class AuthorizationError(RequestError):
-    """The principal lacks a right; the text names it as far as it is known."""
+    """Raised when the principal lacks a permission. The message names the permission if it is known."""
 
     is_retriable = False
 
 
 class ProtocolError(AdapterError):
-    """Bytes that are not what the protocol says."""
+    """Raised when received bytes do not conform to the protocol."""
 
 
 class ConfigError(AdapterError):
-    """A file, an option or a value that cannot be used: says which and why."""
+    """Raised when a file, option or value cannot be used. The message says which one and why."""
 
     is_retriable = False
 
 
 class NeedsLogin(ConfigError):
-    """A secret is to be had from a person only, and nobody may be asked; says which."""
+    """Raised when a secret must be entered by the user, but prompting is not allowed. The message names the secret."""
 
 
 class WrongCluster(AdapterError):
-    """The cluster's id is not the expected one."""
+    """Raised when the cluster ID is not the expected one."""
 
     is_retriable = False
 
 
 class ClusterMismatch(ConnectFailed, WrongCluster):
-    """A new connection led to another cluster, and was closed before anything else was sent."""
+    """Raised when a new connection leads to a different cluster. The connection is closed before anything else
+    is sent.
+    """
 
     def __init__(
         self, address: str, found: str, wanted: str, *, is_expected: bool = False, broker: int | None = None
     ) -> None:
-        """`is_expected`: the user named the id. `broker`: the broker that advertises the address."""
+        """Build the message. `is_expected` means that the user specified the ID. `broker` advertises the address."""
         self.found, self.wanted, self.is_expected, self.broker = found, wanted, is_expected, broker
         clusters = f"belongs to cluster {found}, not {wanted}"
         clusters += " as required by --expect-cluster-id" if is_expected else ""
@@ -174,7 +180,9 @@ class ClusterMismatch(ConnectFailed, WrongCluster):
 
 
 class GuardRefused(AdapterError):
-    """A guard of ours refused a change before anything was sent; `guard` is its short name."""
+    """Raised when one of ktui's safeguards blocks a change before anything is sent. `guard` is the safeguard's
+    short name.
+    """
 
     is_retriable = False
 
@@ -184,7 +192,7 @@ class GuardRefused(AdapterError):
 
 
 class UnknownOutcome(AdapterError):
-    """A change was sent, the connection broke, and whether it took effect could not be established."""
+    """Raised when the connection broke after a change was sent, and ktui could not determine whether it took effect."""
 
     is_retriable = False
 

@@ -1,4 +1,6 @@
-"""JSON in which a number still knows how it was written: a sum of money has more digits than a float."""
+"""Parses and serializes JSON without changing how numbers are written. Monetary amounts can have more digits
+than a float.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +12,7 @@ from typing import NoReturn
 
 
 class WrittenNumber(float):
-    """A number with a point or an exponent."""
+    """A float that retains its original JSON text."""
 
     __slots__ = ("text",)
     text: str
@@ -25,21 +27,31 @@ class WrittenNumber(float):
 
 
 class FieldTwice(ValueError):
-    """Of two fields of one name JSON readers keep the last."""
+    """Raised when a JSON object has two fields with the same name. Most parsers silently keep the last one."""
 
 
 def parse_json(text: str | bytes) -> object:
-    """ValueError, of which FieldTwice is one, or RecursionError."""
+    """Parse JSON, preserving the text of floats.
+
+    Raises FieldTwice for a duplicate field, another ValueError for invalid JSON, and RecursionError for deep
+    nesting.
+    """
     return json.loads(text, object_pairs_hook=each_once, parse_float=WrittenNumber)
 
 
 def last_of_each(text: str | bytes) -> object:
-    """The same as other readers see it: of two fields of one name the last. ValueError, RecursionError."""
+    """Parse JSON, preserving the text of floats and keeping the last of any duplicate fields, as other parsers do.
+
+    Raises ValueError for invalid JSON, and RecursionError for deep nesting.
+    """
     return json.loads(text, parse_float=WrittenNumber, parse_constant=_no_constant)
 
 
 def exact_text(content: object) -> str:
-    """The same JSON again, without blanks. ValueError for numbers that JSON does not have."""
+    """Serialize a value as compact JSON, with each parsed float in its original text.
+
+    Raises ValueError for NaN and infinity.
+    """
     match content:
         case WrittenNumber():
             return content.text
@@ -55,6 +67,7 @@ def exact_text(content: object) -> str:
 
 
 def each_once(pairs: list[tuple[str, object]]) -> dict[str, object]:
+    """Build a dict from a JSON object's pairs. Raises FieldTwice if a name appears more than once."""
     fields = dict(pairs)
     if len(fields) < len(pairs):
         ((twice, _),) = Counter(name for name, _ in pairs).most_common(1)
@@ -63,9 +76,10 @@ def each_once(pairs: list[tuple[str, object]]) -> dict[str, object]:
 
 
 def restored(given: object, original: object) -> object:
-    """`given` with what it shares with `original` as that has it; `original` itself where they say the same.
+    """Return the edited value `given`, with each unchanged part replaced by its exact form in `original`.
 
-    jq before 1.7 writes each number with the digits of a float, which is too few for many ids, and others sort fields.
+    If the two are equivalent, `original` itself is returned. This undoes the side effects of external tools: jq
+    before 1.7 rounds every number to a float, which corrupts many IDs, and other tools sort fields.
     """
     match original, given:
         case dict(), dict():
@@ -90,6 +104,7 @@ def restored(given: object, original: object) -> object:
 
 
 def _is_same_number(given: float, original: float) -> bool:
+    """Return whether `given` equals `original`, either exactly or after `original` is rounded to a float."""
     if type(given) is type(original) is int and given == original:
         return True
     if given == 0 == original and isinstance(given, float) and copysign(1, given) != copysign(1, original):
@@ -102,4 +117,5 @@ def _is_same_number(given: float, original: float) -> bool:
 
 
 def _no_constant(name: str) -> NoReturn:
+    """Raise ValueError for NaN and Infinity, which are not valid JSON."""
     raise ValueError(f"{name} is not valid JSON")

@@ -1,10 +1,12 @@
-"""How a socket to an address is opened where it is not reached directly: by a proxy, by ssh, or by any program.
+"""Tunnels to addresses that cannot be reached directly: through a proxy, SSH or any command.
 
-A `Route` has one blocking `open`, for a thread. Names are resolved at its far end, TLS goes through it to the real
-server, and no port is bound on this machine. `parse.py` makes one of `--via`.
+Start with `tunnel.py`. A `Route` has one blocking `open` method, which is meant to run on a thread. Host names
+are resolved at the far end, TLS runs end to end, and no local port is bound. `parse.py` builds a tunnel from
+`--via`. `web.py` and `json_client.py` make HTTP requests, with or without a tunnel.
 
-Why no socket came about is in the HopFailed that `open` raises; for ssh these are the `last_words` of its login. Why
-an open one has ended is asked by whoever lost it, with `explained`: where the error says no more than that it ended,
-that calls `why_ended`, which waits. For ssh it tries the address once more (`Master.refusal`); how a program
-ended was noted then. Logins that were refused on the way are held back by `login_turns.py`, and for ssh by its route.
+If no socket can be opened, `open` raises HopFailed with the reason. For SSH, the reason is the `failure_reason`
+of the master connection. A caller that loses an open socket calls `explain_error`. If the error says only that
+the connection ended, that method calls `disconnect_reason`, which blocks: an SSH tunnel probes the address
+again, and a command tunnel reports how its process exited. Rejected credentials are backed off by
+`login_gate.py`, or by the tunnel itself for SSH.
 """

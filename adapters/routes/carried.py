@@ -1,4 +1,4 @@
-"""One program that carries one connection on its standard input and output."""
+"""Runs a process that relays one connection over its standard input and output."""
 
 from __future__ import annotations
 
@@ -15,20 +15,21 @@ from typing import Final
 from ktui.adapters.routes.guard import ProgramGuard
 
 _GRACE_S: Final = 0.5
-"""How long a program may take to end after its connection was closed, and again after it was asked to."""
+"""The time that a process gets to exit after its connection closes, and again after each signal."""
 _LOOK_MS: Final = 500
-"""Where the system does not tell of the end of a process."""
+"""The interval between checks for a process's exit on systems without pidfd."""
 _MOST_KEPT: Final = 4_096
 _LONGEST_SENTENCE: Final = 200
 
 OnEnd = Callable[[int, str], None]
-"""Exit code (negative: a signal's number) and the last line on standard error."""
+"""A callback that receives the exit code (negative for a signal) and the last line of standard error."""
 
 
 def carry(words: Sequence[str], on_end: OnEnd) -> socket.socket:
-    """Start it, without a shell; the socket is our end. Raises OSError.
+    """Start a command without a shell, and return a socket connected to its standard input and output.
 
-    `on_end` is called before our end sees that the program is gone, so that whoever sees it can ask why.
+    `words` is the argument list. `on_end` is called before the socket reaches EOF, so a reader that sees EOF
+    can look up the reason. Raises OSError if the command cannot be started.
     """
     ours, theirs = socket.socketpair()
     try:
@@ -42,7 +43,10 @@ def carry(words: Sequence[str], on_end: OnEnd) -> socket.socket:
 
 
 class _Program:
-    """In a group of its own without a terminal: it ends together with all that it starts, and draws over nothing."""
+    """A child process that relays one connection.
+
+    It runs in its own session, so it can be terminated with all its children and cannot draw on the terminal.
+    """
 
     def __init__(self, words: Sequence[str], theirs: socket.socket, on_end: OnEnd) -> None:
         self._theirs = theirs
@@ -59,13 +63,13 @@ class _Program:
         guard.keep(-self._process.pid)
 
     def attend(self) -> None:
-        """Until it has ended, by itself or because our end was closed."""
+        """Block until the process exits, terminating it if our end of the socket closes, and then clean up."""
         assert self._process.stderr is not None
         errors = self._process.stderr.fileno()
         os.set_blocking(errors, False)
         with _life_of(self._process.pid) as life:
             poller = select.poll()
-            poller.register(self._theirs, 0)  # only its end counts: POLLHUP
+            poller.register(self._theirs, 0)  # Watch only for POLLHUP.
             poller.register(errors, select.POLLIN)
             if life is not None:
                 poller.register(life, select.POLLIN)
@@ -79,7 +83,7 @@ class _Program:
         self._bury()
 
     def _hear(self, errors: int) -> bool:
-        """Keep the end of what it says; False: it says nothing more."""
+        """Read the available standard error output and retain its tail. Return False at EOF."""
         with contextlib.suppress(BlockingIOError):
             while piece := os.read(errors, _MOST_KEPT):
                 self._said = (self._said + piece)[-_MOST_KEPT:]
@@ -87,6 +91,7 @@ class _Program:
         return True
 
     def _end(self) -> None:
+        """Wait briefly for the process to exit, then escalate to SIGTERM and SIGKILL."""
         for number in (None, signal.SIGTERM, signal.SIGKILL):
             if number is not None:
                 self._signal(number)
@@ -94,11 +99,15 @@ class _Program:
                 return
 
     def _signal(self, number: int) -> None:
+        """Send a signal to the process group, if it still exists."""
         with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(self._process.pid, number)
 
     def _bury(self) -> None:
-        """What it started ends with it. Until `wait` its number is given to nobody else."""
+        """Terminate the process's remaining children, collect its exit code and report it.
+
+        The group is signalled first, because the PID cannot be reused until `wait` is called.
+        """
         self._signal(signal.SIGTERM)
         ProgramGuard.here().let_go(-self._process.pid)
         code = self._process.wait()
@@ -109,23 +118,26 @@ class _Program:
 
 
 def last_line(said: bytes) -> str:
-    """The last one with something in it, short."""
+    """Return the last non-blank line of a process's output, truncated to 200 characters."""
     lines = [line.strip() for line in said.decode(errors="replace").splitlines()]
     return next((line for line in reversed(lines) if line), "")[:_LONGEST_SENTENCE]
 
 
 def has_ended(process: subprocess.Popen[bytes]) -> bool:
-    """Its number stays its own, but where the system cannot tell it so (macOS with Python before 3.13)."""
+    """Return whether a process has exited, without reaping it, so that its PID is not reused.
+
+    Where `os.waitid` is missing (macOS before Python 3.13), the process is reaped.
+    """
     if process.returncode is not None or not hasattr(os, "waitid"):
         return process.poll() is not None
     try:
         return os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None
-    except ChildProcessError:  # another thread has just taken it
+    except ChildProcessError:  # Another thread has just reaped it.
         return True
 
 
 def waited_for(process: subprocess.Popen[bytes], limit_s: float) -> bool:
-    """Whether it ended within this time."""
+    """Wait up to `limit_s` seconds for a process to exit, and return whether it did."""
     with _life_of(process.pid) as life:
         if life is not None:
             select.select([life], [], [], limit_s)
@@ -136,7 +148,7 @@ def waited_for(process: subprocess.Popen[bytes], limit_s: float) -> bool:
 
 @contextlib.contextmanager
 def _life_of(pid: int) -> Iterator[int | None]:
-    """A descriptor that can be read when the process has ended; None where the system has none (macOS)."""
+    """Yield a descriptor that becomes readable when the process exits, or None if the system has no pidfd (macOS)."""
     try:
         life = os.pidfd_open(pid) if hasattr(os, "pidfd_open") else None
     except OSError:

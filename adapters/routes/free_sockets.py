@@ -1,4 +1,4 @@
-"""Sockets that wait for the next question to the same server: to connect takes longer than most answers do."""
+"""A pool of idle keep-alive sockets. Connecting takes longer than most requests do."""
 
 from __future__ import annotations
 
@@ -11,14 +11,16 @@ from itertools import chain
 from typing import Final
 
 _KEPT_S: Final = 2.0
-"""Servers close what is idle after five seconds at the earliest, and a question may not meet that."""
+"""The longest time that an idle socket is kept. Servers close idle connections after five seconds at the
+earliest, and a request must not race with that.
+"""
 
 _Free = dict[str, list[tuple[float, socket.socket]]]
-"""With the times at which they became free."""
+"""The idle sockets of each server, with the time at which each became idle."""
 
 
 class FreeSockets:
-    """By the server that they lead to. Thread-safe."""
+    """A thread-safe pool of idle sockets, keyed by server."""
 
     def __init__(self) -> None:
         self._free: _Free = {}
@@ -26,12 +28,14 @@ class FreeSockets:
         weakref.finalize(self, _close, self._free)
 
     def put(self, server: str, sock: socket.socket) -> None:
-        """Nothing more may come from it."""
+        """Add a socket to the pool. Its response must have been read completely."""
         with self._lock:
             self._free.setdefault(server, []).append((time.monotonic(), sock))
 
     def take(self, server: str) -> socket.socket | None:
-        """The one that was used last, if it can still be; the others are older."""
+        """Remove and return the server's most recently used socket, or None if none is usable. Stale sockets
+        are closed.
+        """
         with self._lock:
             free = self._free.get(server, [])
             while free:
@@ -48,7 +52,7 @@ def _close(free: _Free) -> None:
 
 
 def _is_over(sock: socket.socket) -> bool:
-    """Where something can be read unasked, that is its end."""
+    """Return whether an idle socket is readable, which means that the server has closed it."""
     poller = select.poll()
     poller.register(sock, select.POLLIN)
     return bool(poller.poll(0))

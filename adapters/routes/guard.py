@@ -1,7 +1,8 @@
-"""Nothing that ktui started to carry connections outlives it, however it ends.
+"""Ensures that no tunnel process outlives ktui, however ktui exits.
 
-A small shell reads from a pipe what there is: when ktui is gone, killed perhaps, the pipe ends, and the shell ends
-what is left. What has ended by itself is taken off before the system can give its number to another process.
+A small shell script reads process IDs from a pipe. When ktui exits or is killed, the pipe closes and the script
+kills the remaining processes. A process that exits on its own is unregistered before the system can reuse its
+ID.
 """
 
 from __future__ import annotations
@@ -31,12 +32,17 @@ rm -rf -- "$1"
 """
 
 _LONGEST: Final = 60
-"""Paths of sockets have a hundred bytes, of which ssh takes some for itself."""
+"""The longest usable path of the temporary directory. Unix socket paths are limited to about 100 bytes, and ssh
+needs some of them.
+"""
 _MOST_FILES: Final = 16_384
 
 
 def _allow_more_files() -> None:
-    """Each program takes four; the usual 1,024 would do for the connections to some dozens of brokers."""
+    """Raise the soft limit on open files.
+
+    Each tunnel process takes four descriptors, so the usual 1,024 is enough for only a few dozen brokers.
+    """
     now, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = _MOST_FILES if most == resource.RLIM_INFINITY else min(_MOST_FILES, most)
     if now != resource.RLIM_INFINITY and now < wanted:
@@ -45,7 +51,10 @@ def _allow_more_files() -> None:
 
 
 class ProgramGuard:
-    """`folder` is private to this user, and removed at the end."""
+    """A watchdog process that kills the registered child processes when ktui exits.
+
+    `folder` is a temporary directory that is private to this user. The watchdog removes it on exit.
+    """
 
     def __init__(self) -> None:
         _allow_more_files()
@@ -63,14 +72,15 @@ class ProgramGuard:
         os.close(reading)
 
     def keep(self, who: int) -> None:
-        """A process, or a group of them as a negative number."""
+        """Register a process to kill on exit. `who` is a PID, or a negated process group ID."""
         self._tell(f"+ {who}\n")
 
     def let_go(self, who: int) -> None:
-        """It has ended, and its number is still its own."""
+        """Unregister a process that has exited. Call this before reaping it, while its PID cannot be reused."""
         self._tell(f"- {who}\n")
 
     def _tell(self, line: str) -> None:
+        """Write a line to the watchdog's pipe, ignoring errors."""
         with self._lock, contextlib.suppress(OSError):
             os.write(self._pipe, line.encode())
 
@@ -79,7 +89,7 @@ class ProgramGuard:
 
     @classmethod
     def here(cls) -> ProgramGuard:
-        """The one of this process; started when the first program is."""
+        """Return the shared watchdog, starting it on first use."""
         with cls._making:
             cls._one = cls._one or cls()
             return cls._one

@@ -1,4 +1,4 @@
-"""Logins of many threads at one server: those that begin together are not refused together."""
+"""Paces authentication from many threads to one server, so that concurrent attempts are not all rejected."""
 
 from __future__ import annotations
 
@@ -13,20 +13,24 @@ from ktui.adapters.common.web_address import WebAddress
 T = TypeVar("T")
 
 _PATIENCE_S: Final = 1.0
-"""A server refuses a login at once; what it does with one that it takes may last."""
+"""The longest wait for the first attempt. A server rejects credentials at once, but an accepted request may
+take long.
+"""
 
 
 class NotLetIn(Exception):
-    """A server refused the name and password."""
+    """Raised by an attempt to signal that the server rejected the username and password."""
 
     def __init__(self, told: Callable[[], Exception]) -> None:
-        """`told`: what is raised for it, anew for each who would have tried the same."""
+        """Store `told`, a factory that creates a new exception for each caller with the same credentials."""
         super().__init__()
         self.told = told
 
 
 class LoginTurns:
-    """Of one account at one server."""
+    """A thread-safe gate for one account on one server. It lets one attempt go first, and backs off after a
+    rejection.
+    """
 
     def __init__(self, clock: Clock = time.monotonic) -> None:
         self.tries = LoginTries(clock)
@@ -34,11 +38,15 @@ class LoginTurns:
         self._counting = threading.Lock()
         self._wanted = 0
         self._is_proven = False
-        """Whether one of those that are wanted at this moment was accepted."""
+        """True if an attempt in the current burst was accepted."""
         self._refusal: NotLetIn | None = None
 
     def tried(self, attempt: Callable[[], T]) -> T:
-        """What it gives. An attempt that raises NotLetIn is told as that says, and so are others while that holds."""
+        """Call `attempt` when it is this thread's turn, and return its result.
+
+        If it raises NotLetIn, the exception from that error's factory is raised instead, for this caller and
+        for all others until the backoff ends.
+        """
         with self._counting:
             self._wanted += 1
         is_first = self._first.acquire(timeout=0 if self._is_proven else _PATIENCE_S)
@@ -54,11 +62,12 @@ class LoginTurns:
                 self._is_proven = self._is_proven and self._wanted > 0
 
     def recall(self, refusals: int, wait_s: float, refusal: NotLetIn) -> None:
-        """Go on where an earlier process was."""
+        """Restore the rejection count and backoff that an earlier process saved."""
         self._refusal = refusal
         self.tries.recall(refusals, wait_s)
 
     def _judged(self, attempt: Callable[[], T]) -> T:
+        """Call `attempt`, and record whether the server accepted or rejected the credentials."""
         try:
             done = attempt()
         except NotLetIn as refusal:
@@ -74,11 +83,11 @@ _turns: Final[dict[WebAddress, LoginTurns]] = {}
 
 
 def turns_at(address: WebAddress) -> LoginTurns:
-    """The same for all who ask there with the same login: for its server they are one."""
+    """Return the gate shared by all callers with this URL and these credentials, since the server counts them as one."""
     return _turns.setdefault(address, LoginTurns())
 
 
 def wish_all(at: Iterable[WebAddress] | None = None) -> None:
-    """Somebody wants the logins at these addresses to be tried now; None: at all."""
+    """End the authentication backoff for the given addresses, or for all addresses if `at` is None."""
     for address in list(_turns) if at is None else at:
         turns_at(address).tries.wish()

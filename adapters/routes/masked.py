@@ -1,4 +1,4 @@
-"""What may be shown of what was written after `--via`."""
+"""Redacts credentials in the value of `--via`, so that it can be displayed."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ _LOGIN: Final = re.compile(r"""(\w://)[^/\s"']*@""")
 
 
 def masked(text: str) -> str:
-    """Without names and passwords in its URLs."""
+    """Replace the username and password of every URL in the text with `***`."""
     return _LOGIN.sub(r"\1***@", text)

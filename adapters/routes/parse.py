@@ -1,4 +1,4 @@
-"""What people write after `--via`."""
+"""Parses the value of `--via` into a tunnel."""
 
 from __future__ import annotations
 
@@ -18,12 +18,16 @@ _PROXIES: Final[dict[str, tuple[type[Proxy], int]]] = {
     "socks5h": (SocksProxy, 1080),
     "http": (HttpProxy, 80),
 }
-"""By the scheme, with the port where none is written. `socks5h` is what curl calls names that resolve there."""
+"""The proxy class and default port for each scheme. `socks5h` is curl's name for SOCKS5 with remote name resolution.
+"""
 _LONGEST_SOCKS_LOGIN: Final = 255
 
 
 def parse_via(text: str) -> Route:
-    """ConfigError says what is wrong, and never a password."""
+    """Parse a `--via` value into an SSH, proxy or command tunnel.
+
+    Raises ConfigError if it is invalid. The message never contains a password.
+    """
     text = text.strip()
     if text.startswith(PREFIX):
         return ssh_route(text)
@@ -34,6 +38,7 @@ def parse_via(text: str) -> Route:
 
 
 def _proxy(scheme: str, text: str) -> Route:
+    """Build a proxy tunnel from its URL. Raises ConfigError if the URL is invalid."""
     if scheme not in _PROXIES:
         raise ConfigError(f"--via: {scheme}:// is not supported; use socks5:// or http://")
     kind, usual_port = _PROXIES[scheme]

@@ -1,4 +1,6 @@
-"""`--via 'COMMAND {host} {port}'`: any program that carries a connection on its standard input and output."""
+"""The tunnel for `--via 'COMMAND {host} {port}'`: any command that relays a connection over standard input and
+output.
+"""
 
 from __future__ import annotations
 
@@ -19,10 +21,10 @@ PORT: Final = "{port}"
 
 
 class ProgramRoute(Route):
-    """One process a connection. The words go to it as they are: no shell reads them."""
+    """A tunnel that runs one process per connection. Arguments are passed directly, without a shell."""
 
     def __init__(self, command: str) -> None:
-        """ConfigError for what cannot be split into words, or does not say where host and port go."""
+        """Parse the command. Raises ConfigError if it cannot be split or lacks `{host}` or `{port}`."""
         try:
             self._words = shlex.split(command)
         except ValueError as error:
@@ -34,9 +36,10 @@ class ProgramRoute(Route):
             )
         super().__init__(Path(self._words[0]).name, masked(command))
         self._ends: dict[Address, str] = {}
-        """How the last one for an address ended, where that was its own fault."""
+        """The failure of the last process for each address. There is no entry after a clean exit."""
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
+        """Start the command for an address, and return the socket connected to it."""
         words = [word.replace(HOST, address.host).replace(PORT, str(address.port)) for word in self._words]
         try:
             return carry(words, partial(self._ended, address))
@@ -45,11 +48,13 @@ class ProgramRoute(Route):
             raise HopFailed(f"{self.label} cannot be started: {reason}") from None
 
     def _ended(self, address: Address, code: int, said: str) -> None:
-        if code == 0:  # the server closed: what that means is for those to say who speak with it
+        """Record why the process for an address failed, or clear the record if it exited cleanly."""
+        if code == 0:  # The server closed the connection. The protocol layer decides what that means.
             self._ends.pop(address, None)
             return
         how = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
         self._ends[address] = f"{self.label} {how}" + (f": {said}" if said else "")
 
     def why_ended(self, address: Address) -> str | None:
+        """Return how the last process for this address failed, or None if it did not."""
         return self._ends.get(address)

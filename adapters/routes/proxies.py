@@ -1,4 +1,4 @@
-"""Through a proxy: SOCKS5 (RFC 1928, 1929) and HTTP's CONNECT (RFC 9110, 9.3.6)."""
+"""Tunnels through a proxy: SOCKS5 (RFC 1928 and 1929) and HTTP CONNECT (RFC 9110, 9.3.6)."""
 
 from __future__ import annotations
 
@@ -33,14 +33,14 @@ _LONGEST_ANSWER: Final = 16_384
 
 @frozen
 class ProxyLogin:
-    """From the URL."""
+    """The username and password from a proxy URL."""
 
     user: str
     password: Secret
 
 
 class Proxy(Route):
-    """A TCP connection to the proxy that it joins to one of its own."""
+    """The base class for tunnels through a TCP proxy. Subclasses implement the handshake."""
 
     def __init__(self, label: str, place: Address, login: ProxyLogin | None) -> None:
         super().__init__(label)
@@ -56,11 +56,13 @@ class Proxy(Route):
         self._turns.tries.wish()
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
+        """Connect through the proxy, backing off if it has rejected the credentials."""
         if self._login is None:
             return self._joined(address, timeout_s)
         return self._turns.tried(partial(self._joined, address, timeout_s))
 
     def _joined(self, address: Address, timeout_s: float) -> socket.socket:
+        """Connect to the proxy and complete the handshake for an address. Raises HopFailed or NotLetIn."""
         try:
             sock = socket.create_connection((self._place.host, self._place.port), timeout_s)
         except (OSError, UnicodeError) as error:
@@ -80,17 +82,20 @@ class Proxy(Route):
 
     @abstractmethod
     def _ask(self, sock: socket.socket, address: Address) -> None:
-        """For a connection to the address."""
+        """Request a connection to the address from the proxy."""
 
     def _cannot(self, address: Address, reason: str) -> HopFailed:
+        """Build the error for an address that the proxy cannot reach."""
         return HopFailed(f"the proxy {self._place} cannot reach {address}: {reason}")
 
     def _refuses_login(self) -> HopFailed | NotLetIn:
+        """Build the error for missing or rejected proxy credentials."""
         how = "rejected the username and password" if self._login else "requires a username and password"
         told = partial(HopFailed, f"the proxy {self._place} {how} (--via SCHEME://USER:PASSWORD@HOST:PORT)")
         return told() if self._login is None else NotLetIn(told)
 
     def _exactly(self, sock: socket.socket, size: int) -> bytes:
+        """Read exactly `size` bytes. Raises HopFailed if the proxy closes the connection first."""
         data = b""
         while len(data) < size:
             piece = sock.recv(size - len(data))
@@ -101,9 +106,10 @@ class Proxy(Route):
 
 
 class SocksProxy(Proxy):
-    """Version 5; names go to the proxy as they are."""
+    """A tunnel through a SOCKS5 proxy, which also resolves the host names."""
 
     def _ask(self, sock: socket.socket, address: Address) -> None:
+        """Negotiate authentication, and send the SOCKS5 CONNECT request for an address."""
         methods = bytes([_NO_LOGIN, _BY_PASSWORD] if self._login else [_NO_LOGIN])
         sock.sendall(bytes([5, len(methods)]) + methods)
         version, method = self._exactly(sock, 2)
@@ -121,6 +127,7 @@ class SocksProxy(Proxy):
         self._exactly(sock, size + 2)
 
     def _log_in(self, sock: socket.socket, login: ProxyLogin) -> None:
+        """Send the username and password (RFC 1929), and raise an error if the proxy rejects them."""
         pair = (login.user.encode(), login.password.reveal().encode())
         sock.sendall(b"\x01" + b"".join(bytes([len(part)]) + part for part in pair))
         if self._exactly(sock, 2)[1]:
@@ -128,6 +135,7 @@ class SocksProxy(Proxy):
 
 
 def _socks_host(host: str) -> bytes:
+    """Encode an IP address or host name as a SOCKS5 address, including its type byte."""
     try:
         packed = ipaddress.ip_address(host).packed
     except ValueError:
@@ -137,16 +145,18 @@ def _socks_host(host: str) -> bytes:
 
 
 class HttpProxy(Proxy):
-    """By CONNECT, with Basic authentication."""
+    """A tunnel through an HTTP proxy, using CONNECT and optional Basic authentication."""
 
     def _ask(self, sock: socket.socket, address: Address) -> None:
+        """Send the CONNECT request for an address, and check the response status."""
         lines = [f"CONNECT {address} HTTP/1.1", f"Host: {address}"]
         if self._login is not None:
             pair = f"{self._login.user}:{self._login.password.reveal()}"
             lines.append(f"Proxy-Authorization: Basic {base64.b64encode(pair.encode()).decode()}")
         sock.sendall("\r\n".join((*lines, "", "")).encode())
         answer = b""
-        while not answer.endswith(b"\r\n\r\n"):  # byte by byte: what follows is the server's
+        # Read byte by byte, because later data belongs to the server.
+        while not answer.endswith(b"\r\n\r\n"):
             answer += self._exactly(sock, 1)
             if len(answer) > _LONGEST_ANSWER:
                 break
@@ -160,7 +170,7 @@ class HttpProxy(Proxy):
 
 
 def _words(error: Exception) -> str:
-    """Short, without the number of the error."""
+    """Return a short description of a socket error, without its error number."""
     if isinstance(error, ConnectionRefusedError):
         return "connection refused"
     if isinstance(error, TimeoutError):

@@ -1,4 +1,4 @@
-"""What every way to a cluster has in common."""
+"""The base class and the error type of all tunnels."""
 
 from __future__ import annotations
 
@@ -17,11 +17,14 @@ _LONGEST_HOST: Final = 255
 
 
 class HopFailed(OSError):
-    """A sentence that names the hop that failed, and why."""
+    """Raised when a tunnel fails. The message names the hop that failed and the reason."""
 
 
 class Route(ABC):
-    """Thread-safe. `label` names it in sentences, `written` is what follows `--via`; neither holds a secret."""
+    """A thread-safe way to open sockets to addresses that cannot be reached directly.
+
+    `label` names the tunnel in messages, and `written` is its `--via` value. Neither contains a secret.
+    """
 
     def __init__(self, label: str, written: str | None = None) -> None:
         self.label = label
@@ -31,9 +34,10 @@ class Route(ABC):
         return f"<via {self.label}>"
 
     def open(self, address: Address, timeout_s: float) -> socket.socket:
-        """A connected, blocking socket that ends at the address; waits. Raises OSError, most often HopFailed.
+        """Connect to an address through the tunnel, and return a blocking socket. This blocks.
 
-        Brokers tell addresses, and some of what they tell ends up in a command or a request to a proxy.
+        The host name is validated first, because brokers supply it and it ends up in a command line or a proxy
+        request. Raises OSError, usually HopFailed.
         """
         if len(address.host) > _LONGEST_HOST or not _PLAIN_HOST.fullmatch(address.host):
             raise HopFailed(
@@ -45,31 +49,42 @@ class Route(ABC):
     def _open(self, address: Address, timeout_s: float) -> socket.socket: ...
 
     def explained(self, address: Address, error: Exception) -> Exception:
-        """HopFailed instead of an error that says no more than that the connection ended, if that is why. Waits."""
+        """Replace a bare EOF or connection error with a HopFailed if the tunnel caused it. This blocks.
+
+        Any other error is returned unchanged.
+        """
         if not isinstance(error, EOFError | ConnectionError | ssl.SSLEOFError):
             return error
         told = self.why_ended(address)
         return error if told is None else HopFailed(told)
 
     def why_ended(self, address: Address) -> str | None:
-        """Why a connection to this address has just ended, where it was not the server that closed it. Waits."""
+        """Return why the tunnel just dropped a connection to this address, or None if the server closed it.
+        This blocks.
+        """
         return None
 
     @property
     def login_wait_s(self) -> float:
-        """Until a login is tried again that was refused on the way; 0: none was, inf: not before `wish`."""
+        """Return the seconds until rejected tunnel credentials are tried again.
+
+        The result is 0 if there is no backoff, and infinite if only `retry_now` can end it.
+        """
         return 0.0
 
     def wish(self) -> None:  # noqa: B027 - most have no login
-        """Somebody wants it to be tried now."""
+        """End the tunnel's authentication backoff, so that the next attempt is made immediately."""
 
     @property
     def needs_person(self) -> bool:
-        """Whether its login failed for want of what somebody has to type, which `log_in` asks for."""
+        """Return whether authentication failed for lack of input from the user, which `log_in` can prompt for."""
         return False
 
     def ask_nobody(self) -> None:  # noqa: B027 - most never ask
-        """Until `log_in`, no window asks for a password either."""
+        """Suppress all password prompts, including graphical ones, until `log_in` is called."""
 
     def log_in(self) -> None:  # noqa: B027 - most have nothing to do
-        """What may ask for passwords on the terminal; before anything is drawn there. Raises nothing."""
+        """Authenticate to the tunnel, prompting on the terminal if needed.
+
+        Call this before the UI is drawn. It never raises.
+        """

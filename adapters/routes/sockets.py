@@ -1,4 +1,4 @@
-"""Options of TCP sockets, whoever opens them."""
+"""TCP socket options for both direct and tunnelled connections."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ import socket
 from typing import Final
 
 _KEEP_ALIVE: Final = {"TCP_KEEPIDLE": 15, "TCP_KEEPINTVL": 5, "TCP_KEEPCNT": 3}
-"""Seconds, and how many probes: a machine that lost its power closes no connection, and some requests wait long."""
+"""The keepalive idle time and interval in seconds, and the probe count. A machine that loses power closes no
+connections, and some requests have long timeouts.
+"""
 
 
 def keep_alive(sock: socket.socket) -> None:
-    """Notice a peer that is gone without a word."""
+    """Enable TCP keepalive, to detect a peer that disappears without closing the connection."""
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
     for option, value in _KEEP_ALIVE.items():
         if hasattr(socket, option):
@@ -18,6 +20,9 @@ def keep_alive(sock: socket.socket) -> None:
 
 
 def without_delay(sock: socket.socket) -> None:
-    """Small questions are sent at once; pairs of sockets do that anyway, and refuse the option."""
+    """Set TCP_NODELAY, so that small requests are sent immediately.
+
+    Unix sockets are skipped, because they never delay and they reject the option.
+    """
     if sock.family in (socket.AF_INET, socket.AF_INET6):
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

@@ -1,8 +1,8 @@
-"""Through the user's own `ssh`, with their keys, agent, configuration and jump hosts, over one login.
+"""Tunnels through the user's own `ssh`, with their keys, agent, configuration and jump hosts.
 
-A master connection of ktui's own is logged in once. For each address ssh opens a socket in a private folder, and joins
-whoever connects there to the address. What the user's configuration says of masters does not count: one that persists
-would outlive ktui.
+ktui starts its own master connection, which authenticates once. For each address, ssh forwards a Unix socket in
+a private directory. The user's ControlMaster settings are ignored, because a persistent master would outlive
+ktui.
 """
 
 from __future__ import annotations
@@ -29,18 +29,21 @@ _DESTINATION: Final = re.compile(
 )
 _LOGIN_S: Final = 20.0
 _FAILURE_HOLDS_S: Final = 0.5
-"""All who waited for the same login share its failure. Doubles with each failure in a row."""
+"""The time for which callers share a failed connection attempt. It doubles with each consecutive failure."""
 _LONGEST_S: Final = 15.0
 _REFUSED: Final = re.compile("Permission denied|Too many authentication failures")
-"""Some hosts shut an address out after a few of these."""
+"""The pattern of ssh's authentication failures. Some hosts ban the client's address after a few of them."""
 _UNKNOWN_HOST: Final = "Host key verification failed"
 _numbers: Final = itertools.count(1)
-"""Of masters: those of several clusters share a folder."""
+"""The counter that names control sockets. The masters of several clusters share one directory."""
 
 
 @cache
 def ssh_route(text: str) -> SshRoute:
-    """Of `ssh:[USER@]HOST[:PORT]`; one for all that say the same, so that nobody logs in twice. ConfigError."""
+    """Return the tunnel for `ssh:[USER@]HOST[:PORT]`. Raises ConfigError if the text is invalid.
+
+    Tunnels are cached by their text, so that the user authenticates only once.
+    """
     found = _DESTINATION.fullmatch(text.removeprefix(PREFIX).removeprefix("//"))
     if found is None:
         raise ConfigError("--via: expected ssh:HOST, ssh:USER@HOST or ssh:USER@HOST:PORT")
@@ -50,7 +53,7 @@ def ssh_route(text: str) -> SshRoute:
 
 
 class SshRoute(Route):
-    """Logs in again by itself when the connection is lost, as far as that needs no answer from anybody."""
+    """A tunnel over an SSH master connection. It reconnects automatically if that needs no input from the user."""
 
     def __init__(
         self, written: str, host: str, where: tuple[str, ...], clock: Clock = time.monotonic
@@ -84,12 +87,15 @@ class SshRoute(Route):
 
     def log_in(self) -> None:
         self._may_use_askpass = True
-        self.wish()  # who chooses a cluster can be asked again, also after a slip
+        self.wish()  # A user who selects a cluster can be prompted again, even after a typo.
         with contextlib.suppress(HopFailed):
             self._logged_in(may_ask=True)
 
     def _logged_in(self, *, may_ask: bool = False) -> SshConnection:
-        """However short the patience of who asks first: the next one finds it logged in."""
+        """Return the live master connection, starting one if needed. Raises HopFailed on failure or during a backoff.
+
+        This ignores the caller's timeout, so that the next caller finds the connection ready.
+        """
         with self._lock:
             if self._master is not None and self._master.serves():
                 return self._master
@@ -105,6 +111,7 @@ class SshRoute(Route):
             return self._master
 
     def _failed(self, said: str) -> None:
+        """Record why the master connection failed, and extend the backoff."""
         self._failure = said
         self._next_at = self._clock() + min(_FAILURE_HOLDS_S * 2**self._failures, _LONGEST_S)
         self._failures = min(self._failures + 1, 16)
@@ -112,6 +119,7 @@ class SshRoute(Route):
             self._refused.refused()
 
     def _new_master(self, may_ask: bool) -> SshConnection:
+        """Start a master connection and wait until it has authenticated. Raises HopFailed on failure."""
         place = ProgramGuard.here().folder / str(next(_numbers))
         try:
             master = SshConnection(place, self._where, may_ask=may_ask, may_use_askpass=self._may_use_askpass)
@@ -124,6 +132,7 @@ class SshRoute(Route):
         return master
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
+        """Open a socket to an address through the master connection, which is started if needed."""
         master = self._logged_in()
         try:
             return master.connect(address, timeout_s)
@@ -133,6 +142,7 @@ class SshRoute(Route):
             raise HopFailed(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
     def why_ended(self, address: Address) -> str | None:
+        """Return whether the SSH connection was lost or the address is unreachable, as a message, or None if neither."""
         master = self._master
         refusal = master.refusal(address) if master is not None and master.serves() else None
         if master is None or not master.serves():

@@ -1,4 +1,4 @@
-"""One `ssh` that is logged in, and whose connection the others ride on."""
+"""An authenticated `ssh` master process, over which all forwarded connections are multiplexed."""
 
 from __future__ import annotations
 
@@ -28,14 +28,15 @@ _OPTIONS: Final = (
     "ServerAliveCountMax=2",
     "LogLevel=INFO",
 )
-"""Whatever the user's own configuration says, it ends with its connection; ssh before 8.7 knows only one of its ways to
-stay. `INFO`: why the far end refuses a connection is said there only."""
+"""The options that make the master exit with its connection, whatever the user's configuration says. ssh before
+8.7 does not know ForkAfterAuthentication. Only log level INFO reports why the far end refuses a connection.
+"""
 _NO_LOGIN: Final = ("-oControlMaster=no", "-oBatchMode=yes", "-oProxyCommand=false")
-"""For what only speaks with a master; without one it would log in by itself, for which this leaves it no way."""
+"""The options for ssh processes that only talk to the master. They prevent a direct login if the master is gone."""
 _LOOK_S: Final = 0.02
 _WAIT_S: Final = 60.0
 _READ_S: Final = 0.5
-"""What was said may not have been read yet."""
+"""The time to wait for standard error output that may not have been read yet."""
 _GREETING_S: Final = 5.0
 _TRY_S: Final = 3.0
 _REFUSED: Final = re.compile(r"open failed: (?:connect failed: )?(.+)")
@@ -43,25 +44,31 @@ _WHERE: Final = re.compile(r"^ssh: connect to host \S+ port \d+: ")
 _AFTERMATH: Final = re.compile(
     rb"kex_exchange_identification|banner exchange|closed by UNKNOWN|stdio forwarding"
 )
-"""What ssh says after a host on the way has failed, and after it has said which and why."""
+"""The pattern of errors that ssh prints after it has already reported which jump host failed and why."""
 _MOST_KEPT: Final = 4_096
 
 
 class SshConnection:
-    """Its sockets are in a folder that only this user may enter."""
+    """An `ssh` master process that forwards connections. Its sockets are in a directory that only this user can
+    access.
+    """
 
     def __init__(
         self, place: Path, where: tuple[str, ...], *, may_ask: bool, may_use_askpass: bool = True
     ) -> None:
-        """`may_ask`: on the terminal, which is still as it was; what the server says is shown there too."""
+        """Start ssh, with its control socket at `place` and with `where` as its destination arguments.
+
+        If `may_ask` is set, ssh may prompt on the terminal, which must still be in its normal mode. The
+        server's messages are shown there too.
+        """
         self._place = place
         self._where = where
         self._is_told = may_ask
         self._said = b""
         self._count = 0
-        """Bytes that it said."""
+        """The total number of bytes that ssh has written to standard error."""
         self._heard = threading.Event()
-        """All that it had to say."""
+        """Set when standard error has been read to the end."""
         self._numbers = itertools.count(1)
         self._doors: dict[Address, str] = {}
         self._open: set[Address] = set()
@@ -80,7 +87,7 @@ class SshConnection:
 
     @property
     def last_words(self) -> str:
-        """Why there is no connection, as ssh says it."""
+        """Return why the connection failed, taken from ssh's standard error."""
         lines = self._said.splitlines()
         telling = [line for line in lines if not _AFTERMATH.search(line)]
         said = last_line(b"\n".join(telling or lines)).rstrip(".")
@@ -89,7 +96,7 @@ class SshConnection:
         return _WHERE.sub("", said) if telling == lines else said.removeprefix("ssh: ")
 
     def is_ready(self, limit_s: float | None) -> bool:
-        """Wait until somebody is logged in: then ssh puts its socket there. False: it failed."""
+        """Wait until ssh has authenticated and created its control socket. Return False if it fails or times out."""
         until = None if limit_s is None else time.monotonic() + limit_s
         while not has_ended(self._process):
             if self._place.exists():
@@ -104,9 +111,10 @@ class SshConnection:
         return False
 
     def serves(self) -> bool:
-        """Whether it still has its connection. Its process ends after that, and after all that rode on it.
+        """Return whether the master still has its connection.
 
-        While it serves it greets whoever connects to its socket (PROTOCOL.mux of OpenSSH).
+        The process exits only later, after all forwarded connections have ended. So this checks for the
+        greeting that a live master sends on its control socket (OpenSSH's PROTOCOL.mux).
         """
         with socket.socket(socket.AF_UNIX) as asking, contextlib.suppress(OSError):
             asking.settimeout(_GREETING_S)
@@ -115,7 +123,10 @@ class SshConnection:
         return False
 
     def connect(self, address: Address, limit_s: float) -> socket.socket:
-        """To a socket that ssh joins to the address, which it may turn out not to reach. Raises OSError."""
+        """Return a socket that ssh forwards to the address. Raises OSError on failure.
+
+        The address may still turn out to be unreachable.
+        """
         door = self._doors.setdefault(address, f"{self._place}-{next(self._numbers)}")
         if address not in self._open:
             asked = self._ask("-O", "forward", "-L", f"{door}:{address}", limit_s=limit_s)
@@ -133,7 +144,10 @@ class SshConnection:
         return sock
 
     def refusal(self, address: Address) -> str | None:
-        """Why the far end cannot reach it; None: it can. Tries it: ssh does not say which connection was refused."""
+        """Return why the far end cannot reach an address, or None if it can.
+
+        This makes a new attempt, because ssh does not say which connection was refused.
+        """
         since = self._count
         try:
             tried = self._ask("-W", str(address), limit_s=_TRY_S)
@@ -142,7 +156,9 @@ class SshConnection:
         return (self._refused_since(since) or last_line(tried.stderr)) if tried.returncode else None
 
     def _ask(self, *words: str, limit_s: float) -> subprocess.CompletedProcess[bytes]:
-        """By another ssh, which needs nothing of the user's configuration. Raises OSError."""
+        """Run another ssh against the master's control socket, ignoring the user's configuration. Raises
+        OSError on failure.
+        """
         try:
             return subprocess.run(
                 ["ssh", "-F", os.devnull, "-S", str(self._place), *_NO_LOGIN, *words, *self._where],
@@ -157,7 +173,7 @@ class SshConnection:
             raise TimeoutError from None
 
     def _refused_since(self, since: int) -> str:
-        """Reasons that came after the first `since` bytes."""
+        """Return the "open failed" reasons that ssh printed after the first `since` bytes of standard error."""
         until = time.monotonic() + _READ_S
         while self._count == since and time.monotonic() < until:
             time.sleep(_LOOK_S)
@@ -165,6 +181,7 @@ class SshConnection:
         return " or ".join(dict.fromkeys(map(str.strip, _REFUSED.findall(new.decode(errors="replace")))))
 
     def _attend(self) -> None:
+        """Collect standard error until ssh closes it, then wait for the process to exit and reap it."""
         assert self._process.stderr is not None
         while piece := os.read(self._process.stderr.fileno(), _MOST_KEPT):
             self._said = (self._said + piece)[-_MOST_KEPT:]

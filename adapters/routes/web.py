@@ -1,4 +1,4 @@
-"""HTTP through a route or without one, with Python's own client."""
+"""HTTP with urllib, either directly or through a tunnel."""
 
 from __future__ import annotations
 
@@ -19,7 +19,9 @@ from ktui.adapters.routes.free_sockets import FreeSockets
 from ktui.adapters.routes.route import Route
 
 _LARGEST: Final = 128 << 20
-"""Of an answer that is read here: every failed task of Kafka Connect has a trace of several kB."""
+"""The maximum size of a buffered response. It is large because each failed Connect task has a stack trace of
+several kB.
+"""
 _PIECE: Final = 1 << 16
 
 
@@ -29,22 +31,25 @@ def opener(
     tls: ssl.SSLContext | None = None,
     free: FreeSockets | None = None,
 ) -> urllib.request.OpenerDirector:
-    """Without a route by the proxies of the environment. `tls`: default is Python's own.
+    """Create a urllib opener that connects through `via`, or through the environment's proxies if `via` is None.
 
-    `free` keeps connections for the next question. An answer is read before it is handed on then.
+    `tls` defaults to Python's default context. If the pool `free` is given, connections are reused, and each
+    response is read completely before it is returned.
     """
     proxies = () if via is None else (urllib.request.ProxyHandler({}),)
     return urllib.request.build_opener(*proxies, _Http(via, free), _Https(via, free, tls), *handlers)
 
 
 class NoRedirects(urllib.request.HTTPRedirectHandler):
-    """Another place than the one that was named is not asked."""
+    """A urllib handler that never follows redirects, so that only the configured URL is contacted."""
 
     def redirect_request(self, *arguments: object, **named: object) -> None:
         return None
 
 
 class _Connection(http.client.HTTPConnection):
+    """An HTTP connection that can use a tunnel, TLS and a pool of idle sockets."""
+
     def __init__(
         self,
         host: str,
@@ -60,10 +65,11 @@ class _Connection(http.client.HTTPConnection):
         self._free = free
         self._tls = tls
         self._server = self.host
-        """Behind a proxy of the environment it is not the `host`."""
+        """The name of the origin server. It differs from `host` behind a proxy from the environment."""
 
     @property
     def _way(self) -> str:
+        """Return the key of this connection's socket in the idle pool."""
         return f"{self.host}:{self.port} {self._server}"
 
     def set_tunnel(
@@ -73,13 +79,14 @@ class _Connection(http.client.HTTPConnection):
         self._server = urlsplit(f"//{host}").hostname or host
 
     def request(self, method: str, url: str, body: Any = None, headers: Any = None, **named: Any) -> None:
-        """urllib wants each connection to end with its answer."""
+        """Send a request. If sockets are pooled, drop the `Connection: close` header that urllib adds."""
         sent = dict(headers or {})
         if self._free is not None:
             sent.pop("Connection", None)
         super().request(method, url, body, sent, **named)
 
     def connect(self) -> None:
+        """Reuse an idle socket, or connect (through the tunnel, if there is one) and start TLS if required."""
         self.sock = None if self._free is None else self._free.take(self._way)
         if self.sock is not None:
             self.sock.settimeout(self.timeout)
@@ -95,12 +102,16 @@ class _Connection(http.client.HTTPConnection):
                 self.sock = self._tls.wrap_socket(self.sock, server_hostname=self._server)
 
     def getresponse(self) -> Any:
+        """Return the response. If sockets are pooled, it is read completely first."""
         with self._explained():
             answer = super().getresponse()
             return answer if self._free is None else self._read(answer, self._free)
 
     def _read(self, answer: http.client.HTTPResponse, free: FreeSockets) -> Any:
-        """One that comes byte by byte is given up as well."""
+        """Read a whole response into memory, and return its socket to the pool.
+
+        The timeout applies to the whole body, so a response that trickles in also fails.
+        """
         until, pieces, size = time.monotonic() + (self.timeout or 0), list[bytes](), 0
         while piece := answer.read1(_PIECE):
             pieces.append(piece)
@@ -112,7 +123,7 @@ class _Connection(http.client.HTTPConnection):
         if answer.length:
             raise http.client.IncompleteRead(b"".join(pieces), answer.length)
         answer.close()
-        if self.sock is not None:  # the server does not close it
+        if self.sock is not None:  # The server keeps the connection open.
             free.put(self._way, self.sock)
             self.sock = None
         whole = urllib.response.addinfourl(io.BytesIO(b"".join(pieces)), answer.headers, "", answer.status)
@@ -121,6 +132,7 @@ class _Connection(http.client.HTTPConnection):
 
     @contextmanager
     def _explained(self) -> Iterator[None]:
+        """Replace a bare connection error in the block with the tunnel's explanation, if it has one."""
         try:
             yield
         except OSError as error:
@@ -130,6 +142,8 @@ class _Connection(http.client.HTTPConnection):
 
 
 class _Http(urllib.request.HTTPHandler):
+    """A urllib handler for http URLs that supports tunnels and socket reuse."""
+
     def __init__(self, via: Route | None, free: FreeSockets | None) -> None:
         super().__init__()
         self._make = partial(_Connection, via=via, free=free)
@@ -139,6 +153,8 @@ class _Http(urllib.request.HTTPHandler):
 
 
 class _Https(urllib.request.HTTPSHandler):
+    """A urllib handler for https URLs that supports tunnels and socket reuse."""
+
     def __init__(self, via: Route | None, free: FreeSockets | None, tls: ssl.SSLContext | None) -> None:
         super().__init__()
         self._make = partial(_Connection, via=via, free=free)

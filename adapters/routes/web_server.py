@@ -1,4 +1,4 @@
-"""A server that is asked in JSON again and again, such as a schema registry or a worker of Kafka Connect."""
+"""An HTTP client for JSON APIs that are polled repeatedly, such as Schema Registry and Kafka Connect."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _NO_TLS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTT
 
 
 class WebServer:
-    """Thread-safe; each question waits for its answer, and leaves its connection to the next one."""
+    """A thread-safe, blocking HTTP client for one JSON API, with connection reuse and Basic authentication."""
 
     def __init__(
         self,
@@ -31,7 +31,7 @@ class WebServer:
         *handlers: type[urllib.request.BaseHandler],
         kind: str = "application/json",
     ) -> None:
-        """`tls`: None trusts what the system trusts. `kind`: of JSON."""
+        """Create the client. If `tls` is None, the system's CAs are trusted. `kind` is the JSON media type."""
         self.url = address.url
         self._login = address.login
         self._turns = turns_at(address)
@@ -40,10 +40,10 @@ class WebServer:
         self._opener = opener(via, *handlers, tls=tls, free=FreeSockets())
 
     def ask(self, path: str, sent: bytes | None = None, method: str | None = None) -> bytes:
-        """What is `sent` is posted, unless told else.
+        """Send a request and return the response body. If there is a body (`sent`), the method defaults to POST.
 
-        HTTPError is a refusal, another URLError says that nothing was sent, another OSError or an HTTPException that it
-        was, and has no answer.
+        Raises HTTPError if the server rejects the request, and another URLError if nothing was sent. Any other
+        OSError or an HTTPException means that the request was sent but got no response.
         """
         request = urllib.request.Request(f"{self.url}{path}", sent, method=method)
         request.add_header("Accept", ", ".join(dict.fromkeys((self._kind, "application/json"))))
@@ -55,11 +55,13 @@ class WebServer:
         return self._turns.tried(partial(self._let_in, request))
 
     def _answer(self, request: urllib.request.Request) -> bytes:
+        """Send a request and return the response body."""
         with self._opener.open(request, timeout=self._timeout_s) as answer:
             body: bytes = answer.read()
         return body
 
     def _let_in(self, request: urllib.request.Request) -> bytes:
+        """Send a request that carries credentials, and turn a 401 response into NotLetIn."""
         try:
             return self._answer(request)
         except urllib.error.HTTPError as error:
@@ -72,7 +74,7 @@ class WebServer:
 
 
 def reason_of(error: object) -> str:
-    """Why there is no answer, in a few words."""
+    """Return a short explanation of why an HTTP request got no response."""
     match error:
         case ssl.SSLCertVerificationError():
             text = "add its CA certificate to ssl.truststore.location"
