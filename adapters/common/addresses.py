@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.common.errors import ConfigError
 
-_BETWEEN: Final = re.compile(r"[\s,;\ufeff\u200b]+")
+_SEPARATORS: Final = re.compile(r"[\s,;\ufeff\u200b]+")
 """The separators between addresses, including zero-width characters that come with text copied from files and
 web pages.
 """
@@ -36,13 +36,13 @@ def parse_addresses(text: str, what: str) -> tuple[Address, ...]:
     parts = separate(text)
     if not parts:
         raise ConfigError(f"{what}: no address given; expected HOST:PORT")
-    return tuple(_parse_one(part, what) for part in parts)
+    return tuple(_parse_address(part, what) for part in parts)
 
 
 def parse_place(text: str, what: str) -> tuple[str, int | None]:
     """Parse HOST or HOST:PORT. The port is None if it is omitted. Raises ConfigError if the text is invalid."""
     has_port = ":" in text.rpartition("]")[2]
-    address = _parse_one(text if has_port else f"{text}:1", what)
+    address = _parse_address(text if has_port else f"{text}:1", what)
     return address.host, address.port if has_port else None
 
 
@@ -56,15 +56,15 @@ def is_loopback(host: str) -> bool:
 
 def separate(text: str) -> list[str]:
     """Split a list of addresses at commas, semicolons and whitespace."""
-    return [part for part in _BETWEEN.split(text) if part]
+    return [part for part in _SEPARATORS.split(text) if part]
 
 
-def _parse_one(part: str, what: str) -> Address:
+def _parse_address(part: str, what: str) -> Address:
     """Parse one HOST:PORT, ignoring any `scheme://` prefix. Raises ConfigError if it is invalid."""
     if _QUOTES.intersection(part):
         raise ConfigError(f"{what}: {part}: remove the quotes; expected HOST:PORT")
-    bare = part.split("://", 1)[-1]
-    host, colon, port = bare.rpartition(":")
+    host_and_port = part.split("://", 1)[-1]
+    host, colon, port = host_and_port.rpartition(":")
     if not colon or not host:
         raise ConfigError(f"{what}: {part!r} has no port; expected HOST:PORT")
     if not port.isascii() or not port.isdigit() or not 0 < int(port) < 65536:

@@ -75,9 +75,11 @@ class AdvertisedNameFailed(ConnectFailed):
     def __init__(self, failure: ConnectFailed, *, broker: int, bootstrap: str) -> None:
         super().__init__(failure.address, failure.step, failure.reason)
         self.broker = broker
-        what = failure.reason if failure.step is ConnectStep.NAME else f"cannot be reached: {failure.reason}"
+        problem = (
+            failure.reason if failure.step is ConnectStep.NAME else f"cannot be reached: {failure.reason}"
+        )
         name = f"broker {broker}'s advertised address {failure.address}"
-        self.args = (f"bootstrap server {bootstrap} responded, but {name} {what}",)
+        self.args = (f"bootstrap server {bootstrap} responded, but {name} {problem}",)
 
 
 class NobodyReached(ConnectFailed):
@@ -87,10 +89,10 @@ class NobodyReached(ConnectFailed):
         first = failures[0]
         super().__init__(", ".join(failure.address for failure in failures), first.step, first.reason)
         self.failures = tuple(failures)
-        told = list(dict.fromkeys(map(str, failures)))
-        shown = told[:4]
-        if len(told) > len(shown):
-            shown.append(f"and {len(told) - len(shown)} more")
+        messages = list(dict.fromkeys(map(str, failures)))
+        shown = messages[:4]
+        if len(messages) > len(shown):
+            shown.append(f"and {len(messages) - len(shown)} more")
         self.args = ("cannot connect to any address: " + "; ".join(shown),)
 
 

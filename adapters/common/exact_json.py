@@ -44,7 +44,7 @@ def last_of_each(text: str | bytes) -> object:
 
     Raises ValueError for invalid JSON, and RecursionError for deep nesting.
     """
-    return json.loads(text, parse_float=WrittenNumber, parse_constant=_no_constant)
+    return json.loads(text, parse_float=WrittenNumber, parse_constant=_reject_constant)
 
 
 def exact_text(content: object) -> str:
@@ -70,8 +70,8 @@ def each_once(pairs: list[tuple[str, object]]) -> dict[str, object]:
     """Build a dict from a JSON object's pairs. Raises FieldTwice if a name appears more than once."""
     fields = dict(pairs)
     if len(fields) < len(pairs):
-        ((twice, _),) = Counter(name for name, _ in pairs).most_common(1)
-        raise FieldTwice(f"the field {json.dumps(twice)} appears twice")
+        ((duplicate, _),) = Counter(name for name, _ in pairs).most_common(1)
+        raise FieldTwice(f"the field {json.dumps(duplicate)} appears twice")
     return fields
 
 
@@ -92,9 +92,11 @@ def restored(given: object, original: object) -> object:
             )
             return original if is_same else fields
         case list(), list() if len(given) == len(original):
-            made = [restored(one, before) for one, before in zip(given, original, strict=True)]
+            items = [restored(item, before) for item, before in zip(given, original, strict=True)]
             return (
-                original if all(one is before for one, before in zip(made, original, strict=True)) else made
+                original
+                if all(item is before for item, before in zip(items, original, strict=True))
+                else items
             )
         case (bool(), _) | (_, bool()):
             return original if original is given else given
@@ -116,6 +118,6 @@ def _is_same_number(given: float, original: float) -> bool:
         return False
 
 
-def _no_constant(name: str) -> NoReturn:
+def _reject_constant(name: str) -> NoReturn:
     """Raise ValueError for NaN and Infinity, which are not valid JSON."""
     raise ValueError(f"{name} is not valid JSON")

@@ -31,23 +31,23 @@ for who in $left; do kill -s KILL -- "$who"; done
 rm -rf -- "$1"
 """
 
-_LONGEST: Final = 60
+_MAX_TEMP_DIR_LENGTH: Final = 60
 """The longest usable path of the temporary directory. Unix socket paths are limited to about 100 bytes, and ssh
 needs some of them.
 """
-_MOST_FILES: Final = 16_384
+_MAX_OPEN_FILES: Final = 16_384
 
 
-def _allow_more_files() -> None:
+def _raise_open_file_limit() -> None:
     """Raise the soft limit on open files.
 
     Each tunnel process takes four descriptors, so the usual 1,024 is enough for only a few dozen brokers.
     """
-    now, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = _MOST_FILES if most == resource.RLIM_INFINITY else min(_MOST_FILES, most)
-    if now != resource.RLIM_INFINITY and now < wanted:
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    limit = _MAX_OPEN_FILES if hard == resource.RLIM_INFINITY else min(_MAX_OPEN_FILES, hard)
+    if soft != resource.RLIM_INFINITY and soft < limit:
         with contextlib.suppress(OSError, ValueError):
-            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, most))
+            resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
 
 
 class ProgramGuard:
@@ -57,39 +57,43 @@ class ProgramGuard:
     """
 
     def __init__(self) -> None:
-        _allow_more_files()
-        usual = tempfile.gettempdir()
-        self.folder = Path(tempfile.mkdtemp(prefix="ktui-", dir=usual if len(usual) <= _LONGEST else "/tmp"))
+        _raise_open_file_limit()
+        temp_dir = tempfile.gettempdir()
+        self.folder = Path(
+            tempfile.mkdtemp(
+                prefix="ktui-", dir=temp_dir if len(temp_dir) <= _MAX_TEMP_DIR_LENGTH else "/tmp"
+            )
+        )
         self._lock = threading.Lock()
-        reading, self._pipe = os.pipe()
+        read_fd, self._pipe = os.pipe()
         self._shell = subprocess.Popen(
             ["/bin/sh", "-c", _SCRIPT, "ktui-guard", str(self.folder)],
-            stdin=reading,
+            stdin=read_fd,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
             start_new_session=True,
         )
-        os.close(reading)
+        os.close(read_fd)
 
     def keep(self, who: int) -> None:
         """Register a process to kill on exit. `who` is a PID, or a negated process group ID."""
-        self._tell(f"+ {who}\n")
+        self._send(f"+ {who}\n")
 
     def let_go(self, who: int) -> None:
         """Unregister a process that has exited. Call this before reaping it, while its PID cannot be reused."""
-        self._tell(f"- {who}\n")
+        self._send(f"- {who}\n")
 
-    def _tell(self, line: str) -> None:
+    def _send(self, line: str) -> None:
         """Write a line to the watchdog's pipe, ignoring errors."""
         with self._lock, contextlib.suppress(OSError):
             os.write(self._pipe, line.encode())
 
-    _one: ClassVar[ProgramGuard | None] = None
-    _making: ClassVar[threading.Lock] = threading.Lock()
+    _instance: ClassVar[ProgramGuard | None] = None
+    _instance_lock: ClassVar[threading.Lock] = threading.Lock()
 
     @classmethod
     def here(cls) -> ProgramGuard:
         """Return the shared watchdog, starting it on first use."""
-        with cls._making:
-            cls._one = cls._one or cls()
-            return cls._one
+        with cls._instance_lock:
+            cls._instance = cls._instance or cls()
+            return cls._instance

@@ -12,7 +12,7 @@ from ktui.adapters.common.web_address import WebAddress
 
 T = TypeVar("T")
 
-_PATIENCE_S: Final = 1.0
+_FIRST_ATTEMPT_WAIT_S: Final = 1.0
 """The longest wait for the first attempt. A server rejects credentials at once, but an accepted request may
 take long.
 """
@@ -34,9 +34,9 @@ class LoginTurns:
 
     def __init__(self, clock: Clock = time.monotonic) -> None:
         self.tries = LoginTries(clock)
-        self._first = threading.Lock()
-        self._counting = threading.Lock()
-        self._wanted = 0
+        self._first_attempt_lock = threading.Lock()
+        self._count_lock = threading.Lock()
+        self._pending = 0
         self._is_proven = False
         """True if an attempt in the current burst was accepted."""
         self._refusal: NotLetIn | None = None
@@ -47,47 +47,47 @@ class LoginTurns:
         If it raises NotLetIn, the exception from that error's factory is raised instead, for this caller and
         for all others until the backoff ends.
         """
-        with self._counting:
-            self._wanted += 1
-        is_first = self._first.acquire(timeout=0 if self._is_proven else _PATIENCE_S)
+        with self._count_lock:
+            self._pending += 1
+        is_first = self._first_attempt_lock.acquire(timeout=0 if self._is_proven else _FIRST_ATTEMPT_WAIT_S)
         try:
             if self._refusal is not None and self.tries.wait_s:
                 raise self._refusal.told()
-            return self._judged(attempt)
+            return self._run_attempt(attempt)
         finally:
             if is_first:
-                self._first.release()
-            with self._counting:
-                self._wanted -= 1
-                self._is_proven = self._is_proven and self._wanted > 0
+                self._first_attempt_lock.release()
+            with self._count_lock:
+                self._pending -= 1
+                self._is_proven = self._is_proven and self._pending > 0
 
     def recall(self, refusals: int, wait_s: float, refusal: NotLetIn) -> None:
         """Restore the rejection count and backoff that an earlier process saved."""
         self._refusal = refusal
         self.tries.recall(refusals, wait_s)
 
-    def _judged(self, attempt: Callable[[], T]) -> T:
+    def _run_attempt(self, attempt: Callable[[], T]) -> T:
         """Call `attempt`, and record whether the server accepted or rejected the credentials."""
         try:
-            done = attempt()
+            result = attempt()
         except NotLetIn as refusal:
             self._is_proven, self._refusal = False, refusal
             self.tries.refused()
             raise refusal.told() from None
         self._is_proven = True
         self.tries.accepted()
-        return done
+        return result
 
 
-_turns: Final[dict[WebAddress, LoginTurns]] = {}
+_gates: Final[dict[WebAddress, LoginTurns]] = {}
 
 
 def turns_at(address: WebAddress) -> LoginTurns:
     """Return the gate shared by all callers with this URL and these credentials, since the server counts them as one."""
-    return _turns.setdefault(address, LoginTurns())
+    return _gates.setdefault(address, LoginTurns())
 
 
 def wish_all(at: Iterable[WebAddress] | None = None) -> None:
     """End the authentication backoff for the given addresses, or for all addresses if `at` is None."""
-    for address in list(_turns) if at is None else at:
+    for address in list(_gates) if at is None else at:
         turns_at(address).tries.wish()

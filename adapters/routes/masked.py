@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from typing import Final
 
-_LOGIN: Final = re.compile(r"""(\w://)[^/\s"']*@""")
+_URL_CREDENTIALS: Final = re.compile(r"""(\w://)[^/\s"']*@""")
 
 
 def masked(text: str) -> str:
     """Replace the username and password of every URL in the text with `***`."""
-    return _LOGIN.sub(r"\1***@", text)
+    return _URL_CREDENTIALS.sub(r"\1***@", text)

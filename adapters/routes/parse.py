@@ -20,7 +20,7 @@ _PROXIES: Final[dict[str, tuple[type[Proxy], int]]] = {
 }
 """The proxy class and default port for each scheme. `socks5h` is curl's name for SOCKS5 with remote name resolution.
 """
-_LONGEST_SOCKS_LOGIN: Final = 255
+_MAX_CREDENTIAL_BYTES: Final = 255
 
 
 def parse_via(text: str) -> Route:
@@ -31,20 +31,20 @@ def parse_via(text: str) -> Route:
     text = text.strip()
     if text.startswith(PREFIX):
         return ssh_route(text)
-    scheme, mark, _ = text.partition("://")
-    if mark and " " not in scheme:
-        return _proxy(scheme.lower(), text)
+    scheme, separator, _ = text.partition("://")
+    if separator and " " not in scheme:
+        return _parse_proxy_url(scheme.lower(), text)
     return ProgramRoute(text)
 
 
-def _proxy(scheme: str, text: str) -> Route:
+def _parse_proxy_url(scheme: str, text: str) -> Route:
     """Build a proxy tunnel from its URL. Raises ConfigError if the URL is invalid."""
     if scheme not in _PROXIES:
         raise ConfigError(f"--via: {scheme}:// is not supported; use socks5:// or http://")
-    kind, usual_port = _PROXIES[scheme]
+    proxy_class, default_port = _PROXIES[scheme]
     try:
         parts = urllib.parse.urlsplit(text)
-        host, port = parts.hostname, parts.port or usual_port
+        host, port = parts.hostname, parts.port or default_port
     except ValueError:
         host = None
     if not host or parts.path.strip("/") or parts.query or parts.fragment:
@@ -52,8 +52,8 @@ def _proxy(scheme: str, text: str) -> Route:
     login = None
     if parts.username is not None:
         user, password = (urllib.parse.unquote(part or "") for part in (parts.username, parts.password))
-        if max(len(user.encode()), len(password.encode())) > _LONGEST_SOCKS_LOGIN:
+        if max(len(user.encode()), len(password.encode())) > _MAX_CREDENTIAL_BYTES:
             raise ConfigError("--via: the username or password is too long")
         login = ProxyLogin(user, Secret(password))
-    place = Address(host, port)
-    return kind(f"{scheme}://{'***@' if login else ''}{place}", place, login)
+    address = Address(host, port)
+    return proxy_class(f"{scheme}://{'***@' if login else ''}{address}", address, login)

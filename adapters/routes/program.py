@@ -26,35 +26,37 @@ class ProgramRoute(Route):
     def __init__(self, command: str) -> None:
         """Parse the command. Raises ConfigError if it cannot be split or lacks `{host}` or `{port}`."""
         try:
-            self._words = shlex.split(command)
+            self._argv = shlex.split(command)
         except ValueError as error:
             raise ConfigError(f"--via: {str(error).lower()} in the command") from None
-        if not all(any(part in word for word in self._words[1:]) for part in (HOST, PORT)):
+        if not all(any(part in argument for argument in self._argv[1:]) for part in (HOST, PORT)):
             raise ConfigError(
                 "--via: expected ssh:HOST, socks5://HOST:PORT, http://HOST:PORT, or a command that contains "
                 "{host} and {port}"
             )
-        super().__init__(Path(self._words[0]).name, masked(command))
-        self._ends: dict[Address, str] = {}
+        super().__init__(Path(self._argv[0]).name, masked(command))
+        self._exit_reasons: dict[Address, str] = {}
         """The failure of the last process for each address. There is no entry after a clean exit."""
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
         """Start the command for an address, and return the socket connected to it."""
-        words = [word.replace(HOST, address.host).replace(PORT, str(address.port)) for word in self._words]
+        argv = [
+            argument.replace(HOST, address.host).replace(PORT, str(address.port)) for argument in self._argv
+        ]
         try:
-            return carry(words, partial(self._ended, address))
+            return carry(argv, partial(self._record_exit, address))
         except (OSError, ValueError) as error:
             reason = getattr(error, "strerror", None) or str(error)
             raise HopFailed(f"{self.label} cannot be started: {reason}") from None
 
-    def _ended(self, address: Address, code: int, said: str) -> None:
+    def _record_exit(self, address: Address, code: int, stderr_line: str) -> None:
         """Record why the process for an address failed, or clear the record if it exited cleanly."""
         if code == 0:  # The server closed the connection. The protocol layer decides what that means.
-            self._ends.pop(address, None)
+            self._exit_reasons.pop(address, None)
             return
-        how = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
-        self._ends[address] = f"{self.label} {how}" + (f": {said}" if said else "")
+        outcome = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
+        self._exit_reasons[address] = f"{self.label} {outcome}" + (f": {stderr_line}" if stderr_line else "")
 
     def why_ended(self, address: Address) -> str | None:
         """Return how the last process for this address failed, or None if it did not."""
-        return self._ends.get(address)
+        return self._exit_reasons.get(address)

@@ -16,8 +16,8 @@ from ktui.adapters.routes.route import HopFailed, Route
 from ktui.adapters.routes.sockets import keep_alive, without_delay
 from ktui.frozen import frozen
 
-_NO_LOGIN: Final = 0
-_BY_PASSWORD: Final = 2
+_SOCKS_NO_AUTH: Final = 0
+_SOCKS_PASSWORD_AUTH: Final = 2
 _SOCKS_REASONS: Final = {
     1: "general proxy failure",
     2: "connection not allowed by the proxy's rules",
@@ -28,7 +28,7 @@ _SOCKS_REASONS: Final = {
     7: "CONNECT is not supported",
     8: "address type not supported",
 }
-_LONGEST_ANSWER: Final = 16_384
+_MAX_RESPONSE_BYTES: Final = 16_384
 
 
 @frozen
@@ -44,97 +44,101 @@ class Proxy(Route):
 
     def __init__(self, label: str, place: Address, login: ProxyLogin | None) -> None:
         super().__init__(label)
-        self._place = place
+        self._address = place
         self._login = login
-        self._turns = LoginTurns()
+        self._login_gate = LoginTurns()
 
     @property
     def login_wait_s(self) -> float:
-        return self._turns.tries.wait_s
+        return self._login_gate.tries.wait_s
 
     def wish(self) -> None:
-        self._turns.tries.wish()
+        self._login_gate.tries.wish()
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
         """Connect through the proxy, backing off if it has rejected the credentials."""
         if self._login is None:
-            return self._joined(address, timeout_s)
-        return self._turns.tried(partial(self._joined, address, timeout_s))
+            return self._connect(address, timeout_s)
+        return self._login_gate.tried(partial(self._connect, address, timeout_s))
 
-    def _joined(self, address: Address, timeout_s: float) -> socket.socket:
+    def _connect(self, address: Address, timeout_s: float) -> socket.socket:
         """Connect to the proxy and complete the handshake for an address. Raises HopFailed or NotLetIn."""
         try:
-            sock = socket.create_connection((self._place.host, self._place.port), timeout_s)
+            sock = socket.create_connection((self._address.host, self._address.port), timeout_s)
         except (OSError, UnicodeError) as error:
-            raise HopFailed(f"cannot connect to the proxy {self._place}: {_words(error)}") from None
+            raise HopFailed(
+                f"cannot connect to the proxy {self._address}: {_describe_error(error)}"
+            ) from None
         try:
             keep_alive(sock)
             without_delay(sock)
-            self._ask(sock, address)
+            self._handshake(sock, address)
         except (HopFailed, NotLetIn):
             sock.close()
             raise
         except OSError as error:
             sock.close()
-            raise HopFailed(f"the proxy {self._place} did not respond: {_words(error)}") from None
+            raise HopFailed(f"the proxy {self._address} did not respond: {_describe_error(error)}") from None
         sock.settimeout(None)
         return sock
 
     @abstractmethod
-    def _ask(self, sock: socket.socket, address: Address) -> None:
+    def _handshake(self, sock: socket.socket, address: Address) -> None:
         """Request a connection to the address from the proxy."""
 
-    def _cannot(self, address: Address, reason: str) -> HopFailed:
+    def _unreachable_error(self, address: Address, reason: str) -> HopFailed:
         """Build the error for an address that the proxy cannot reach."""
-        return HopFailed(f"the proxy {self._place} cannot reach {address}: {reason}")
+        return HopFailed(f"the proxy {self._address} cannot reach {address}: {reason}")
 
-    def _refuses_login(self) -> HopFailed | NotLetIn:
+    def _authentication_error(self) -> HopFailed | NotLetIn:
         """Build the error for missing or rejected proxy credentials."""
-        how = "rejected the username and password" if self._login else "requires a username and password"
-        told = partial(HopFailed, f"the proxy {self._place} {how} (--via SCHEME://USER:PASSWORD@HOST:PORT)")
-        return told() if self._login is None else NotLetIn(told)
+        problem = "rejected the username and password" if self._login else "requires a username and password"
+        make_error = partial(
+            HopFailed, f"the proxy {self._address} {problem} (--via SCHEME://USER:PASSWORD@HOST:PORT)"
+        )
+        return make_error() if self._login is None else NotLetIn(make_error)
 
-    def _exactly(self, sock: socket.socket, size: int) -> bytes:
+    def _read_exactly(self, sock: socket.socket, size: int) -> bytes:
         """Read exactly `size` bytes. Raises HopFailed if the proxy closes the connection first."""
         data = b""
         while len(data) < size:
-            piece = sock.recv(size - len(data))
-            if not piece:
-                raise HopFailed(f"the proxy {self._place} closed the connection without responding")
-            data += piece
+            chunk = sock.recv(size - len(data))
+            if not chunk:
+                raise HopFailed(f"the proxy {self._address} closed the connection without responding")
+            data += chunk
         return data
 
 
 class SocksProxy(Proxy):
     """A tunnel through a SOCKS5 proxy, which also resolves the host names."""
 
-    def _ask(self, sock: socket.socket, address: Address) -> None:
+    def _handshake(self, sock: socket.socket, address: Address) -> None:
         """Negotiate authentication, and send the SOCKS5 CONNECT request for an address."""
-        methods = bytes([_NO_LOGIN, _BY_PASSWORD] if self._login else [_NO_LOGIN])
+        methods = bytes([_SOCKS_NO_AUTH, _SOCKS_PASSWORD_AUTH] if self._login else [_SOCKS_NO_AUTH])
         sock.sendall(bytes([5, len(methods)]) + methods)
-        version, method = self._exactly(sock, 2)
+        version, method = self._read_exactly(sock, 2)
         if version != 5:
-            raise HopFailed(f"the server at {self._place} is not a SOCKS5 proxy")
-        if method == _BY_PASSWORD and self._login is not None:
-            self._log_in(sock, self._login)
-        elif method != _NO_LOGIN:
-            raise self._refuses_login()
-        sock.sendall(b"\x05\x01\x00" + _socks_host(address.host) + address.port.to_bytes(2, "big"))
-        _, code, _, kind = self._exactly(sock, 4)
+            raise HopFailed(f"the server at {self._address} is not a SOCKS5 proxy")
+        if method == _SOCKS_PASSWORD_AUTH and self._login is not None:
+            self._authenticate(sock, self._login)
+        elif method != _SOCKS_NO_AUTH:
+            raise self._authentication_error()
+        sock.sendall(b"\x05\x01\x00" + _encode_socks_host(address.host) + address.port.to_bytes(2, "big"))
+        _, code, _, address_type = self._read_exactly(sock, 4)
         if code:
-            raise self._cannot(address, _SOCKS_REASONS.get(code, f"error {code}"))
-        size = {1: 4, 4: 16}.get(kind) or self._exactly(sock, 1)[0]
-        self._exactly(sock, size + 2)
+            raise self._unreachable_error(address, _SOCKS_REASONS.get(code, f"error {code}"))
+        size = {1: 4, 4: 16}.get(address_type) or self._read_exactly(sock, 1)[0]
+        self._read_exactly(sock, size + 2)
 
-    def _log_in(self, sock: socket.socket, login: ProxyLogin) -> None:
+    def _authenticate(self, sock: socket.socket, login: ProxyLogin) -> None:
         """Send the username and password (RFC 1929), and raise an error if the proxy rejects them."""
         pair = (login.user.encode(), login.password.reveal().encode())
         sock.sendall(b"\x01" + b"".join(bytes([len(part)]) + part for part in pair))
-        if self._exactly(sock, 2)[1]:
-            raise self._refuses_login()
+        if self._read_exactly(sock, 2)[1]:
+            raise self._authentication_error()
 
 
-def _socks_host(host: str) -> bytes:
+def _encode_socks_host(host: str) -> bytes:
     """Encode an IP address or host name as a SOCKS5 address, including its type byte."""
     try:
         packed = ipaddress.ip_address(host).packed
@@ -147,29 +151,29 @@ def _socks_host(host: str) -> bytes:
 class HttpProxy(Proxy):
     """A tunnel through an HTTP proxy, using CONNECT and optional Basic authentication."""
 
-    def _ask(self, sock: socket.socket, address: Address) -> None:
+    def _handshake(self, sock: socket.socket, address: Address) -> None:
         """Send the CONNECT request for an address, and check the response status."""
         lines = [f"CONNECT {address} HTTP/1.1", f"Host: {address}"]
         if self._login is not None:
             pair = f"{self._login.user}:{self._login.password.reveal()}"
             lines.append(f"Proxy-Authorization: Basic {base64.b64encode(pair.encode()).decode()}")
         sock.sendall("\r\n".join((*lines, "", "")).encode())
-        answer = b""
+        response = b""
         # Read byte by byte, because later data belongs to the server.
-        while not answer.endswith(b"\r\n\r\n"):
-            answer += self._exactly(sock, 1)
-            if len(answer) > _LONGEST_ANSWER:
+        while not response.endswith(b"\r\n\r\n"):
+            response += self._read_exactly(sock, 1)
+            if len(response) > _MAX_RESPONSE_BYTES:
                 break
-        protocol, _, status = answer.split(b"\r\n", 1)[0].decode("latin-1").partition(" ")
+        protocol, _, status = response.split(b"\r\n", 1)[0].decode("latin-1").partition(" ")
         if not protocol.startswith("HTTP/") or not status[:3].isdecimal():
-            raise HopFailed(f"the server at {self._place} is not an HTTP proxy")
+            raise HopFailed(f"the server at {self._address} is not an HTTP proxy")
         if status.startswith("407"):
-            raise self._refuses_login()
+            raise self._authentication_error()
         if not status.startswith("2"):
-            raise self._cannot(address, f"HTTP {status.strip()}")
+            raise self._unreachable_error(address, f"HTTP {status.strip()}")
 
 
-def _words(error: Exception) -> str:
+def _describe_error(error: Exception) -> str:
     """Return a short description of a socket error, without its error number."""
     if isinstance(error, ConnectionRefusedError):
         return "connection refused"

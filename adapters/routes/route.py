@@ -10,10 +10,10 @@ from typing import Final
 
 from ktui.adapters.common.addresses import Address
 
-_PLAIN_HOST: Final = re.compile(
+_VALID_HOST: Final = re.compile(
     r"[A-Za-z0-9_][A-Za-z0-9_.-]*|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(%[A-Za-z0-9_.-]+)?"
 )
-_LONGEST_HOST: Final = 255
+_MAX_HOST_LENGTH: Final = 255
 
 
 class HopFailed(OSError):
@@ -39,7 +39,7 @@ class Route(ABC):
         The host name is validated first, because brokers supply it and it ends up in a command line or a proxy
         request. Raises OSError, usually HopFailed.
         """
-        if len(address.host) > _LONGEST_HOST or not _PLAIN_HOST.fullmatch(address.host):
+        if len(address.host) > _MAX_HOST_LENGTH or not _VALID_HOST.fullmatch(address.host):
             raise HopFailed(
                 f"{address.host!r} is not a valid host name, so it was not passed to {self.label}"
             )
@@ -55,8 +55,8 @@ class Route(ABC):
         """
         if not isinstance(error, EOFError | ConnectionError | ssl.SSLEOFError):
             return error
-        told = self.why_ended(address)
-        return error if told is None else HopFailed(told)
+        reason = self.why_ended(address)
+        return error if reason is None else HopFailed(reason)
 
     def why_ended(self, address: Address) -> str | None:
         """Return why the tunnel just dropped a connection to this address, or None if the server closed it.

@@ -27,14 +27,14 @@ PREFIX: Final = "ssh:"
 _DESTINATION: Final = re.compile(
     r"(?P<who>(?:[^\s-]\S*@)?)(?:\[(?P<v6>[\w:.%]+)\]|(?P<name>\w[\w.-]*))(?::(?P<port>\d{1,5}))?"
 )
-_LOGIN_S: Final = 20.0
-_FAILURE_HOLDS_S: Final = 0.5
+_LOGIN_TIMEOUT_S: Final = 20.0
+_INITIAL_BACKOFF_S: Final = 0.5
 """The time for which callers share a failed connection attempt. It doubles with each consecutive failure."""
-_LONGEST_S: Final = 15.0
-_REFUSED: Final = re.compile("Permission denied|Too many authentication failures")
+_MAX_BACKOFF_S: Final = 15.0
+_AUTH_REJECTED: Final = re.compile("Permission denied|Too many authentication failures")
 """The pattern of ssh's authentication failures. Some hosts ban the client's address after a few of them."""
 _UNKNOWN_HOST: Final = "Host key verification failed"
-_numbers: Final = itertools.count(1)
+_master_ids: Final = itertools.count(1)
 """The counter that names control sockets. The masters of several clusters share one directory."""
 
 
@@ -44,12 +44,12 @@ def ssh_route(text: str) -> SshRoute:
 
     Tunnels are cached by their text, so that the user authenticates only once.
     """
-    found = _DESTINATION.fullmatch(text.removeprefix(PREFIX).removeprefix("//"))
-    if found is None:
+    match = _DESTINATION.fullmatch(text.removeprefix(PREFIX).removeprefix("//"))
+    if match is None:
         raise ConfigError("--via: expected ssh:HOST, ssh:USER@HOST or ssh:USER@HOST:PORT")
-    host = found["name"] or found["v6"]
-    port = ("-p", found["port"]) if found["port"] else ()
-    return SshRoute(text, host, (*port, found["who"] + host))
+    host = match["name"] or match["v6"]
+    port = ("-p", match["port"]) if match["port"] else ()
+    return SshRoute(text, host, (*port, match["who"] + host))
 
 
 class SshRoute(Route):
@@ -60,11 +60,11 @@ class SshRoute(Route):
     ) -> None:
         super().__init__(written)
         self._host = host
-        self._where = where
+        self._destination = where
         self._lock = threading.Lock()
         self._master: SshConnection | None = None
         self._clock = clock
-        self._refused = LoginTries(clock)
+        self._login_backoff = LoginTries(clock)
         self._failure = ""
         self._failures = 0
         self._next_at = 0.0
@@ -72,26 +72,28 @@ class SshRoute(Route):
 
     @property
     def needs_person(self) -> bool:
-        return self._failures > 0 and (_UNKNOWN_HOST in self._failure or bool(_REFUSED.search(self._failure)))
+        return self._failures > 0 and (
+            _UNKNOWN_HOST in self._failure or bool(_AUTH_REJECTED.search(self._failure))
+        )
 
     def ask_nobody(self) -> None:
         self._may_use_askpass = False
 
     @property
     def login_wait_s(self) -> float:
-        return self._refused.wait_s
+        return self._login_backoff.wait_s
 
     def wish(self) -> None:
-        self._refused.wish()
+        self._login_backoff.wish()
         self._next_at = 0.0
 
     def log_in(self) -> None:
         self._may_use_askpass = True
         self.wish()  # A user who selects a cluster can be prompted again, even after a typo.
         with contextlib.suppress(HopFailed):
-            self._logged_in(may_ask=True)
+            self._ensure_master(may_ask=True)
 
-    def _logged_in(self, *, may_ask: bool = False) -> SshConnection:
+    def _ensure_master(self, *, may_ask: bool = False) -> SshConnection:
         """Return the live master connection, starting one if needed. Raises HopFailed on failure or during a backoff.
 
         This ignores the caller's timeout, so that the next caller finds the connection ready.
@@ -99,33 +101,35 @@ class SshRoute(Route):
         with self._lock:
             if self._master is not None and self._master.serves():
                 return self._master
-            if self._refused.wait_s or self._clock() < self._next_at:
+            if self._login_backoff.wait_s or self._clock() < self._next_at:
                 raise HopFailed(self._failure)
             try:
-                self._master = self._new_master(may_ask)
+                self._master = self._start_master(may_ask)
             except HopFailed as failure:
-                self._failed(str(failure))
+                self._record_failure(str(failure))
                 raise
-            self._refused.accepted()
+            self._login_backoff.accepted()
             self._failures = 0
             return self._master
 
-    def _failed(self, said: str) -> None:
+    def _record_failure(self, reason: str) -> None:
         """Record why the master connection failed, and extend the backoff."""
-        self._failure = said
-        self._next_at = self._clock() + min(_FAILURE_HOLDS_S * 2**self._failures, _LONGEST_S)
+        self._failure = reason
+        self._next_at = self._clock() + min(_INITIAL_BACKOFF_S * 2**self._failures, _MAX_BACKOFF_S)
         self._failures = min(self._failures + 1, 16)
-        if _REFUSED.search(said):
-            self._refused.refused()
+        if _AUTH_REJECTED.search(reason):
+            self._login_backoff.refused()
 
-    def _new_master(self, may_ask: bool) -> SshConnection:
+    def _start_master(self, may_ask: bool) -> SshConnection:
         """Start a master connection and wait until it has authenticated. Raises HopFailed on failure."""
-        place = ProgramGuard.here().folder / str(next(_numbers))
+        control_path = ProgramGuard.here().folder / str(next(_master_ids))
         try:
-            master = SshConnection(place, self._where, may_ask=may_ask, may_use_askpass=self._may_use_askpass)
+            master = SshConnection(
+                control_path, self._destination, may_ask=may_ask, may_use_askpass=self._may_use_askpass
+            )
         except OSError as error:
             raise HopFailed(f"ssh cannot be started: {error.strerror}") from None
-        if not master.is_ready(None if may_ask else _LOGIN_S):
+        if not master.is_ready(None if may_ask else _LOGIN_TIMEOUT_S):
             raise HopFailed(
                 f"cannot open an SSH connection to {self._host}: {master.last_words or 'timed out'}"
             )
@@ -133,12 +137,12 @@ class SshRoute(Route):
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
         """Open a socket to an address through the master connection, which is started if needed."""
-        master = self._logged_in()
+        master = self._ensure_master()
         try:
             return master.connect(address, timeout_s)
         except OSError as error:
             if not master.serves():
-                raise HopFailed(self._broke()) from None
+                raise HopFailed(self._connection_lost_message()) from None
             raise HopFailed(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
     def why_ended(self, address: Address) -> str | None:
@@ -146,8 +150,8 @@ class SshRoute(Route):
         master = self._master
         refusal = master.refusal(address) if master is not None and master.serves() else None
         if master is None or not master.serves():
-            return self._broke()
+            return self._connection_lost_message()
         return refusal and f"{self._host} cannot reach {address}: {refusal}"
 
-    def _broke(self) -> str:
+    def _connection_lost_message(self) -> str:
         return f"the SSH connection to {self._host} was lost"

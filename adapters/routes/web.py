@@ -18,11 +18,11 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.routes.free_sockets import FreeSockets
 from ktui.adapters.routes.route import Route
 
-_LARGEST: Final = 128 << 20
+_MAX_RESPONSE_BYTES: Final = 128 << 20
 """The maximum size of a buffered response. It is large because each failed Connect task has a stack trace of
 several kB.
 """
-_PIECE: Final = 1 << 16
+_CHUNK_BYTES: Final = 1 << 16
 
 
 def opener(
@@ -37,7 +37,9 @@ def opener(
     response is read completely before it is returned.
     """
     proxies = () if via is None else (urllib.request.ProxyHandler({}),)
-    return urllib.request.build_opener(*proxies, _Http(via, free), _Https(via, free, tls), *handlers)
+    return urllib.request.build_opener(
+        *proxies, _HttpHandler(via, free), _HttpsHandler(via, free, tls), *handlers
+    )
 
 
 class NoRedirects(urllib.request.HTTPRedirectHandler):
@@ -47,7 +49,7 @@ class NoRedirects(urllib.request.HTTPRedirectHandler):
         return None
 
 
-class _Connection(http.client.HTTPConnection):
+class _TunnelConnection(http.client.HTTPConnection):
     """An HTTP connection that can use a tunnel, TLS and a pool of idle sockets."""
 
     def __init__(
@@ -62,13 +64,13 @@ class _Connection(http.client.HTTPConnection):
         self.default_port = http.client.HTTP_PORT if tls is None else http.client.HTTPS_PORT
         super().__init__(host, **named)
         self._via = via
-        self._free = free
+        self._idle_pool = free
         self._tls = tls
         self._server = self.host
         """The name of the origin server. It differs from `host` behind a proxy from the environment."""
 
     @property
-    def _way(self) -> str:
+    def _pool_key(self) -> str:
         """Return the key of this connection's socket in the idle pool."""
         return f"{self.host}:{self.port} {self._server}"
 
@@ -81,13 +83,13 @@ class _Connection(http.client.HTTPConnection):
     def request(self, method: str, url: str, body: Any = None, headers: Any = None, **named: Any) -> None:
         """Send a request. If sockets are pooled, drop the `Connection: close` header that urllib adds."""
         sent = dict(headers or {})
-        if self._free is not None:
+        if self._idle_pool is not None:
             sent.pop("Connection", None)
         super().request(method, url, body, sent, **named)
 
     def connect(self) -> None:
         """Reuse an idle socket, or connect (through the tunnel, if there is one) and start TLS if required."""
-        self.sock = None if self._free is None else self._free.take(self._way)
+        self.sock = None if self._idle_pool is None else self._idle_pool.take(self._pool_key)
         if self.sock is not None:
             self.sock.settimeout(self.timeout)
             return
@@ -98,40 +100,44 @@ class _Connection(http.client.HTTPConnection):
             self.sock = self._via.open(Address(self.host, self.port), self.timeout)
             self.sock.settimeout(self.timeout)
         if self._tls is not None and self.sock is not None:
-            with self._explained():
+            with self._explain_tunnel_errors():
                 self.sock = self._tls.wrap_socket(self.sock, server_hostname=self._server)
 
     def getresponse(self) -> Any:
         """Return the response. If sockets are pooled, it is read completely first."""
-        with self._explained():
-            answer = super().getresponse()
-            return answer if self._free is None else self._read(answer, self._free)
+        with self._explain_tunnel_errors():
+            response = super().getresponse()
+            return response if self._idle_pool is None else self._buffer_response(response, self._idle_pool)
 
-    def _read(self, answer: http.client.HTTPResponse, free: FreeSockets) -> Any:
+    def _buffer_response(self, response: http.client.HTTPResponse, free: FreeSockets) -> Any:
         """Read a whole response into memory, and return its socket to the pool.
 
         The timeout applies to the whole body, so a response that trickles in also fails.
         """
-        until, pieces, size = time.monotonic() + (self.timeout or 0), list[bytes](), 0
-        while piece := answer.read1(_PIECE):
-            pieces.append(piece)
-            size += len(piece)
-            if size > _LARGEST:
-                raise http.client.HTTPException(f"the response is larger than {_LARGEST >> 20} MiB")
-            if time.monotonic() > until:
+        deadline, chunks, size = time.monotonic() + (self.timeout or 0), list[bytes](), 0
+        while chunk := response.read1(_CHUNK_BYTES):
+            chunks.append(chunk)
+            size += len(chunk)
+            if size > _MAX_RESPONSE_BYTES:
+                raise http.client.HTTPException(
+                    f"the response is larger than {_MAX_RESPONSE_BYTES >> 20} MiB"
+                )
+            if time.monotonic() > deadline:
                 raise TimeoutError(f"no complete response within {self.timeout:g} s")
-        if answer.length:
-            raise http.client.IncompleteRead(b"".join(pieces), answer.length)
-        answer.close()
+        if response.length:
+            raise http.client.IncompleteRead(b"".join(chunks), response.length)
+        response.close()
         if self.sock is not None:  # The server keeps the connection open.
-            free.put(self._way, self.sock)
+            free.put(self._pool_key, self.sock)
             self.sock = None
-        whole = urllib.response.addinfourl(io.BytesIO(b"".join(pieces)), answer.headers, "", answer.status)
-        whole.reason = answer.reason  # type: ignore[attr-defined]  # urllib looks for it
-        return whole
+        buffered = urllib.response.addinfourl(
+            io.BytesIO(b"".join(chunks)), response.headers, "", response.status
+        )
+        buffered.reason = response.reason  # type: ignore[attr-defined]  # urllib looks for it
+        return buffered
 
     @contextmanager
-    def _explained(self) -> Iterator[None]:
+    def _explain_tunnel_errors(self) -> Iterator[None]:
         """Replace a bare connection error in the block with the tunnel's explanation, if it has one."""
         try:
             yield
@@ -141,25 +147,25 @@ class _Connection(http.client.HTTPConnection):
             raise self._via.explained(Address(self.host, self.port), error) from None
 
 
-class _Http(urllib.request.HTTPHandler):
+class _HttpHandler(urllib.request.HTTPHandler):
     """A urllib handler for http URLs that supports tunnels and socket reuse."""
 
     def __init__(self, via: Route | None, free: FreeSockets | None) -> None:
         super().__init__()
-        self._make = partial(_Connection, via=via, free=free)
+        self._connection_factory = partial(_TunnelConnection, via=via, free=free)
 
     def http_open(self, req: urllib.request.Request) -> http.client.HTTPResponse:
-        return self.do_open(self._make, req)
+        return self.do_open(self._connection_factory, req)
 
 
-class _Https(urllib.request.HTTPSHandler):
+class _HttpsHandler(urllib.request.HTTPSHandler):
     """A urllib handler for https URLs that supports tunnels and socket reuse."""
 
     def __init__(self, via: Route | None, free: FreeSockets | None, tls: ssl.SSLContext | None) -> None:
         super().__init__()
-        self._make = partial(_Connection, via=via, free=free)
+        self._connection_factory = partial(_TunnelConnection, via=via, free=free)
         self._tls = tls
 
     def https_open(self, req: urllib.request.Request) -> http.client.HTTPResponse:
         self._tls = self._tls or ssl.create_default_context()
-        return self.do_open(partial(self._make, tls=self._tls), req)
+        return self.do_open(partial(self._connection_factory, tls=self._tls), req)

@@ -16,7 +16,7 @@ from ktui.adapters.routes.login_turns import NotLetIn, turns_at
 from ktui.adapters.routes.route import Route
 from ktui.adapters.routes.web import opener
 
-_NO_TLS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST"})
+_PLAINTEXT_SERVER_ERRORS: Final = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST"})
 
 
 class WebServer:
@@ -34,9 +34,9 @@ class WebServer:
         """Create the client. If `tls` is None, the system's CAs are trusted. `kind` is the JSON media type."""
         self.url = address.url
         self._login = address.login
-        self._turns = turns_at(address)
+        self._login_gate = turns_at(address)
         self._timeout_s = timeout_s
-        self._kind = kind
+        self._media_type = kind
         self._opener = opener(via, *handlers, tls=tls, free=FreeSockets())
 
     def ask(self, path: str, sent: bytes | None = None, method: str | None = None) -> bytes:
@@ -46,31 +46,31 @@ class WebServer:
         OSError or an HTTPException means that the request was sent but got no response.
         """
         request = urllib.request.Request(f"{self.url}{path}", sent, method=method)
-        request.add_header("Accept", ", ".join(dict.fromkeys((self._kind, "application/json"))))
+        request.add_header("Accept", ", ".join(dict.fromkeys((self._media_type, "application/json"))))
         if sent is not None:
-            request.add_header("Content-Type", self._kind)
+            request.add_header("Content-Type", self._media_type)
         if self._login is None:
-            return self._answer(request)
+            return self._send(request)
         request.add_unredirected_header("Authorization", f"Basic {self._login.reveal()}")
-        return self._turns.tried(partial(self._let_in, request))
+        return self._login_gate.tried(partial(self._send_authenticated, request))
 
-    def _answer(self, request: urllib.request.Request) -> bytes:
+    def _send(self, request: urllib.request.Request) -> bytes:
         """Send a request and return the response body."""
-        with self._opener.open(request, timeout=self._timeout_s) as answer:
-            body: bytes = answer.read()
+        with self._opener.open(request, timeout=self._timeout_s) as response:
+            body: bytes = response.read()
         return body
 
-    def _let_in(self, request: urllib.request.Request) -> bytes:
+    def _send_authenticated(self, request: urllib.request.Request) -> bytes:
         """Send a request that carries credentials, and turn a 401 response into NotLetIn."""
         try:
-            return self._answer(request)
+            return self._send(request)
         except urllib.error.HTTPError as error:
             if error.code != http.client.UNAUTHORIZED:
                 raise
             with error:
-                told = (error.url, error.code, error.reason, error.headers)
-                said = error.read()
-            raise NotLetIn(lambda: urllib.error.HTTPError(*told, io.BytesIO(said))) from None
+                error_args = (error.url, error.code, error.reason, error.headers)
+                body = error.read()
+            raise NotLetIn(lambda: urllib.error.HTTPError(*error_args, io.BytesIO(body))) from None
 
 
 def reason_of(error: object) -> str:
@@ -79,7 +79,7 @@ def reason_of(error: object) -> str:
         case ssl.SSLCertVerificationError():
             text = "add its CA certificate to ssl.truststore.location"
             return f"the server's certificate is not trusted ({error.verify_message}); {text}"
-        case ssl.SSLError() if error.reason in _NO_TLS:
+        case ssl.SSLError() if error.reason in _PLAINTEXT_SERVER_ERRORS:
             return "the server does not support HTTPS; http:// may work, but sends credentials unencrypted"
         case ssl.SSLError():
             return f"HTTPS failed ({(error.reason or str(error)).replace('_', ' ').lower()})"

@@ -88,7 +88,7 @@ def test_a_worker_is_not_sent_the_refused_login_again(
         address = parse_web_address(f"http://me:wrong@{worker.place}", "-")
         assert address.login is not None
         for worker.status in (401, 200):
-            monkeypatch.setattr(login_turns, "_turns", {})
+            monkeypatch.setattr(login_turns, "_gates", {})
             kept = WorkerLogin(memory, address, address.login, 0.0)
             with pytest.raises(urllib.error.HTTPError, match="401") as raised:
                 WebServer(address, PROCESS_PATIENCE_S, None, None).ask("/", b"{}")
