@@ -1,4 +1,4 @@
-"""Work that must be done before the console ends its process. It ends with `os._exit`, which skips `atexit`."""
+"""Hooks that run before the console exits. The console exits with `os._exit`, which skips `atexit`."""
 
 from __future__ import annotations
 

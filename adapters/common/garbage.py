@@ -1,7 +1,7 @@
-"""Garbage collection, of which a large cluster would make much: what stays is not looked through again and again.
+"""Tunes the garbage collector, so that the long-lived objects of a large cluster are not scanned repeatedly.
 
-The command line begins without any, until it is known what to do. The console collects in short steps, so that
-none holds up a key.
+The CLI starts with collection disabled until it knows which command to run. The console uses short collections,
+so that none of them delays a key press.
 """
 
 from __future__ import annotations
@@ -13,13 +13,16 @@ from typing import Final
 
 MANY: Final = 1_000
 WORTH_KEEPING: Final = 20_000
-"""Objects, while the console runs; fewer are looked through in milliseconds. What is left out of collections stays for
-ever if it is garbage one day and knows itself: screens that were left, errors of connections that died."""
+"""The minimum number of new objects worth freezing while the console runs. Fewer are scanned in milliseconds.
+Frozen objects with reference cycles, such as closed screens and connection errors, are never freed.
+"""
 IN_SHORT_STEPS: Final = (5_000, 10, 1_000)
 AFTER_THE_LOAD: Final = (5_000, 10, 5)
-"""Also what is old is looked through now and then: what dead connections leave is found only there."""
+"""The thresholds after the first load. They also scan the oldest generation, where the remains of dead
+connections are.
+"""
 RARELY: Final = (200_000, 10, 10)
-"""More objects than a command creates while it starts."""
+"""The thresholds for one-shot commands. The first exceeds the number of objects that a command creates at start-up."""
 
 
 def collect_rarely() -> None:
@@ -28,12 +31,17 @@ def collect_rarely() -> None:
 
 
 def collect_in_short_steps() -> None:
-    """Measured at 200,000 partitions: the screen's loop was held up to 90 ms by one collection."""
+    """Tune the garbage collector for short pauses.
+
+    With 200,000 partitions, a single collection was measured to block the UI's event loop for up to 90 ms.
+    """
     gc.set_threshold(*IN_SHORT_STEPS)
 
 
 def keep_what_is_loaded() -> None:
-    """From now on nothing that is there is looked through: after the first load, which stays for long."""
+    """Exclude all existing objects from future collections. Call this after the first load, whose objects are
+    long-lived.
+    """
     gc.freeze()
     if gc.get_threshold() == IN_SHORT_STEPS:
         gc.set_threshold(*AFTER_THE_LOAD)
@@ -41,10 +49,12 @@ def keep_what_is_loaded() -> None:
 
 @contextmanager
 def kept(objects: int | None = None, *, least: int = MANY) -> Iterator[None]:
-    """Around work that makes about this many objects which are not garbage; None: that turns out.
+    """Pause garbage collection in a block that creates long-lived objects, and freeze them afterwards if there
+    are many.
 
-    Many of them are left out of every collection from then on: looking through them again and again takes as long as
-    making them, and holds all threads. Cycles that are garbage at this very moment stay as well: some kilobytes.
+    `objects` is the expected count. If it is None, the actual count is compared with `least`. Scanning the
+    objects repeatedly would take as long as creating them, and would block all threads. Cycles that are garbage
+    at the time of the freeze are retained too, which costs a few kilobytes.
     """
     if not gc.isenabled() or (objects is not None and objects < MANY):
         yield

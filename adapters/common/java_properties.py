@@ -1,4 +1,4 @@
-"""Java's .properties files, as `java.util.Properties.load` reads them."""
+"""Parses Java .properties files the way `java.util.Properties.load` does."""
 
 from __future__ import annotations
 
@@ -22,26 +22,28 @@ _LETTERS: Final = {"t": "\t", "n": "\n", "r": "\r", "f": "\f"}
 
 
 def trimmed(text: str) -> str:
-    """Without what Java's clients take off at both ends of a value: a no-break space stays."""
+    """Strip spaces and control characters from both ends, as Java's clients do. No-break spaces are kept."""
     return text.strip(_TRIMMED)
 
 
 @frozen
 class PropertyEntry:
-    """One value and where it stands."""
+    """A property's value and its line number."""
 
     value: str
     line: int
-    """From 1; of the line that the entry begins on."""
+    """The 1-based number of the line on which the entry begins."""
 
 
 def plain_key(key: str) -> str:
-    """In small letters, as all names are, without the blanks and marks that come with a text from a page or a file."""
+    """Lowercase a property name, and strip the invisible characters that come with text copied from a web page
+    or file.
+    """
     return key.strip("\ufeff\u200b\xa0").lower()
 
 
 def plain_value(entry: PropertyEntry, where: str) -> str:
-    """The trimmed value. ConfigError, which begins with `where`, for one in quotes of a word processor."""
+    """Return an entry's trimmed value. Raises ConfigError, prefixed with `where`, if it is in typographic quotes."""
     value = trimmed(entry.value)
     if value and quote_complaint(value[0]) and quote_complaint(value[-1]):
         raise ConfigError(f"{where}: {quote_complaint(value[0], 'leave both out')}")
@@ -49,9 +51,10 @@ def plain_value(entry: PropertyEntry, where: str) -> str:
 
 
 def read_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
-    """Entries by key; the last of several wins. Raises ConfigError when the file cannot be read or parsed.
+    """Read a properties file and return its entries by key. If a key is repeated, the last entry wins.
 
-    Java reads ISO-8859-1; UTF-8 is tried first, since a password beyond ASCII is more often written in that today.
+    Java reads ISO-8859-1, but UTF-8 is tried first because non-ASCII passwords are more often saved that way
+    today. Raises ConfigError if the file cannot be read or parsed.
     """
     return read_both_ways(path)[0]
 
@@ -59,7 +62,10 @@ def read_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
 def read_both_ways(
     path: str | Path,
 ) -> tuple[Mapping[str, PropertyEntry], Mapping[str, PropertyEntry] | None]:
-    """As `read_properties`, and as Java reads the file; None: that is the same."""
+    """Return a file's entries as `read_properties` decodes them, and as Java does (ISO-8859-1).
+
+    The second item is None if the two are the same.
+    """
     data = read_data(path, largest=_LARGEST)
     text = text_of(data, str(path), otherwise="latin-1")
     entries = parse_properties(text, str(path))
@@ -70,7 +76,7 @@ def read_both_ways(
 
 
 def parse_properties(text: str, what: str) -> Mapping[str, PropertyEntry]:
-    """The same from text; `what` names it in messages."""
+    """Parse properties text and return its entries by key. `what` names the source in error messages."""
     entries: dict[str, PropertyEntry] = {}
     for number, line in _logical_lines(text):
         match = _KEY.match(line)
@@ -78,13 +84,15 @@ def parse_properties(text: str, what: str) -> Mapping[str, PropertyEntry]:
         separator = _SEPARATOR.match(line, len(raw_key))
         raw_value = line[separator.end() if separator else len(raw_key) :]
         key = _unescaped(raw_key, what, number)
-        entries.pop(key, None)  # in the order of the file, for whoever takes two spellings for one key
+        entries.pop(key, None)  # Keep file order, for callers that treat two spellings as one key.
         entries[key] = PropertyEntry(_unescaped(raw_value, what, number), number)
     return entries
 
 
 def _logical_lines(text: str) -> Iterator[tuple[int, str]]:
-    """Comments and blank lines left out, continued lines joined; the number is that of the first line."""
+    """Yield each logical line with its first line number, joining continuations and skipping comments and blank
+    lines.
+    """
     begun: list[str] = []
     first = 0
     for number, natural in enumerate(_LINE_END.split(text), start=1):
@@ -103,6 +111,8 @@ def _logical_lines(text: str) -> Iterator[tuple[int, str]]:
 
 
 def _unescaped(text: str, what: str, line: int) -> str:
+    """Resolve the backslash escapes in a key or value. Raises ConfigError for a malformed Unicode escape."""
+
     def replacement(match: re.Match[str]) -> str:
         if match["bad"]:
             raise ConfigError(f"{what}: line {line}: \\u must be followed by four hexadecimal digits")

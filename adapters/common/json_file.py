@@ -1,4 +1,4 @@
-"""JSON files that people write or edit: what cannot be read is told with its line and column."""
+"""Reads JSON files that users write or edit, and reports syntax errors with their line and column."""
 
 from __future__ import annotations
 
@@ -11,16 +11,19 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 
 _SHOWN: Final = 80
-"""Of an object that cannot be read, so that it can be found."""
+"""The number of characters of an invalid object that an error quotes, so that the user can find it."""
 
 
 def read_json(path: str | Path) -> object:
-    """What the file holds; ConfigError names the file and the place."""
+    """Read and parse a JSON file. Raises ConfigError that names the file and the location of the error."""
     return json_in(read_text(path), path)
 
 
 def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> object:
-    """The same of its text. `numbers_as_text`: with the digits that were written, `7.10` and `1e5`."""
+    """Parse the text of a JSON file. Raises ConfigError that names `path` and the location of the error.
+
+    With `numbers_as_text`, numbers are returned as strings exactly as written, such as `7.10` and `1e5`.
+    """
     kinds: dict[str, Any] = {"parse_float": str, "parse_int": str} if numbers_as_text else {}
     try:
         document: object = json.loads(text, object_pairs_hook=_object, **kinds)
@@ -37,10 +40,11 @@ def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> ob
 
 
 class _NamedTwice(ValueError):
-    """One of the two would be passed over."""
+    """Raised when an object has two keys with the same name, one of which would be silently ignored."""
 
 
 def _object(pairs: list[tuple[str, object]]) -> dict[str, object]:
+    """Build a dict from a JSON object's pairs, rejecting duplicate keys."""
     found = dict(pairs)
     if len(found) < len(pairs):
         ((twice, _),) = Counter(name for name, _ in pairs).most_common(1)

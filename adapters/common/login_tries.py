@@ -1,4 +1,4 @@
-"""How often a login that was refused is tried again: many accounts are locked after a few wrong passwords."""
+"""The backoff for retrying rejected credentials. Many accounts are locked after a few wrong passwords."""
 
 from __future__ import annotations
 
@@ -8,42 +8,43 @@ from collections.abc import Callable
 from typing import Final
 
 WAITS_S: Final = (30.0, 600.0)
-"""After the first refusal and after the second."""
+"""The delays after the first and the second rejection."""
 MOST_TRIES: Final = len(WAITS_S) + 1
-"""That ktui makes by itself; after them somebody has to want it, or there has to be another secret."""
+"""The maximum number of automatic attempts. Further attempts need a request from the user or new credentials."""
 
 Clock = Callable[[], float]
 
 
 class LoginTries:
-    """Those of one account at one place."""
+    """The rejection count and retry delay for one account on one server."""
 
     def __init__(self, clock: Clock = time.monotonic) -> None:
         self._clock = clock
         self._next_at = 0.0
         self.refusals = 0
-        """Since it was accepted last."""
+        """The number of rejections since the last success."""
 
     @property
     def wait_s(self) -> float:
-        """Until it may be tried; 0: now, inf: not before `wish`."""
+        """Return the seconds until the next attempt is allowed: 0 for now, or infinity until `retry_now` is called."""
         return max(self._next_at - self._clock(), 0.0)
 
     def refused(self, more_s: float = 0.0) -> None:
-        """`more_s`: beyond the usual wait."""
+        """Count a rejection and start the next delay, extended by `more_s` seconds."""
         wait_s = more_s + (WAITS_S[self.refusals] if self.refusals < len(WAITS_S) else math.inf)
         self.refusals += 1
         self._next_at = self._clock() + wait_s
 
     def recall(self, refusals: int, wait_s: float) -> None:
-        """Go on where an earlier process was."""
+        """Restore the rejection count and remaining delay that an earlier process saved."""
         self.refusals = refusals
         self._next_at = self._clock() + wait_s
 
     def accepted(self) -> None:
+        """Reset the rejection count and the delay."""
         self.refusals = 0
         self._next_at = 0.0
 
     def wish(self) -> None:
-        """Somebody wants it to be tried now."""
+        """End the current delay, so that the next attempt is allowed immediately."""
         self._next_at = 0.0

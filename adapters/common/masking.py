@@ -1,4 +1,4 @@
-"""What must not be seen: fields and whole values of topics, replaced before anything is shown, copied or exported."""
+"""Masks sensitive fields or whole values of records before they are shown, copied or exported."""
 
 from __future__ import annotations
 
@@ -19,21 +19,22 @@ MASK: Final = "***"
 _SPELLING: Final = re.compile("[_-]")
 _ELEMENTS: Final = re.compile(r"\[\*?\]")
 _NO_NAME: Final = re.compile(r"""[][*?()"'\\|=<>{}!&%^~+,;]""")
-"""Signs that a name has in quotes only."""
+"""The characters that a field name can contain only if it is quoted."""
 _NOT_DECODED: Final = {"@type", "value"}
-"""What Protobuf's Any has where its content is of a type that is not known: any field may be in that."""
+"""The keys of a Protobuf Any whose type is unknown. Its value may contain any field."""
 
 _ENVELOPE: Final = {"schema", "payload"}
-"""What Kafka Connect's JSON converter writes around a value."""
+"""The keys of the envelope that Kafka Connect's JSON converter puts around a value."""
 _Header = tuple[str, bytes | None]
 
 
 @frozen
 class MaskRule:
-    """`topic`: a pattern with * and ?. `field`: a path in JSON such as `.card.number` or `..number`, see `steps_of`.
+    """A rule that masks a field, or the whole key or value, in the records of matching topics.
 
-    Without a field the whole value (or key) is masked. `part` says which of the two is meant. Both hold in small and
-    capital letters, and `card_number` is `cardNumber` too: what is masked too much does no harm.
+    `topic` is a pattern with * and ?. `field` is a JSON path such as `.card.number` or `..number` (see
+    `parse_mask_path`), or None to mask everything. `part` selects the key or the value. Topics and fields match
+    case-insensitively, and `card_number` also matches `cardNumber`, because masking too much does no harm.
     """
 
     topic: str
@@ -42,10 +43,10 @@ class MaskRule:
 
 
 class Masks:
-    """The rules of all topics.
+    """The mask rules for all topics, and the logic that applies them.
 
-    A rule of a field masks the whole where the bytes are not JSON, and where they could not be decoded by the schema
-    that they were written by: the field may be in there.
+    A field rule masks the whole value if it is not JSON or could not be decoded with its schema, because the
+    field may be in it.
     """
 
     def __init__(self, rules: Sequence[MaskRule] = ()) -> None:
@@ -53,24 +54,27 @@ class Masks:
         self._of_topic = lru_cache(maxsize=4096)(self._matching)
 
     def _matching(self, topic: str, part: RecordPart) -> tuple[MaskRule, ...]:
+        """Return the rules that apply to the keys or values of a topic."""
         return tuple(rule for rule in self.rules if rule.part is part and matches(rule.topic, topic))
 
     def rules_of(self, topic: str, part: RecordPart, headers: Sequence[_Header] = ()) -> tuple[MaskRule, ...]:
-        """`headers`: of a record; `LetterMasks` finds more rules by them."""
+        """Return the rules for a record's key or value. The subclass for dead letters uses `headers` to find
+        more rules.
+        """
         return self._of_topic(topic, part)
 
     def shown_headers(self, topic: str, headers: tuple[_Header, ...]) -> tuple[_Header, ...]:
-        """Without copies of what is masked."""
+        """Return the headers to display. This returns them unchanged, and subclasses hide copies of masked data."""
         return headers
 
     def applied(
         self, reading: Reading, topic: str, part: RecordPart, headers: Sequence[_Header] = ()
     ) -> Reading:
-        """The same reading where no rule is about it."""
+        """Return a decoded key or value with the matching rules applied, or unchanged if no rule matches."""
         rules = self.rules_of(topic, part, headers)
         if not rules or reading.form is TextForm.NULL:
             return reading
-        paths = [steps_of(rule.field or ".") or None for rule in rules]  # a path without steps is the whole
+        paths = [steps_of(rule.field or ".") or None for rule in rules]  # An empty path masks everything.
         if None in paths or reading.note:
             return _whole(reading)
         try:
@@ -90,11 +94,15 @@ NO_MASKS: Final = Masks()
 
 
 def _whole(reading: Reading) -> Reading:
+    """Return a copy of the decoded text that is masked entirely."""
     return replace(reading, text=MASK, form=TextForm.TEXT, is_masked=True, shows_bytes=False)
 
 
 def _content(text: str) -> tuple[Any, bool]:
-    """Of fields of one name only the last, and whether that leaves something out: a rule sees no other. ValueError."""
+    """Parse JSON, and also return whether duplicate fields were dropped. Raises ValueError if it is invalid.
+
+    Only the last of the duplicates is kept, because a rule would not see the others.
+    """
     try:
         return parse_json(text), False
     except FieldTwice:
@@ -102,7 +110,7 @@ def _content(text: str) -> tuple[Any, bool]:
 
 
 def _mask(content: Any, steps: Sequence[PathStep]) -> bool:
-    """Replace what the path leads to, wherever it does; whether it leads anywhere."""
+    """Mask every value that the path matches, in place, and return whether anything was masked."""
     if isinstance(content, dict) and content.keys() == _NOT_DECODED:
         content["value"] = MASK
         return True
@@ -110,7 +118,8 @@ def _mask(content: Any, steps: Sequence[PathStep]) -> bool:
     if isinstance(content, dict) and content.keys() == _ENVELOPE and steps[0] != "payload":
         if isinstance(content["payload"], dict | list):
             is_changed = _mask(content["payload"], steps)
-        elif content["payload"] is not None:  # As a value that is not an object: the field cannot be told.
+        # The payload is not an object, so the field cannot be located.
+        elif content["payload"] is not None:
             content["payload"], is_changed = MASK, True
     first, *rest = steps
     if isinstance(first, Anywhere):
@@ -121,16 +130,16 @@ def _mask(content: Any, steps: Sequence[PathStep]) -> bool:
             is_changed |= _mask(content[key], steps)
         first = first.name
     if isinstance(content, list) and isinstance(first, str) and not first.isdecimal():
-        # A list where the rule names a field at once: it is meant for each of its elements.
+        # If the rule names a field but the value is a list, apply it to each element.
         for element in content:
             is_changed |= _mask(element, (first, *rest))
         return is_changed
     if isinstance(content, dict) and not isinstance(first, str) and rest:
         is_changed |= _mask(
             content, rest
-        )  # One alone, where the rule names elements: some writers make no list.
+        )  # The rule expects a list, but some producers write a single object instead.
     if isinstance(first, str) and rest and isinstance(rest[0], str):
-        is_changed |= _mask(content, (f"{first}.{rest[0]}", *rest[1:]))  # Loggers write such names.
+        is_changed |= _mask(content, (f"{first}.{rest[0]}", *rest[1:]))  # Loggers write dotted keys.
     for key in _keys(content, first):
         if rest and not _holds_json(content[key]):
             is_changed |= _mask(content[key], rest)
@@ -141,12 +150,15 @@ def _mask(content: Any, steps: Sequence[PathStep]) -> bool:
 
 
 def _holds_json(value: Any) -> bool:
-    """Whether it is a text that has JSON in it, as outboxes write it: the field may be in there."""
+    """Return whether a value is a string that looks like JSON, as outboxes write it. It may contain the masked field."""
     return isinstance(value, str) and value.lstrip().startswith(("{", "["))
 
 
 def _keys(content: Any, step: PathStep) -> Sequence[Any]:
-    """Where a step leads; an index to all elements, since the next record may have them in another order."""
+    """Return the keys or indexes that a path step selects.
+
+    An index selects all elements, because the next record may have them in a different order.
+    """
     if isinstance(content, list):
         return range(len(content))
     if not isinstance(content, dict):
@@ -155,16 +167,20 @@ def _keys(content: Any, step: PathStep) -> Sequence[Any]:
 
 
 def _fold(text: str) -> str:
+    """Casefold a name and remove its underscores and hyphens."""
     return _SPELLING.sub("", text).casefold()
 
 
 _folded: Final = lru_cache(maxsize=4096)(_fold)
-"""For names, which come again."""
+"""A cached version of `_normalize_name` for field names, which repeat."""
 
 
 @lru_cache(maxsize=256)
 def steps_of(path: str) -> Sequence[PathStep] | None:
-    """A path as in filters, also with names that need quotes there, and `*` for all fields; None: it is not a path."""
+    """Parse a mask rule's field path into steps, or return None if it is invalid.
+
+    The syntax is that of filters, except that more names are allowed without quotes and `*` matches all fields.
+    """
     text = path if path.startswith((".", "[", "$")) else f".{path}"
     try:
         found, end = path_at(text, 0)

@@ -1,4 +1,4 @@
-"""A file with the schema of a topic, for topics without a registry."""
+"""Local schema files, for topics that have no schema registry."""
 
 from __future__ import annotations
 
@@ -12,20 +12,22 @@ from ktui.frozen import frozen
 
 @frozen
 class SchemaFile:
-    """`topic`: a pattern with * and ?."""
+    """A local schema file for the keys or values of the topics that match `topic`, a pattern with * and ?."""
 
     topic: str
     path: str
     message: str | None = None
-    """Of Protobuf: which one of the file; None: the first."""
+    """The name of the Protobuf message to use, or None for the first one in the file."""
     part: RecordPart = RecordPart.VALUE
 
     def __str__(self) -> str:
-        """As a note has room for it."""
+        """Return the file's base name, which is short enough for a note."""
         return PurePath(self.path).name
 
 
 def file_of(files: Sequence[SchemaFile], topic: str, part: RecordPart) -> SchemaFile | None:
-    """One that names the topic before patterns that match it, which count in their order."""
+    """Return the schema file for a topic's keys or values, or None. An exact name wins over the first matching
+    pattern.
+    """
     found = [file for file in files if file.part is part and matches(file.topic, topic)]
     return min(found, key=lambda file: file.topic != topic, default=None)

@@ -6,7 +6,7 @@ from typing import NoReturn
 
 
 class Secret:
-    """A password or token; prints as `***` and cannot be pickled. `reveal` is called where it goes on the wire."""
+    """A password or token that prints as `***` and cannot be pickled. Call `reveal` only where the value is sent."""
 
     __slots__ = ("_text",)
 

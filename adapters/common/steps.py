@@ -1,4 +1,4 @@
-"""Long decodes in short steps: the loop serves others in between."""
+"""Runs long computations incrementally, as generators that yield to the event loop between short steps."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from typing import Any, Final, TypeVar
 T = TypeVar("T")
 
 Steps = Generator[None, None, T]
-"""`next()` does some milliseconds of work; the value comes with StopIteration."""
+"""A generator that does a few milliseconds of work per `next()` and returns its result at the end."""
 
 STEP_S: Final = 0.003
 
 
 class StepPace:
-    """Says when a step has lasted long enough."""
+    """A timer that signals when the current step has used up its time and should yield."""
 
     __slots__ = ("_until",)
 
@@ -27,6 +27,7 @@ class StepPace:
         self._until = perf_counter() + STEP_S
 
     def is_over(self) -> bool:
+        """Return whether the current step has used up its time."""
         return perf_counter() >= self._until
 
     def restart(self) -> None:
@@ -34,7 +35,7 @@ class StepPace:
 
 
 async def in_steps(steps: Steps[T]) -> T:
-    """Run to the end on this loop, letting others run between the steps."""
+    """Run a `Steps` generator to completion, yielding to the event loop between steps, and return its result."""
     while True:
         try:
             next(steps)
@@ -45,10 +46,10 @@ async def in_steps(steps: Steps[T]) -> T:
 
 
 def in_full_steps(steps: Steps[T]) -> Steps[T]:
-    """Runs very short steps together, but for the first.
+    """Combine very short steps into steps of full length. The first step still yields immediately.
 
-    The loop lets go of the interpreter for a moment between two steps. A thread that waits for it seldom gets it then,
-    and begins to wait anew: it asks for its turn only after a whole switch interval without such a moment.
+    The event loop briefly releases the GIL between steps. A waiting thread rarely gets it then, but starts its
+    wait again, and it forces a switch only after a whole switch interval without such a release.
     """
     until = -inf
     while True:
@@ -63,7 +64,7 @@ def in_full_steps(steps: Steps[T]) -> Steps[T]:
 
 
 def at_once(steps: Steps[T]) -> T:
-    """Run to the end without letting anybody else run."""
+    """Run a `Steps` generator to completion without yielding to the event loop, and return its result."""
     while True:
         try:
             next(steps)
@@ -76,7 +77,7 @@ SORTED_AT_ONCE: Final = 2_000
 
 
 def portions(items: Iterable[T]) -> Iterator[list[T]]:
-    """As many at a time as make one step, where little is done with each."""
+    """Yield the items in lists that are small enough to process in one step, if the work per item is light."""
     left = iter(items)
     while some := list(islice(left, SORTED_AT_ONCE)):
         yield some
@@ -85,7 +86,7 @@ def portions(items: Iterable[T]) -> Iterator[list[T]]:
 def sorted_in_steps(
     items: Sequence[T], key: Callable[[T], Any], *, is_reversed: bool = False
 ) -> Steps[list[T]]:
-    """As `sorted`: first short runs, which are then merged."""
+    """Sort like `sorted`, but incrementally: sort short runs, then merge them."""
     runs: list[list[T]] = []
     for start in range(0, len(items), SORTED_AT_ONCE):
         runs.append(sorted(items[start : start + SORTED_AT_ONCE], key=key, reverse=is_reversed))
@@ -100,7 +101,7 @@ def sorted_in_steps(
 
 
 def equal_in_steps(one: Sequence[object], other: Sequence[object]) -> Steps[bool]:
-    """As `==` for two of one type."""
+    """Compare two sequences of the same type for equality, incrementally."""
     if len(one) != len(other):
         return False
     for start in range(0, len(one), SORTED_AT_ONCE):

@@ -1,4 +1,4 @@
-"""Text files as people save them: with or without a byte-order mark, with the line ends of any system."""
+"""Reads user-supplied text files, with or without a byte-order mark and with any line endings."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from typing import Any, Final
 from ktui.adapters.common.errors import ConfigError
 
 UTF_8_MARK: Final = codecs.BOM_UTF8
-"""What Notepad and Excel put before a text in UTF-8."""
+"""The byte-order mark that Notepad and Excel put at the start of UTF-8 files."""
 _TYPOGRAPHIC: Final = re.compile(r"[\u2018-\u201f«»\x84\x91-\x94]")
-"""Quotes of word processors; the last five are those of Windows-1252, read as ISO-8859-1."""
+"""The quotes that word processors insert. The last five are Windows-1252 quotes decoded as ISO-8859-1."""
 _UTF_16_MARKS: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 _LARGEST: Final = 64 << 20
 _ADVICE: Final = "save it as UTF-8"
@@ -21,16 +21,21 @@ _COMMENT_OR_STRING: Final = re.compile(
     r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""", re.DOTALL
 )
 _poured: Final[dict[Path, bytes]] = {}
-"""What came out of pipes, as `-c <(…)` gives one: they are empty when they are read again."""
+"""The data read from pipes such as `-c <(…)`. It is cached because a pipe is empty when it is read again."""
 
 
 def read_text(path: str | Path, *, largest: int = _LARGEST, otherwise: str | None = None) -> str:
-    """What a user's file holds, as `text_of` reads it. ConfigError names the file, the cause and what to do."""
+    """Read a user's text file and decode it with `decode_text_file`.
+
+    Raises ConfigError that names the file, the cause and the fix.
+    """
     return text_of(read_data(path, largest=largest), str(path), otherwise=otherwise)
 
 
 def read_data(path: str | Path, *, largest: int = _LARGEST) -> bytes:
-    """The bytes of a user's file, `~` for the home folder. ConfigError also where there are more than `largest`."""
+    """Read the bytes of a user's file, expanding `~`. Raises ConfigError if it is unreadable or larger than
+    `largest`.
+    """
     try:
         file = Path(path).expanduser()
         with file.open("rb") as stream:
@@ -47,9 +52,9 @@ def read_data(path: str | Path, *, largest: int = _LARGEST) -> bytes:
 
 
 def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
-    r"""UTF-8, or UTF-16 with a mark, without the mark; each line ends with \n.
+    """Decode UTF-8, or UTF-16 with a byte-order mark, dropping the mark and normalizing line endings to LF.
 
-    `otherwise` is the encoding of what is neither. ConfigError names `what`, and the line where there is one.
+    `otherwise` is the fallback encoding. Raises ConfigError that names `what`, and the line if it is known.
     """
     try:
         text = data.decode("utf-16" if data.startswith(_UTF_16_MARKS) else "utf-8-sig")
@@ -68,19 +73,19 @@ def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
 
 
 def without_comments(text: str) -> str:
-    """Without `//` and `/* */` outside of quotes. Lines keep their numbers."""
+    """Remove `//` and `/* */` comments outside quotes, preserving line numbers."""
     return _COMMENT_OR_STRING.sub(
         lambda found: " " + "\n" * found[0].count("\n") if found[0].startswith("/") else found[0], text
     )
 
 
 def commented_json(text: str) -> Any:
-    """As Avro's own parser reads a schema. ValueError."""
+    """Parse JSON that may contain comments, as Avro's schema parser does. Raises ValueError if it is invalid."""
     return json.loads(without_comments(text))
 
 
 def quote_complaint(text: str, advice: str = 'replace it with "') -> str | None:
-    """What is wrong where a text that should stand in plain quotes has others; None: nothing."""
+    """Return an error message if the text contains a typographic quote, or else None."""
     found = _TYPOGRAPHIC.search(text)
     if found is None:
         return None
@@ -89,7 +94,7 @@ def quote_complaint(text: str, advice: str = 'replace it with "') -> str | None:
 
 
 def is_utf_16(beginning: bytes) -> bool:
-    """Whether a text begins so: with a mark, or with a NUL beside each ordinary letter."""
+    """Return whether the first bytes look like UTF-16: a byte-order mark, or a NUL next to most characters."""
     if beginning.startswith(_UTF_16_MARKS):
         return True
     first = beginning[:64]
@@ -97,4 +102,5 @@ def is_utf_16(beginning: bytes) -> bool:
 
 
 def _size(count: int) -> str:
+    """Format a byte count in whole MiB or KiB."""
     return f"{count >> 20} MiB" if count >= 1 << 20 else f"{count >> 10} KiB"

@@ -1,4 +1,4 @@
-"""Patterns of topics, with * and ?, as a profile has them."""
+"""Matches topic names against the patterns in profiles, which use the wildcards * and ?."""
 
 from __future__ import annotations
 
@@ -10,16 +10,17 @@ _MOST_OPTIONAL: Final = 4
 
 
 def matches(pattern: str, topic: str) -> bool:
-    """In small and capital letters alike: what guards must not miss a topic for its letters."""
+    """Return whether a topic matches a pattern. Case is ignored, so that guards cannot be bypassed by case."""
     return _compiled(pattern).fullmatch(topic) is not None
 
 
 @lru_cache(maxsize=256)
 def _compiled(pattern: str) -> re.Pattern[str]:
+    """Translate a wildcard pattern to a case-insensitive regular expression."""
     first, *rest = (
         "".join("." if char == "?" else re.escape(char) for char in part) for part in pattern.split("*")
     )
-    # Of a part between two stars the first place is as good as any: else twenty stars are tried for hours.
+    # Match each part between two stars atomically. With backtracking, twenty stars would take hours.
     between = "".join(f"(?>.*?{part})" for part in rest[:-1])
     return re.compile(
         "".join((first, between, *(f".*{part}" for part in rest[-1:]))), re.DOTALL | re.IGNORECASE

@@ -1,4 +1,4 @@
-"""Addresses of servers that speak HTTP, with the login that people write into them."""
+"""Parses the URLs of HTTP servers, including any credentials in them."""
 
 from __future__ import annotations
 
@@ -13,26 +13,28 @@ from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
 
 _BETWEEN: Final = re.compile(r"[\s,]*,[\s,]*(?=https?://)")
-"""A password may hold a comma."""
+"""A comma that is followed by another URL. Other commas may be part of a password."""
 
 
 @frozen
 class WebAddress:
-    """`url` has no login in it and no slash at its end."""
+    """The base URL of an HTTP server and its optional credentials. `url` has no credentials and no trailing slash."""
 
     url: str
     login: Secret | None = None
-    """As it is sent (Basic)."""
+    """The Base64-encoded credentials for Basic authentication."""
 
 
 def parse_web_addresses(texts: Iterable[str], what: str) -> tuple[WebAddress, ...]:
-    """Each text may name several, with commas between them; one that is named twice counts once."""
+    """Parse URLs from texts that may each hold a comma-separated list, dropping duplicates."""
     parts = (part for text in texts for part in _BETWEEN.split(text.strip(" ,")))
     return tuple({(found := parse_web_address(part, what)).url: found for part in parts}.values())
 
 
 def parse_web_address(text: str, what: str) -> WebAddress:
-    """ConfigError for what is not an http or https address; `what` begins its sentence."""
+    """Parse an http or https URL, separating its credentials. Raises ConfigError with the message `what` if it
+    is invalid.
+    """
     try:
         parts = urllib.parse.urlsplit(text.strip())
         host = parts.hostname if parts.scheme in ("http", "https") and parts.port != 0 else None

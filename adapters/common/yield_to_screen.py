@@ -1,7 +1,7 @@
-"""The screen first: long work on other threads stands aside while the loop of the screen has something to do.
+"""Gives the UI thread priority by pausing long work on other threads while the UI's event loop is busy.
 
-An interpreter runs one thread at a time, and two that work take turns: a key would be answered after twice its own
-time. So long work looks here between steps of few milliseconds.
+The GIL makes two busy threads take turns, which would double the response time to a key press. So long work
+checks here between steps of a few milliseconds.
 """
 
 from __future__ import annotations
@@ -19,12 +19,15 @@ T = TypeVar("T")
 LOOK_AGAIN_S: Final = 0.001
 MOST_S: Final = 0.01
 LEAST_S: Final = 0.005
-"""How long other threads may run after each `MOST_S`, even if the screen is never done."""
+"""The time that other threads may run after each maximum pause, even if the UI stays busy."""
 LONG_S: Final = 0.002
 
 
 class ScreenPriority:
-    """`is_taken` is set by the loop of the screen; without a screen it never is."""
+    """A flag that makes background threads pause while the UI is busy.
+
+    The UI's event loop sets `is_taken` while it works. Without a UI, the flag is never set.
+    """
 
     __slots__ = ("_goes_on_until", "is_taken")
 
@@ -33,7 +36,7 @@ class ScreenPriority:
         self._goes_on_until = 0.0
 
     def wait(self) -> None:
-        """Called on another thread: wait until the screen is done, but not for long."""
+        """Block the calling background thread until the UI is idle, for at most 10 ms."""
         if not self.is_taken or time.monotonic() < self._goes_on_until:
             return
         until = time.monotonic() + MOST_S
@@ -44,7 +47,7 @@ class ScreenPriority:
             time.sleep(LOOK_AGAIN_S)
 
     def before_each(self, items: Iterable[T]) -> Iterator[T]:
-        """What long work goes through, item by item, standing aside in between."""
+        """Yield the items, pausing before each one while the UI is busy."""
         for item in items:
             if self.is_taken:
                 self.wait()
@@ -52,7 +55,7 @@ class ScreenPriority:
 
 
 class _YieldingSelector(DefaultSelector):
-    """Between two rounds of a loop it stands aside, if the last one was long."""
+    """A selector that pauses for a busy UI after each long iteration of the event loop."""
 
     def __init__(self, screen: ScreenPriority) -> None:
         super().__init__()
@@ -68,7 +71,7 @@ class _YieldingSelector(DefaultSelector):
 
 
 def yielding_loop(screen: ScreenPriority) -> asyncio.AbstractEventLoop:
-    """For another thread than that of the screen: its long work stands aside, step by step."""
+    """Create an event loop for a background thread that pauses between long iterations while the UI is busy."""
     return asyncio.SelectorEventLoop(_YieldingSelector(screen))
 
 

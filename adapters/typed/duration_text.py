@@ -1,15 +1,15 @@
-"""Durations as ktui writes them; `duration_ms` understands them."""
+"""Formats durations in a form that `parse_duration_ms` accepts."""
 
 from __future__ import annotations
 
 from typing import Final
 
 UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "m"), (1, "s"))
-"""Seconds, the longest first."""
+"""The length in seconds and the suffix of each unit, longest first."""
 
 
 def duration_text(milliseconds: int) -> str:
-    """Exactly, in one unit: `7d`, `36h`, `250ms`."""
+    """Format milliseconds in the largest unit that is exact, such as `7d`, `36h` or `250ms`."""
     if milliseconds % 1000 or not milliseconds:
         return f"{milliseconds}ms"
     seconds = milliseconds // 1000

@@ -1,4 +1,4 @@
-"""Durations as people type them: `90s`, `2 hours`, `1d 12h`."""
+"""Parses durations such as `90s`, `2 hours` and `1d 12h`."""
 
 from __future__ import annotations
 
@@ -13,17 +13,18 @@ _WORDS: Final = {
 }  # fmt: skip
 _PART: Final = re.compile(r"(\d{1,15}(?:\.\d{1,9})?) ?([A-Za-z]+) ?", re.ASCII)
 _MONTH: Final = re.compile(r"\d ?(?:M|(?i:months?|mon?))(?![A-Za-z])", re.ASCII)
-"""`M` is a month in many notations: a retention of `6M` is not six minutes."""
+"""The pattern of months, which are rejected. `M` means month in many notations, so `6M` must not become six minutes.
+"""
 EXAMPLES: Final = "7d, 36h, 90m, 10s, 500ms"
 
 
 def one_spaced(text: str) -> str:
-    """Without blanks at its ends, and with one plain blank for each other run of them."""
+    """Strip the text, and replace each run of whitespace with one space."""
     return " ".join(text.split())
 
 
 def duration_ms(text: str) -> int:
-    """Milliseconds. ValueError says what to type instead."""
+    """Parse a duration into milliseconds. Raises ValueError with a hint about the expected format."""
     bare = one_spaced(text)
     if _MONTH.search(bare):
         raise ValueError("use 5m for five minutes, or 30d for a month")
@@ -33,7 +34,7 @@ def duration_ms(text: str) -> int:
 
 
 def _unit_ms(word: str) -> int:
-    """`d`, `day` and `days` alike."""
+    """Return the milliseconds in a unit such as `d`, `day` or `days`. Raises ValueError if the unit is unknown."""
     unit = word.lower()
     unit = _WORDS.get(unit.removesuffix("s"), unit)
     if unit not in _UNITS_MS:

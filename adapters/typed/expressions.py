@@ -1,7 +1,8 @@
-"""Looks for regular expressions that people typed: it always ends, also where Python's own search would not.
+"""Searches with user-supplied regular expressions under a time limit.
 
-`re` cannot be interrupted and lets no other thread run: `(\\w+)+!` stops the whole console for hours at a name of
-forty letters. It looks for what is surely quick; all else is for `regex`, which gives up in time.
+`re` cannot be interrupted and holds the GIL, so a pattern with nested quantifiers can freeze the console for
+hours on a name of forty characters. `re` is used only for searches that are certain to be fast. All others use
+`regex`, which supports a timeout.
 """
 
 from __future__ import annotations
@@ -20,26 +21,27 @@ if TYPE_CHECKING:
     import regex
 
 LIMIT_S: Final = 0.05
-"""Of computing for one text."""
+"""The time limit for searching one text."""
 PATIENCE_S: Final = 5.0
-"""The same where nobody is held up meanwhile."""
+"""The time limit for a search that does not block the user."""
 _MOST_SETTLED: Final = 10_000
 _QUICK_STEPS: Final = 3_000_000
-"""Some milliseconds."""
+"""The number of backtracking steps that take only a few milliseconds."""
 _ESCAPED: Final = re.compile(r"\\.", re.DOTALL)
 _REPEAT: Final = re.compile(r"[*+{]|(?<![(*+?}])\?")
 _REPEATED_GROUP: Final = re.compile(r"\)[*+{]")
 _LEADING: Final = re.compile(r"\A(\(\?[a-z]+\))?(?:\.\*\??)+(?![*+?{])")
-"""`.*failed` is in a text where `failed` is, and only the second one is found in one go."""
+"""A leading `.*`, which is removed: `failed` matches the same texts as `.*failed`, but in a single pass."""
 _BRACE: Final = re.compile(r"(\\[NpP]\{[^}]*\}|\\.)|\{(?!\d*,?\d*\})", re.DOTALL)
-"""One that repeats nothing, behind what is to stay: `/{id}/` is text, and `regex` would take `{i}` for a kind of
-likeness."""
+"""A brace that is not a quantifier, after any escapes to preserve. `/{id}/` is literal text, but `regex` would
+read `{i}` as fuzzy matching.
+"""
 _FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
-"""Those that have the same number in both; others stand in the expression."""
+"""The flags that have the same value in `re` and `regex`. Other flags are inline in the pattern."""
 
 
 class TakesTooLong(Exception):
-    """An expression can match in too many ways to try them all."""
+    """Raised when a regular expression search exceeds its time limit."""
 
     def __init__(self, expression: re.Pattern[str], text: str) -> None:
         super().__init__(
@@ -50,18 +52,21 @@ class TakesTooLong(Exception):
         self.text = text
 
     def settle(self) -> None:
-        """Look once more, with patience: for a thread. `is_found` knows the answer afterwards, if there is one."""
+        """Repeat the search with a longer time limit, and cache the result for `safe_search`.
+
+        Call this on a background thread. It raises RegexTimeoutError if the search times out again.
+        """
         if len(_SETTLED) >= _MOST_SETTLED:
             _SETTLED.clear()
         _SETTLED[_sign(self.expression, self.text)] = _is_found_within(PATIENCE_S, self.expression, self.text)
 
 
 _SETTLED: Final[dict[tuple[str, int, int, int], bool]] = {}
-"""By expression and text: what took long to find out."""
+"""The results of slow searches, keyed by pattern and text."""
 
 
 def is_found(expression: re.Pattern[str], text: str) -> bool:
-    """Whether it fits somewhere in the text; `TakesTooLong` where that cannot be told."""
+    """Return whether a pattern matches anywhere in the text. Raises RegexTimeoutError if the search takes too long."""
     known, quick_length = _prepared(expression.pattern, expression.flags)
     if len(text) <= quick_length:
         return known.search(text) is not None
@@ -75,7 +80,10 @@ def _sign(expression: re.Pattern[str], text: str) -> tuple[str, int, int, int]:
 
 @lru_cache(maxsize=64)
 def _prepared(source: str, flags: int) -> tuple[re.Pattern[str], int]:
-    """And the letters of a text for which all ways to share it among the parts that are repeated are quickly tried."""
+    """Compile a pattern without its leading `.*`, and return it with the longest text that `re` can safely search.
+
+    The length comes from the number of ways to divide a text among the pattern's quantifiers.
+    """
     with warnings.catch_warnings(action="ignore", category=FutureWarning):
         expression = re.compile(_LEADING.sub(r"\1", source), flags)
     bare = _ESCAPED.sub("x", expression.pattern)
@@ -89,6 +97,7 @@ def _prepared(source: str, flags: int) -> tuple[re.Pattern[str], int]:
 
 
 def _is_found_within(limit_s: float, expression: re.Pattern[str], text: str) -> bool:
+    """Return whether a pattern matches, using `regex`. Raises RegexTimeoutError after `limit_s` seconds."""
     try:
         return _ending(expression.pattern, expression.flags).search(text, timeout=limit_s) is not None
     except TimeoutError:
@@ -96,7 +105,10 @@ def _is_found_within(limit_s: float, expression: re.Pattern[str], text: str) -> 
 
 
 def is_found_by_schema(source: str, text: str) -> bool:
-    r"""For a pattern of JSON Schema, which may have `\p{L}` and `(?<name>…)`. ValueError where that cannot be told."""
+    """Return whether a JSON Schema pattern matches. It may use Unicode properties and `(?<name>…)` groups.
+
+    Raises ValueError if the pattern is invalid or the search times out.
+    """
     import regex
 
     try:
@@ -106,13 +118,16 @@ def is_found_by_schema(source: str, text: str) -> bool:
 
 
 def load_behind() -> None:
-    """Somebody begins to type an expression: what a few of them need takes long to load, and is there by then."""
+    """Import the slow-loading `regex` module on a background thread, so that it is ready when the user finishes
+    typing.
+    """
     if "regex" not in sys.modules:
         threading.Thread(target=import_module, args=("regex",), name="ktui-regex", daemon=True).start()
 
 
 @lru_cache(maxsize=64)
 def _ending(source: str, flags: int) -> regex.Pattern[str]:
-    import regex  # few want it, and it takes long to load
+    """Compile a pattern with the `regex` module, which supports timeouts, after escaping its literal braces."""
+    import regex  # It is rarely needed and slow to import.
 
     return regex.compile(_BRACE.sub(lambda found: found[1] or r"\{", source), flags & _FLAGS)

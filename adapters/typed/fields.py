@@ -1,6 +1,7 @@
-"""What a change asks for: each value is described once, at its operation.
+"""Declares and parses the inputs of a change. Each operation describes its fields once.
 
-The options of the shell and the lines of a form are made from it, and both read what was typed in the same way.
+Both the CLI options and the console's form are generated from these declarations, so they parse input the same
+way.
 """
 
 from __future__ import annotations
@@ -20,22 +21,29 @@ _BETWEEN: Final = re.compile(r"[\s,]+")
 
 @frozen
 class Now:
-    """By what a time without a date or a zone is read: a form stands for a while."""
+    """The clock and time zone for interpreting times that have no date or zone.
+
+    `ms` is a function, because a form can stay open for a while.
+    """
 
     ms: Callable[[], int]
     zone: tzinfo | None = UTC
 
 
 Read: TypeAlias = Callable[[str, Now], Any]
-"""ValueError says how it must be written, behind the name of the field: `must be a whole number`."""
+"""A parser for a field's text. It raises ValueError with a message that follows the field's name: `must be a
+whole number`.
+"""
 
 
 def as_typed(text: str, now: Now) -> str:
+    """Return the text unchanged. This is the default parser of a field."""
     del now
     return text
 
 
 def whole_number(text: str, now: Now) -> int:
+    """Parse a non-negative integer. Raises ValueError for anything else."""
     del now
     if not (text.isascii() and text.isdigit()):
         raise ValueError("must be a whole number")
@@ -43,12 +51,13 @@ def whole_number(text: str, now: Now) -> int:
 
 
 def signed_number(text: str, now: Now) -> int:
-    """With a plus, a minus or neither."""
+    """Parse an integer with an optional plus or minus sign."""
     number = whole_number(text[1:] if text.startswith(("+", "-")) else text, now)
     return -number if text.startswith("-") else number
 
 
 def positive_number(text: str, now: Now) -> int:
+    """Parse an integer of at least 1."""
     number = signed_number(text, now)
     if number < 1:
         raise ValueError("must be at least 1")
@@ -56,6 +65,7 @@ def positive_number(text: str, now: Now) -> int:
 
 
 def bytes_a_second(text: str, now: Now) -> int:
+    """Parse a positive rate in bytes per second, such as `20M`."""
     del now
     try:
         size = size_bytes(text)
@@ -67,13 +77,14 @@ def bytes_a_second(text: str, now: Now) -> int:
 
 
 class Moment(NamedTuple):
-    """Milliseconds since the epoch, and the zone in which it is written for people."""
+    """A timestamp in milliseconds since the epoch, with the time zone in which to display it."""
 
     ms: int
     zone: tzinfo | None
 
 
 def moment(text: str, now: Now) -> Moment:
+    """Parse an absolute or relative time. Raises ValueError with a hint about the expected format."""
     try:
         return Moment(read_moment(text, now.ms(), now.zone), now.zone)
     except NotAMoment as error:
@@ -81,9 +92,9 @@ def moment(text: str, now: Now) -> Moment:
 
 
 def separate(text: str) -> Iterator[str]:
-    """Names that were typed into one line; the numbers of partitions stay with their topic: `orders:0,2 payments`.
+    """Split a line into names, keeping partition numbers with their topic, as in `orders:0,2 payments`.
 
-    A topic may be called `2024`: behind a semicolon a number is a name.
+    A number after a semicolon is a name, because a topic can be called `2024`.
     """
     for part in text.split(";"):
         held = ""
@@ -99,23 +110,26 @@ def separate(text: str) -> Iterator[str]:
 
 
 def whole_line(text: str) -> Iterator[str]:
-    """One name, which may have blanks and commas in it."""
+    """Yield the stripped line as one name, which may contain spaces and commas, unless the line is blank."""
     if text.strip():
         yield text.strip()
 
 
 def each_line(text: str) -> Iterator[str]:
-    """A form gives such a field several lines."""
+    """Yield each non-blank line. A form shows a multi-line input for a field that is split this way."""
     return (line for line in text.split("\n") if line.strip())
 
 
 @frozen
 class Field:
-    """One value. In a shell an option, or an argument where it has none; in a form a line."""
+    """The declaration of one input of a change.
+
+    In the CLI it is an option, or a positional argument if `option` is empty. In a form it is an input line.
+    """
 
     name: str
     label: str
-    """What a person calls it."""
+    """The name that is shown to the user."""
     help: str = ""
     _: KW_ONLY
     option: str = ""
@@ -123,38 +137,37 @@ class Field:
     read: Read = as_typed
     choices: tuple[str, ...] = ()
     first: str = ""
-    """What it is unless somebody says otherwise."""
+    """The default value."""
     is_flag: bool = False
     is_file: bool = False
-    """Whether it names a file of this machine: a page in a browser does not offer it."""
+    """True if the value names a local file. The web view does not offer such fields."""
     is_needed: bool = False
     is_many: bool = False
-    """In a shell the option is given again; in a form `split` finds them in the line."""
+    """True if the field takes several values: by repeating the option in the CLI, or through `split` in a form."""
     split: Callable[[str], Iterable[str]] = separate
     is_here: bool = False
-    """In the console it is what is under the cursor."""
+    """True if the console takes the value from the resource under the cursor."""
     is_secret: bool = False
-    """Typed twice, and nobody can read it; a shell may also take it from a file or a command, never as an argument."""
+    """True if the value is hidden and typed twice. The CLI also accepts a file or command, but never an argument."""
     is_for_shell: bool = False
-    """A form says it by another field."""
+    """True if only the CLI has this field. A form uses another field instead."""
     is_for_form: bool = False
-    """A shell says it by another field."""
+    """True if only the form has this field. The CLI uses another field instead."""
     may_be_blank: bool = False
-    """Whether blanks, or no character at all, are a value too, as of a key."""
+    """True if whitespace or an empty string is a valid value, as it is for a record key."""
     hint: str = ""
-    """What a form says in place of the help."""
+    """The text that a form shows instead of `help`."""
     value_label: str = ""
-    """Of a way of a `OneOf`: the line in which its value is typed. Ways with the same one share that line."""
+    """The label of the input line for an alternative of a `OneOf`. Alternatives with the same label share the line."""
     emptied: str = ""
-    """What it is when somebody empties the line of a form in which a value stood. One that was left as it stood is
-    not asked for."""
+    """The value to use when the user clears a prefilled input. An input that is left unchanged requests no change."""
     when: tuple[str, frozenset[str]] | None = None
-    """The name of a choice, and what it must say so that a form asks for this too."""
+    """The name of a choice field, and the values of that field for which a form shows this one."""
 
 
 @frozen
 class OneOf:
-    """Ways to say the same thing, of which one is taken: in a form a choice and what goes with it."""
+    """A group of mutually exclusive fields (`ways`). A form shows it as a choice and an input for the chosen field."""
 
     name: str
     label: str
@@ -162,10 +175,10 @@ class OneOf:
     help: str = ""
     is_needed: bool = True
     unset: str = "none"
-    """What a form calls it that none of them is taken, where none is needed."""
+    """The label that a form shows for choosing none of the alternatives, if the group is optional."""
 
     def label_of(self, value: tuple[str, Any] | None) -> str:
-        """What a form shows for this value of it."""
+        """Return the label of the chosen alternative, or the `unset` label for None."""
         return self.unset if value is None else next(way.label for way in self.ways if way.name == value[0])
 
 
@@ -174,7 +187,7 @@ Values: TypeAlias = Mapping[str, Any]
 
 
 class FieldFault(ValueError):
-    """`field` is the one that must be mended."""
+    """Raised when an input is missing or invalid. `field` is the field to fix, and `sentence` is the message."""
 
     def __init__(self, field: Field | OneOf, sentence: str) -> None:
         super().__init__(sentence)
@@ -183,14 +196,17 @@ class FieldFault(ValueError):
 
 
 def value_of(field: Field, text: str | Sequence[str] | bool | None, now: Now) -> Any:
-    """What was typed, read; None, False or () where nothing was. FieldFault."""
+    """Parse a field's raw input. Empty input gives the default, or else None, False or (), depending on the field.
+
+    Raises FieldError if the input is invalid or a required value is missing.
+    """
     if field.is_flag:
         return bool(text)
     if field.is_many:
         return tuple(_read(field, each, now) for each in (text if isinstance(text, Sequence) else ()))
     typed = "" if text is None else str(text)
     if (field.is_secret and typed) or (field.may_be_blank and text is not None):
-        return field.read(typed, now)  # blanks at its ends are a part of it
+        return field.read(typed, now)  # Surrounding whitespace is part of the value.
     typed = typed if typed.strip() else field.first
     if not typed:
         if field.is_needed:
@@ -200,7 +216,10 @@ def value_of(field: Field, text: str | Sequence[str] | bool | None, now: Now) ->
 
 
 def _read(field: Field, text: str, now: Now) -> Any:
-    """A name may have blanks at its ends, which a shell hands on."""
+    """Parse one value with the field's choices or parser. Raises FieldError if it is invalid.
+
+    Plain text is not stripped, because a name from the shell may have surrounding spaces.
+    """
     text = text if field.read is as_typed and not field.choices else text.strip()
     if field.choices:
         found = next((choice for choice in field.choices if choice.lower() == text.lower()), None)

@@ -27,14 +27,17 @@ _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?")
 _FRACTION: Final = re.compile(r"-?\.\d+")
 _GROUPED: Final = re.compile(r"[-+]?\d[\d.,_']*[,_'][\d.,_']*")
 _MOMENT: Final = re.compile(r"\d{4}-\d\d")
-"""What dates begin with: as texts they are in the order of time."""
+"""The start of an ISO date. Such dates sort chronologically as strings."""
 _NO_WORD: Final = re.compile(r"[=<>~!^*|,;()\[\]{}\"'“”„\u2018\u2019«»]")
 _CONSTANTS: Final[dict[str, Literal]] = {"true": True, "false": False, "null": None, "none": None}
 _EXPECTED: Final = "expected a number, true, false, null or a quoted string"
 
 
 def path_at(text: str, position: int) -> tuple[FieldPath, int]:
-    """The path that begins here, and the position after it. ValueError."""
+    """Parse the field path that starts at a position, and return it with the position after it.
+
+    Raises ValueError if there is no valid path.
+    """
     steps: list[PathStep] = []
     if text.startswith(("$.", "$["), position):
         position += 1
@@ -52,6 +55,7 @@ def path_at(text: str, position: int) -> tuple[FieldPath, int]:
 
 
 def _step(found: re.Match[str]) -> PathStep:
+    """Convert a match of one path segment to a `PathStep`."""
     if found["deep"] is not None:
         return Anywhere(found["deep"])
     if found["index"] is not None:
@@ -62,9 +66,9 @@ def _step(found: re.Match[str]) -> PathStep:
 
 
 def literal_of_word(word: str, *, is_ordered: bool) -> Literal:
-    """What a word without quotes means. ValueError for what may mean something else.
+    """Parse an unquoted word as a constant, number or string. Raises ValueError if it is ambiguous.
 
-    `is_ordered`: it stands behind < or >, where a text is a mistake unless it is a date.
+    `is_ordered` means that the word follows < or >, where the only strings allowed are dates.
     """
     if word.lower() in _CONSTANTS:
         return _CONSTANTS[word.lower()]
@@ -81,7 +85,7 @@ def literal_of_word(word: str, *, is_ordered: bool) -> Literal:
 
 
 def unquoted_json(quoted: str) -> str:
-    r"""A text in quotes as JSON means it; what JSON does not know, such as `\d`, stays as it stands."""
+    """Unquote a string by JSON's rules. If it has an escape that JSON does not define, fall back to `unquote`."""
     if quoted.startswith('"'):
         try:
             return str(json.loads(quoted, strict=False))
@@ -91,6 +95,6 @@ def unquoted_json(quoted: str) -> str:
 
 
 def unquoted(quoted: str) -> str:
-    r"""A text in quotes as it stands; in double ones `\"` and `\\` are a quote and a backslash."""
+    """Remove the quotes around a string. In double quotes, only escaped quotes and backslashes are unescaped."""
     inside = quoted[1:-1]
     return re.sub(r'\\(["\\])', r"\1", inside) if quoted.startswith('"') else inside

@@ -1,6 +1,6 @@
-"""What is asked of one field of JSON values: `.customer == "c42"`. Pure, and without eval.
+"""Evaluates conditions on the fields of JSON values, such as `.customer == "c42"`, without side effects or `eval`.
 
-Its text form is read by `expression_text`.
+`json_field_syntax.py` parses their paths and literals.
 """
 
 from __future__ import annotations
@@ -24,37 +24,36 @@ COMPARISONS: Final[dict[str, Callable[[Any, Any], bool]]] = {
     ">": operator.gt,
     ">=": operator.ge,
 }
-"""`!=` is the opposite of `==`."""
+"""The function for each comparison operator. `!=` is evaluated as the negation of `==`."""
 ABSENT: Final = object()
-"""What a path gives that leads nowhere; it is equal to null and to nothing else."""
+"""The sentinel for a path that matches nothing. It compares equal to null and to nothing else."""
 
 
 class Every(Enum):
-    """A step to many values."""
+    """A path step that selects every element of an array."""
 
     ELEMENT = "[]"
-    """All elements of an array."""
 
 
 @frozen
 class Anywhere:
-    """A step to all fields of this name, however deep they lie."""
+    """A path step that selects all fields with this name at any depth, written `..name`."""
 
     name: str
 
 
 PathStep = str | int | Every | Anywhere
-"""A field's name, an index of an array (from the end when negative), or a step to many values."""
+"""One step of a path: a field name, an array index (negative from the end), or a step that selects many values."""
 
 
 @frozen
 class FieldPath:
-    """`.a.b[0]`; no steps at all is the whole value."""
+    """A path into a JSON value, such as `.a.b[0]`. A path without steps selects the whole value."""
 
     steps: tuple[PathStep, ...]
 
     def of(self, value: object) -> Sequence[object]:
-        """What it leads to: one value, or as many as an array has elements. A name is looked for in each of them."""
+        """Return the values that the path selects. A field name applied to an array is looked up in each element."""
         found: Sequence[object] = (value,)
         for step in self.steps:
             found = [inner for outer in found for inner in _inside(outer, step)]
@@ -63,34 +62,37 @@ class FieldPath:
 
 @frozen
 class Exists:
-    """A path alone: the field is there and is neither null nor false."""
+    """A condition that a field is present and is neither null nor false."""
 
     path: FieldPath
 
     def holds(self, value: object) -> bool:
+        """Return whether the JSON value satisfies the condition."""
         return any(one is not ABSENT and one is not None and one is not False for one in self.path.of(value))
 
 
 @frozen
 class Compare:
-    """A field with a literal. Numbers compare with numbers and texts with texts; anything else is only unequal.
+    """A condition that compares a field with a literal. Values of different types are simply unequal.
 
-    A text that holds a number counts as one beside a number: 64 bits of Protobuf and decimals are written so, and
-    people write `"5"`.
-    Of many values one is enough; `!=` wants none that is equal.
+    A numeric string is converted when it is compared with a number, because Protobuf's 64-bit integers and
+    decimals are written as strings, and users type `"5"`. If the path selects several values, one match is
+    enough, but `!=` requires that none is equal.
     """
 
     path: FieldPath
     sign: str
-    """A key of COMPARISONS, or `!=`."""
+    """The operator: a key of COMPARISONS, or `!=`."""
     literal: Literal
 
     def holds(self, value: object) -> bool:
+        """Return whether the JSON value satisfies the condition."""
         if self.sign == "!=":
             return not any(self._fits(found, "==") for found in self.path.of(value))
         return any(self._fits(found, self.sign) for found in self.path.of(value))
 
     def _fits(self, found: object, sign: str) -> bool:
+        """Return the result of comparing one selected value with the literal."""
         if found is ABSENT:
             found = None
         literal: object = self.literal
@@ -107,14 +109,15 @@ class Compare:
 
 @frozen
 class Matches:
-    """`.field ~ "regex"`: found anywhere in a text, or in a number as it is written."""
+    """The condition `.field ~ "regex"`, which searches anywhere in a string or in the text of a number."""
 
     path: FieldPath
     pattern: re.Pattern[str]
     is_opposite: bool = False
-    """`!~`: found in none, as `!=` wants none that is equal."""
+    """True for `!~`, which requires that none of the selected values matches."""
 
     def holds(self, value: object) -> bool:
+        """Return whether the JSON value satisfies the condition."""
         texts = (str(one) if type(one) in (int, float) else one for one in self.path.of(value))
         is_somewhere = any(isinstance(text, str) and is_found(self.pattern, text) for text in texts)
         return is_somewhere is not self.is_opposite
@@ -124,7 +127,7 @@ Expression = Exists | Compare | Matches
 
 
 class NotYet(Exception):
-    """What a value says cannot be told before something has been fetched; `over` waits for that."""
+    """Raised when a value cannot be evaluated until something has been fetched. Await `over()`, then try again."""
 
     def __init__(self, over: Callable[[], Awaitable[None]]) -> None:
         super().__init__()
@@ -132,9 +135,9 @@ class NotYet(Exception):
 
 
 def json_of(data: bytes | str | None) -> object:
-    """The JSON value that is written there; ABSENT for what is not JSON."""
+    """Parse JSON, or return ABSENT if the data is empty or invalid."""
     if not data or data[:1] == b"\0":
-        return ABSENT  # A zero at the beginning would be taken for another encoding.
+        return ABSENT  # `json` would take a leading NUL as a sign of another encoding.
     try:
         value: object = json.loads(data)
     except (ValueError, RecursionError):
@@ -143,6 +146,7 @@ def json_of(data: bytes | str | None) -> object:
 
 
 def _inside(value: object, step: PathStep) -> Iterable[object]:
+    """Return the values that one path step selects from a JSON value."""
     match step:
         case Anywhere(name):
             return _all_named(name, value)
@@ -158,10 +162,12 @@ def _inside(value: object, step: PathStep) -> Iterable[object]:
 
 
 def _field(value: object, name: str) -> object:
+    """Return an object's field, or ABSENT if it is missing or the value is not an object."""
     return value.get(name, ABSENT) if isinstance(value, dict) else ABSENT
 
 
 def _all_named(name: str, value: object) -> Iterator[object]:
+    """Yield the value of every field with this name, at any depth."""
     waiting = [value]
     while waiting:
         found = waiting.pop()
@@ -174,6 +180,7 @@ def _all_named(name: str, value: object) -> Iterator[object]:
 
 
 def _are_of_one_kind(found: object, literal: object) -> bool:
+    """Return whether two values are both booleans, both numbers, both strings or both null."""
     if isinstance(found, bool) or isinstance(literal, bool):
         return isinstance(found, bool) and isinstance(literal, bool)
     if isinstance(literal, int | float):

@@ -1,6 +1,7 @@
-"""Moments as people type them, and as ktui writes them: `2026-11-23 13:00:00 UTC`.
+"""Parses the times that users type, and formats timestamps as `2026-11-23 13:00:00 UTC`.
 
-What has no zone of its own is read in the zone that is given: the one in which times are shown. None: this machine's.
+A time without a zone is interpreted in the given zone, which is the one used for display. None means the local
+zone.
 """
 
 from __future__ import annotations
@@ -45,7 +46,7 @@ _BY_DATE: Final = re.compile(
 
 
 class NotAMoment(ValueError):
-    """`advice` says what to type instead; the message begins with what was typed."""
+    """Raised when text is not a valid time. The message quotes the text, and `advice` says what to type instead."""
 
     def __init__(self, text: str, advice: str) -> None:
         super().__init__(f"{text!r} is not a valid time: {advice}")
@@ -53,9 +54,9 @@ class NotAMoment(ValueError):
 
 
 def read_moment(text: str, now_ms: int, zone: tzinfo | None) -> int:
-    """Milliseconds since the epoch of what was typed; a time without a date is the last such time.
+    """Parse an absolute or relative time into epoch milliseconds. A time without a date means its latest occurrence.
 
-    NotAMoment for what can mean several moments, and for what is far from now.
+    Raises InvalidTimeError if the text is invalid, ambiguous, before 1970 or more than a year ahead.
     """
     bare = _copied(one_spaced(text.replace("\N{MINUS SIGN}", "-")))
     try:
@@ -73,7 +74,9 @@ def read_moment(text: str, now_ms: int, zone: tzinfo | None) -> int:
 
 
 def written(at_ms: int, zone: tzinfo | None) -> str:
-    """`2026-11-23 13:00:00 UTC`, with milliseconds where there are any; `read_moment` understands it."""
+    """Format a timestamp as `2026-11-23 13:00:00 UTC`, with milliseconds if any. `parse_timestamp_ms` accepts
+    the result.
+    """
     try:
         at = (_EPOCH + at_ms * _MS).astimezone(zone)
     except OverflowError:
@@ -83,17 +86,22 @@ def written(at_ms: int, zone: tzinfo | None) -> str:
 
 
 def remark_of_future(at_ms: int) -> str:
-    """Goes behind the sentence of a plan: up to a moment that is still to come are all records that there are."""
+    """Return a warning to append to a plan's summary if the timestamp is in the future, or else an empty string.
+
+    A cutoff in the future includes all existing records.
+    """
     return " That time is in the future." if at_ms > time_now() * 1000 else ""
 
 
 def iso_utc(at_ms: int) -> str:
-    """`2026-11-23T13:00:00.000Z`. OverflowError beyond the year 9999."""
+    """Format a timestamp as `2026-11-23T13:00:00.000Z`. Raises OverflowError beyond the year 9999."""
     return (_EPOCH + at_ms * _MS).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def _copied(bare: str) -> str:
-    """As brokers log it, `[2026-11-23 13:00:00,123]`, with slashes, or as `date` prints it."""
+    """Convert pasted times to ISO form: `[2026-11-23 13:00:00,123]` from broker logs, dates with slashes, and
+    `date` output.
+    """
     if bare[:1] == "[" and bare[-1:] == "]":
         bare = bare[1:-1].strip()
     found = _BY_DATE.fullmatch(bare)
@@ -104,6 +112,7 @@ def _copied(bare: str) -> str:
 
 
 def _read(bare: str, now_ms: int, zone: tzinfo | None) -> int:
+    """Parse epoch digits, `now`, a date or time of day, or a duration ago into epoch milliseconds."""
     if bare.isascii() and bare.isdigit() and len(bare) != len("20261123"):
         return _digits(bare)
     if bare.lower() == "now":
@@ -121,7 +130,10 @@ def _read(bare: str, now_ms: int, zone: tzinfo | None) -> int:
 
 
 def _digits(digits: str) -> int:
-    """Milliseconds have 13 digits since 2001; what has another number of them means something else."""
+    """Parse a string of digits as epoch milliseconds, which have had 13 digits since 2001.
+
+    Raises ValueError with a hint for any other length, since the number then means something else.
+    """
     count = len(digits)
     if count == _EPOCH_MS_DIGITS:
         return int(digits)
@@ -136,7 +148,7 @@ def _digits(digits: str) -> int:
 
 
 def _calendar(found: re.Match[str], now: datetime, shown: tzinfo | None) -> int:
-    """Of a day, a time of day, or both."""
+    """Return the epoch milliseconds of a matched date, time of day, or both."""
     zone, name = _zone(found, shown)
     today = now.astimezone(zone).date()
     clock = _clock(found["clock"])
@@ -150,7 +162,9 @@ def _calendar(found: re.Match[str], now: datetime, shown: tzinfo | None) -> int:
 
 
 def _zone(found: re.Match[str], shown: tzinfo | None) -> tuple[tzinfo | None, str]:
-    """The zone, and a name that the zone must have at the moment: `cet`, where that was typed."""
+    """Return the time zone of a match, and any typed abbreviation (such as `cet`) that the zone must have at
+    that time.
+    """
     if found["offset"]:
         digits = found["offset"].replace(":", "")
         away = timedelta(hours=int(digits[1:3]), minutes=int(digits[3:] or 0))
@@ -163,6 +177,7 @@ def _zone(found: re.Match[str], shown: tzinfo | None) -> tuple[tzinfo | None, st
 
 
 def _clock(text: str | None) -> time:
+    """Parse a time of day, with or without colons. None means midnight."""
     if text is None:
         return time()
     if text[1] == ":":
@@ -176,6 +191,7 @@ def _clock(text: str | None) -> time:
 
 
 def _day(text: str, today: date) -> date:
+    """Parse an ISO date, `today`, `yesterday`, or a month and day, which means their latest occurrence."""
     if text in ("today", "yesterday"):
         return today if text == "today" else today - _DAY
     try:
@@ -188,7 +204,10 @@ def _day(text: str, today: date) -> date:
 
 
 def _instant(moment: datetime, zone: tzinfo | None, name: str, *, is_day: bool = False) -> int:
-    """The one instant at which clocks of the zone show this; a day begins at the first moment of it."""
+    """Convert a wall-clock time in a zone to epoch milliseconds. With `is_day`, return the day's first instant.
+
+    Raises ValueError if a daylight saving change skipped the time or made it ambiguous.
+    """
     either = [_aware(moment.replace(fold=fold), zone) for fold in (0, 1)]
     first, second = ((at.astimezone(UTC) - _EPOCH) // _MS for at in either)
     if is_day:
@@ -204,7 +223,7 @@ def _instant(moment: datetime, zone: tzinfo | None, name: str, *, is_day: bool =
 
 
 def _named(name: str, either: Sequence[datetime], instants: Sequence[int]) -> int:
-    """The instant at which the zone has this name."""
+    """Return the candidate instant at which the zone has this abbreviation. Raises ValueError if there is none."""
     if name in ("am", "pm"):
         raise ValueError("the hour must be between 00 and 23")
     names = [(at.tzname() or "").lower() for at in either]
@@ -216,4 +235,5 @@ def _named(name: str, either: Sequence[datetime], instants: Sequence[int]) -> in
 
 
 def _aware(moment: datetime, zone: tzinfo | None) -> datetime:
+    """Make a naive datetime aware in the given zone, or in the local zone for None."""
     return moment.astimezone() if zone is None else moment.replace(tzinfo=zone)
