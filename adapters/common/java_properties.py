@@ -11,19 +11,19 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import UTF_8_MARK, is_utf_16, quote_complaint, read_data, text_of
 from ktui.frozen import frozen
 
-_LARGEST: Final = 1 << 20
-_TRIMMED: Final = "".join(map(chr, range(33)))
-_BLANKS: Final = " \t\f"
+_MAX_FILE_BYTES: Final = 1 << 20
+_TRIM_CHARACTERS: Final = "".join(map(chr, range(33)))
+_WHITESPACE: Final = " \t\f"
 _LINE_END: Final = re.compile(r"\r\n|\r|\n")
 _KEY: Final = re.compile(r"(?:[^\\=: \t\f]|\\.)*")
 _SEPARATOR: Final = re.compile(r"[ \t\f]*(?:[=:][ \t\f]*)?")
 _ESCAPE: Final = re.compile(r"\\(u(?P<code>[0-9a-fA-F]{4})|(?P<bad>u)|(?P<character>.))", re.DOTALL)
-_LETTERS: Final = {"t": "\t", "n": "\n", "r": "\r", "f": "\f"}
+_ESCAPED_CHARACTERS: Final = {"t": "\t", "n": "\n", "r": "\r", "f": "\f"}
 
 
 def trimmed(text: str) -> str:
     """Strip spaces and control characters from both ends, as Java's clients do. No-break spaces are kept."""
-    return text.strip(_TRIMMED)
+    return text.strip(_TRIM_CHARACTERS)
 
 
 @frozen
@@ -66,7 +66,7 @@ def read_both_ways(
 
     The second item is None if the two are the same.
     """
-    data = read_data(path, largest=_LARGEST)
+    data = read_data(path, largest=_MAX_FILE_BYTES)
     text = text_of(data, str(path), otherwise="latin-1")
     entries = parse_properties(text, str(path))
     if data.isascii() or is_utf_16(data):
@@ -83,9 +83,9 @@ def parse_properties(text: str, what: str) -> Mapping[str, PropertyEntry]:
         raw_key = match.group() if match else ""
         separator = _SEPARATOR.match(line, len(raw_key))
         raw_value = line[separator.end() if separator else len(raw_key) :]
-        key = _unescaped(raw_key, what, number)
+        key = _unescape(raw_key, what, number)
         entries.pop(key, None)  # Keep file order, for callers that treat two spellings as one key.
-        entries[key] = PropertyEntry(_unescaped(raw_value, what, number), number)
+        entries[key] = PropertyEntry(_unescape(raw_value, what, number), number)
     return entries
 
 
@@ -93,24 +93,24 @@ def _logical_lines(text: str) -> Iterator[tuple[int, str]]:
     """Yield each logical line with its first line number, joining continuations and skipping comments and blank
     lines.
     """
-    begun: list[str] = []
-    first = 0
-    for number, natural in enumerate(_LINE_END.split(text), start=1):
-        line = natural.lstrip(_BLANKS)
-        if not begun:
+    parts: list[str] = []
+    first_number = 0
+    for number, physical_line in enumerate(_LINE_END.split(text), start=1):
+        line = physical_line.lstrip(_WHITESPACE)
+        if not parts:
             if not line or line[0] in "#!":
                 continue
-            first = number
+            first_number = number
         is_continued = (len(line) - len(line.rstrip("\\"))) % 2 == 1
-        begun.append(line[:-1] if is_continued else line)
+        parts.append(line[:-1] if is_continued else line)
         if not is_continued:
-            yield first, "".join(begun)
-            begun = []
-    if begun:
-        yield first, "".join(begun)
+            yield first_number, "".join(parts)
+            parts = []
+    if parts:
+        yield first_number, "".join(parts)
 
 
-def _unescaped(text: str, what: str, line: int) -> str:
+def _unescape(text: str, what: str, line: int) -> str:
     """Resolve the backslash escapes in a key or value. Raises ConfigError for a malformed Unicode escape."""
 
     def replacement(match: re.Match[str]) -> str:
@@ -118,6 +118,6 @@ def _unescaped(text: str, what: str, line: int) -> str:
             raise ConfigError(f"{what}: line {line}: \\u must be followed by four hexadecimal digits")
         if match["code"]:
             return chr(int(match["code"], 16))
-        return _LETTERS.get(match["character"], match["character"])
+        return _ESCAPED_CHARACTERS.get(match["character"], match["character"])
 
     return _ESCAPE.sub(replacement, text)

@@ -10,7 +10,7 @@ from typing import Any, Final
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 
-_SHOWN: Final = 80
+_EXCERPT_LENGTH: Final = 80
 """The number of characters of an invalid object that an error quotes, so that the user can find it."""
 
 
@@ -24,13 +24,13 @@ def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> ob
 
     With `numbers_as_text`, numbers are returned as strings exactly as written, such as `7.10` and `1e5`.
     """
-    kinds: dict[str, Any] = {"parse_float": str, "parse_int": str} if numbers_as_text else {}
+    number_parsers: dict[str, Any] = {"parse_float": str, "parse_int": str} if numbers_as_text else {}
     try:
-        document: object = json.loads(text, object_pairs_hook=_object, **kinds)
+        document: object = json.loads(text, object_pairs_hook=_build_object, **number_parsers)
     except json.JSONDecodeError as error:
-        place = f"line {error.lineno}, column {error.colno}"
-        raise ConfigError(f"{path} is not valid JSON: {place}: {_lower(error.msg)}.") from None
-    except _NamedTwice as error:
+        location = f"line {error.lineno}, column {error.colno}"
+        raise ConfigError(f"{path} is not valid JSON: {location}: {_lowercase_first(error.msg)}.") from None
+    except _DuplicateKeyError as error:
         raise ConfigError(f"{path}: {error}.") from None
     except RecursionError:
         raise ConfigError(f"{path} cannot be read: its lists or objects are nested too deeply.") from None
@@ -39,18 +39,20 @@ def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> ob
     return document
 
 
-class _NamedTwice(ValueError):
+class _DuplicateKeyError(ValueError):
     """Raised when an object has two keys with the same name, one of which would be silently ignored."""
 
 
-def _object(pairs: list[tuple[str, object]]) -> dict[str, object]:
+def _build_object(pairs: list[tuple[str, object]]) -> dict[str, object]:
     """Build a dict from a JSON object's pairs, rejecting duplicate keys."""
-    found = dict(pairs)
-    if len(found) < len(pairs):
-        ((twice, _),) = Counter(name for name, _ in pairs).most_common(1)
-        raise _NamedTwice(f'"{twice}" appears twice in {json.dumps(found, ensure_ascii=False)[:_SHOWN]}')
-    return found
+    fields = dict(pairs)
+    if len(fields) < len(pairs):
+        ((duplicate, _),) = Counter(name for name, _ in pairs).most_common(1)
+        raise _DuplicateKeyError(
+            f'"{duplicate}" appears twice in {json.dumps(fields, ensure_ascii=False)[:_EXCERPT_LENGTH]}'
+        )
+    return fields
 
 
-def _lower(sentence: str) -> str:
-    return sentence[:1].lower() + sentence[1:]
+def _lowercase_first(message: str) -> str:
+    return message[:1].lower() + message[1:]

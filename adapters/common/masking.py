@@ -16,14 +16,14 @@ from ktui.adapters.typed.json_fields import Anywhere, Every, PathStep
 from ktui.frozen import frozen
 
 MASK: Final = "***"
-_SPELLING: Final = re.compile("[_-]")
+_WORD_SEPARATORS: Final = re.compile("[_-]")
 _ELEMENTS: Final = re.compile(r"\[\*?\]")
-_NO_NAME: Final = re.compile(r"""[][*?()"'\\|=<>{}!&%^~+,;]""")
+_SPECIAL_CHARACTERS: Final = re.compile(r"""[][*?()"'\\|=<>{}!&%^~+,;]""")
 """The characters that a field name can contain only if it is quoted."""
-_NOT_DECODED: Final = {"@type", "value"}
+_UNDECODED_ANY_KEYS: Final = {"@type", "value"}
 """The keys of a Protobuf Any whose type is unknown. Its value may contain any field."""
 
-_ENVELOPE: Final = {"schema", "payload"}
+_ENVELOPE_KEYS: Final = {"schema", "payload"}
 """The keys of the envelope that Kafka Connect's JSON converter puts around a value."""
 _Header = tuple[str, bytes | None]
 
@@ -51,9 +51,9 @@ class Masks:
 
     def __init__(self, rules: Sequence[MaskRule] = ()) -> None:
         self.rules = tuple(rules)
-        self._of_topic = lru_cache(maxsize=4096)(self._matching)
+        self._cached_rules = lru_cache(maxsize=4096)(self._find_rules)
 
-    def _matching(self, topic: str, part: RecordPart) -> tuple[MaskRule, ...]:
+    def _find_rules(self, topic: str, part: RecordPart) -> tuple[MaskRule, ...]:
         """Return the rules that apply to the keys or values of a topic."""
         return tuple(rule for rule in self.rules if rule.part is part and matches(rule.topic, topic))
 
@@ -61,7 +61,7 @@ class Masks:
         """Return the rules for a record's key or value. The subclass for dead letters uses `headers` to find
         more rules.
         """
-        return self._of_topic(topic, part)
+        return self._cached_rules(topic, part)
 
     def shown_headers(self, topic: str, headers: tuple[_Header, ...]) -> tuple[_Header, ...]:
         """Return the headers to display. This returns them unchanged, and subclasses hide copies of masked data."""
@@ -76,16 +76,16 @@ class Masks:
             return reading
         paths = [steps_of(rule.field or ".") or None for rule in rules]  # An empty path masks everything.
         if None in paths or reading.note:
-            return _whole(reading)
+            return _mask_whole(reading)
         try:
-            content, is_changed = _content(reading.text)
+            content, is_changed = _parse_content(reading.text)
             if not isinstance(content, dict | list):
-                return _whole(reading)
+                return _mask_whole(reading)
             for path in paths:
-                is_changed |= path is not None and _mask(content, path)
+                is_changed |= path is not None and _mask_path(content, path)
             text = exact_text(content) if is_changed else reading.text
         except (ValueError, RecursionError):
-            return _whole(reading)
+            return _mask_whole(reading)
         shows_bytes = not is_changed and reading.form not in (TextForm.PROTOBUF, TextForm.KAFKA)
         return replace(reading, text=text, is_masked=is_changed, shows_bytes=shows_bytes)
 
@@ -93,12 +93,12 @@ class Masks:
 NO_MASKS: Final = Masks()
 
 
-def _whole(reading: Reading) -> Reading:
+def _mask_whole(reading: Reading) -> Reading:
     """Return a copy of the decoded text that is masked entirely."""
     return replace(reading, text=MASK, form=TextForm.TEXT, is_masked=True, shows_bytes=False)
 
 
-def _content(text: str) -> tuple[Any, bool]:
+def _parse_content(text: str) -> tuple[Any, bool]:
     """Parse JSON, and also return whether duplicate fields were dropped. Raises ValueError if it is invalid.
 
     Only the last of the duplicates is kept, because a rule would not see the others.
@@ -109,52 +109,54 @@ def _content(text: str) -> tuple[Any, bool]:
         return last_of_each(text), True
 
 
-def _mask(content: Any, steps: Sequence[PathStep]) -> bool:
+def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
     """Mask every value that the path matches, in place, and return whether anything was masked."""
-    if isinstance(content, dict) and content.keys() == _NOT_DECODED:
+    if isinstance(content, dict) and content.keys() == _UNDECODED_ANY_KEYS:
         content["value"] = MASK
         return True
     is_changed = False
-    if isinstance(content, dict) and content.keys() == _ENVELOPE and steps[0] != "payload":
+    if isinstance(content, dict) and content.keys() == _ENVELOPE_KEYS and steps[0] != "payload":
         if isinstance(content["payload"], dict | list):
-            is_changed = _mask(content["payload"], steps)
+            is_changed = _mask_path(content["payload"], steps)
         # The payload is not an object, so the field cannot be located.
         elif content["payload"] is not None:
             content["payload"], is_changed = MASK, True
     first, *rest = steps
     if isinstance(first, Anywhere):
-        for key in _keys(content, Every.ELEMENT):
-            if _holds_json(content[key]) and _folded(first.name) in _fold(content[key]):
+        for key in _matching_keys(content, Every.ELEMENT):
+            if _is_embedded_json(content[key]) and _normalize_cached(first.name) in _normalize_name(
+                content[key]
+            ):
                 content[key] = MASK
                 is_changed = True
-            is_changed |= _mask(content[key], steps)
+            is_changed |= _mask_path(content[key], steps)
         first = first.name
     if isinstance(content, list) and isinstance(first, str) and not first.isdecimal():
         # If the rule names a field but the value is a list, apply it to each element.
         for element in content:
-            is_changed |= _mask(element, (first, *rest))
+            is_changed |= _mask_path(element, (first, *rest))
         return is_changed
     if isinstance(content, dict) and not isinstance(first, str) and rest:
-        is_changed |= _mask(
+        is_changed |= _mask_path(
             content, rest
         )  # The rule expects a list, but some producers write a single object instead.
     if isinstance(first, str) and rest and isinstance(rest[0], str):
-        is_changed |= _mask(content, (f"{first}.{rest[0]}", *rest[1:]))  # Loggers write dotted keys.
-    for key in _keys(content, first):
-        if rest and not _holds_json(content[key]):
-            is_changed |= _mask(content[key], rest)
+        is_changed |= _mask_path(content, (f"{first}.{rest[0]}", *rest[1:]))  # Loggers write dotted keys.
+    for key in _matching_keys(content, first):
+        if rest and not _is_embedded_json(content[key]):
+            is_changed |= _mask_path(content[key], rest)
         else:
             content[key] = MASK
             is_changed = True
     return is_changed
 
 
-def _holds_json(value: Any) -> bool:
+def _is_embedded_json(value: Any) -> bool:
     """Return whether a value is a string that looks like JSON, as outboxes write it. It may contain the masked field."""
     return isinstance(value, str) and value.lstrip().startswith(("{", "["))
 
 
-def _keys(content: Any, step: PathStep) -> Sequence[Any]:
+def _matching_keys(content: Any, step: PathStep) -> Sequence[Any]:
     """Return the keys or indexes that a path step selects.
 
     An index selects all elements, because the next record may have them in a different order.
@@ -163,15 +165,19 @@ def _keys(content: Any, step: PathStep) -> Sequence[Any]:
         return range(len(content))
     if not isinstance(content, dict):
         return ()
-    return [key for key in content if not isinstance(step, str) or _folded(key) == _folded(step)]
+    return [
+        key
+        for key in content
+        if not isinstance(step, str) or _normalize_cached(key) == _normalize_cached(step)
+    ]
 
 
-def _fold(text: str) -> str:
+def _normalize_name(text: str) -> str:
     """Casefold a name and remove its underscores and hyphens."""
-    return _SPELLING.sub("", text).casefold()
+    return _WORD_SEPARATORS.sub("", text).casefold()
 
 
-_folded: Final = lru_cache(maxsize=4096)(_fold)
+_normalize_cached: Final = lru_cache(maxsize=4096)(_normalize_name)
 """A cached version of `_normalize_name` for field names, which repeat."""
 
 
@@ -189,6 +195,6 @@ def steps_of(path: str) -> Sequence[PathStep] | None:
     if end == len(text):
         return found.steps
     names = [name for name in _ELEMENTS.sub(".*", path.removeprefix("$")).split(".") if name]
-    if ".." in path or any(name != "*" and _NO_NAME.search(name) for name in names):
+    if ".." in path or any(name != "*" and _SPECIAL_CHARACTERS.search(name) for name in names):
         return None
     return [Every.ELEMENT if name == "*" else name for name in names]

@@ -32,5 +32,5 @@ def type_reference(payload: bytes) -> bytes:
     The reference is a length-prefixed message whose only field is the type name. The name starts at the fourth
     byte.
     """
-    is_one = len(payload) > 3 and payload[1] == 0x0A and payload[0] == payload[2] + 2
-    return payload[: payload[0] + 1] if is_one and payload[3:4].isalpha() else b""
+    is_reference = len(payload) > 3 and payload[1] == 0x0A and payload[0] == payload[2] + 2
+    return payload[: payload[0] + 1] if is_reference and payload[3:4].isalpha() else b""

@@ -21,17 +21,17 @@ STEP_S: Final = 0.003
 class StepPace:
     """A timer that signals when the current step has used up its time and should yield."""
 
-    __slots__ = ("_until",)
+    __slots__ = ("_deadline",)
 
     def __init__(self) -> None:
-        self._until = perf_counter() + STEP_S
+        self._deadline = perf_counter() + STEP_S
 
     def is_over(self) -> bool:
         """Return whether the current step has used up its time."""
-        return perf_counter() >= self._until
+        return perf_counter() >= self._deadline
 
     def restart(self) -> None:
-        self._until = perf_counter() + STEP_S
+        self._deadline = perf_counter() + STEP_S
 
 
 async def in_steps(steps: Steps[T]) -> T:
@@ -51,16 +51,16 @@ def in_full_steps(steps: Steps[T]) -> Steps[T]:
     The event loop briefly releases the GIL between steps. A waiting thread rarely gets it then, but starts its
     wait again, and it forces a switch only after a whole switch interval without such a release.
     """
-    until = -inf
+    deadline = -inf
     while True:
         try:
             next(steps)
         except StopIteration as stop:
             value: T = stop.value
             return value
-        if monotonic() >= until:
+        if monotonic() >= deadline:
             yield
-            until = monotonic() + STEP_S
+            deadline = monotonic() + STEP_S
 
 
 def at_once(steps: Steps[T]) -> T:
@@ -78,9 +78,9 @@ SORTED_AT_ONCE: Final = 2_000
 
 def portions(items: Iterable[T]) -> Iterator[list[T]]:
     """Yield the items in lists that are small enough to process in one step, if the work per item is light."""
-    left = iter(items)
-    while some := list(islice(left, SORTED_AT_ONCE)):
-        yield some
+    iterator = iter(items)
+    while chunk := list(islice(iterator, SORTED_AT_ONCE)):
+        yield chunk
 
 
 def sorted_in_steps(
@@ -94,8 +94,8 @@ def sorted_in_steps(
     if len(runs) < 2:
         return runs[0] if runs else []
     merged: list[T] = []
-    for some in portions(merge(*runs, key=key, reverse=is_reversed)):
-        merged += some
+    for chunk in portions(merge(*runs, key=key, reverse=is_reversed)):
+        merged += chunk
         yield
     return merged
 

@@ -12,19 +12,19 @@ from ktui.adapters.common.errors import ConfigError
 
 UTF_8_MARK: Final = codecs.BOM_UTF8
 """The byte-order mark that Notepad and Excel put at the start of UTF-8 files."""
-_TYPOGRAPHIC: Final = re.compile(r"[\u2018-\u201f«»\x84\x91-\x94]")
+_TYPOGRAPHIC_QUOTES: Final = re.compile(r"[\u2018-\u201f«»\x84\x91-\x94]")
 """The quotes that word processors insert. The last five are Windows-1252 quotes decoded as ISO-8859-1."""
-_UTF_16_MARKS: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
-_LARGEST: Final = 64 << 20
+_UTF_16_BOMS: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+_MAX_FILE_BYTES: Final = 64 << 20
 _ADVICE: Final = "save it as UTF-8"
 _COMMENT_OR_STRING: Final = re.compile(
     r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""", re.DOTALL
 )
-_poured: Final[dict[Path, bytes]] = {}
+_pipe_contents: Final[dict[Path, bytes]] = {}
 """The data read from pipes such as `-c <(…)`. It is cached because a pipe is empty when it is read again."""
 
 
-def read_text(path: str | Path, *, largest: int = _LARGEST, otherwise: str | None = None) -> str:
+def read_text(path: str | Path, *, largest: int = _MAX_FILE_BYTES, otherwise: str | None = None) -> str:
     """Read a user's text file and decode it with `decode_text_file`.
 
     Raises ConfigError that names the file, the cause and the fix.
@@ -32,7 +32,7 @@ def read_text(path: str | Path, *, largest: int = _LARGEST, otherwise: str | Non
     return text_of(read_data(path, largest=largest), str(path), otherwise=otherwise)
 
 
-def read_data(path: str | Path, *, largest: int = _LARGEST) -> bytes:
+def read_data(path: str | Path, *, largest: int = _MAX_FILE_BYTES) -> bytes:
     """Read the bytes of a user's file, expanding `~`. Raises ConfigError if it is unreadable or larger than
     `largest`.
     """
@@ -41,13 +41,13 @@ def read_data(path: str | Path, *, largest: int = _LARGEST) -> bytes:
         with file.open("rb") as stream:
             data = stream.read(largest + 1)
         if file.is_fifo():
-            data = _poured[file] = data or _poured.get(file, b"")
+            data = _pipe_contents[file] = data or _pipe_contents.get(file, b"")
     except OSError as error:
         raise ConfigError(f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     except (ValueError, RuntimeError):
         raise ConfigError(f"{str(path)!r} is not a valid file name") from None
     if len(data) > largest:
-        raise ConfigError(f"{path} exceeds the size limit of {_size(largest)}")
+        raise ConfigError(f"{path} exceeds the size limit of {_format_size(largest)}")
     return data
 
 
@@ -57,7 +57,7 @@ def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
     `otherwise` is the fallback encoding. Raises ConfigError that names `what`, and the line if it is known.
     """
     try:
-        text = data.decode("utf-16" if data.startswith(_UTF_16_MARKS) else "utf-8-sig")
+        text = data.decode("utf-16" if data.startswith(_UTF_16_BOMS) else "utf-8-sig")
     except UnicodeDecodeError as error:
         if error.encoding.startswith("utf-16"):
             raise ConfigError(f"{what} is corrupt or is not a text file; {_ADVICE}") from None
@@ -75,7 +75,7 @@ def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
 def without_comments(text: str) -> str:
     """Remove `//` and `/* */` comments outside quotes, preserving line numbers."""
     return _COMMENT_OR_STRING.sub(
-        lambda found: " " + "\n" * found[0].count("\n") if found[0].startswith("/") else found[0], text
+        lambda match: " " + "\n" * match[0].count("\n") if match[0].startswith("/") else match[0], text
     )
 
 
@@ -86,21 +86,21 @@ def commented_json(text: str) -> Any:
 
 def quote_complaint(text: str, advice: str = 'replace it with "') -> str | None:
     """Return an error message if the text contains a typographic quote, or else None."""
-    found = _TYPOGRAPHIC.search(text)
-    if found is None:
+    match = _TYPOGRAPHIC_QUOTES.search(text)
+    if match is None:
         return None
-    quote = found[0].encode("latin-1").decode("cp1252") if found[0] < "\xa0" else found[0]
+    quote = match[0].encode("latin-1").decode("cp1252") if match[0] < "\xa0" else match[0]
     return f"{quote} is a typographic quote; {advice}"
 
 
 def is_utf_16(beginning: bytes) -> bool:
     """Return whether the first bytes look like UTF-16: a byte-order mark, or a NUL next to most characters."""
-    if beginning.startswith(_UTF_16_MARKS):
+    if beginning.startswith(_UTF_16_BOMS):
         return True
     first = beginning[:64]
     return len(first) > 1 and max(first[::2].count(0), first[1::2].count(0)) * 4 > len(first)
 
 
-def _size(count: int) -> str:
+def _format_size(count: int) -> str:
     """Format a byte count in whole MiB or KiB."""
     return f"{count >> 20} MiB" if count >= 1 << 20 else f"{count >> 10} KiB"

@@ -6,16 +6,16 @@ import re
 from functools import lru_cache
 from typing import Final
 
-_MOST_OPTIONAL: Final = 4
+_MAX_OPTIONAL_WILDCARDS: Final = 4
 
 
 def matches(pattern: str, topic: str) -> bool:
     """Return whether a topic matches a pattern. Case is ignored, so that guards cannot be bypassed by case."""
-    return _compiled(pattern).fullmatch(topic) is not None
+    return _compile_pattern(pattern).fullmatch(topic) is not None
 
 
 @lru_cache(maxsize=256)
-def _compiled(pattern: str) -> re.Pattern[str]:
+def _compile_pattern(pattern: str) -> re.Pattern[str]:
     """Translate a wildcard pattern to a case-insensitive regular expression."""
     first, *rest = (
         "".join("." if char == "?" else re.escape(char) for char in part) for part in pattern.split("*")
@@ -33,6 +33,6 @@ def matches_as_regex(pattern: str, topic: str) -> bool:
     Only `.`, `.?` and `.*` are read that way: they are what people write, and the match stays linear in time.
     """
     forms = [pattern.replace(".*", "*")]
-    for _ in range(min(pattern.count(".?"), _MOST_OPTIONAL)):
-        forms = [form.replace(".?", one, 1) for form in forms for one in ("", "?")]
+    for _ in range(min(pattern.count(".?"), _MAX_OPTIONAL_WILDCARDS)):
+        forms = [form.replace(".?", replacement, 1) for form in forms for replacement in ("", "?")]
     return any(matches(form.replace(".", "?"), topic) for form in forms)

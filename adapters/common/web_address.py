@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
 
-_BETWEEN: Final = re.compile(r"[\s,]*,[\s,]*(?=https?://)")
+_URL_SEPARATOR: Final = re.compile(r"[\s,]*,[\s,]*(?=https?://)")
 """A comma that is followed by another URL. Other commas may be part of a password."""
 
 
@@ -27,8 +27,8 @@ class WebAddress:
 
 def parse_web_addresses(texts: Iterable[str], what: str) -> tuple[WebAddress, ...]:
     """Parse URLs from texts that may each hold a comma-separated list, dropping duplicates."""
-    parts = (part for text in texts for part in _BETWEEN.split(text.strip(" ,")))
-    return tuple({(found := parse_web_address(part, what)).url: found for part in parts}.values())
+    parts = (part for text in texts for part in _URL_SEPARATOR.split(text.strip(" ,")))
+    return tuple({(address := parse_web_address(part, what)).url: address for part in parts}.values())
 
 
 def parse_web_address(text: str, what: str) -> WebAddress:
@@ -46,5 +46,5 @@ def parse_web_address(text: str, what: str) -> WebAddress:
     if parts.username is not None:
         pair = f"{urllib.parse.unquote(parts.username)}:{urllib.parse.unquote(parts.password or '')}"
         login = Secret(base64.b64encode(pair.encode()).decode())
-    bare = parts._replace(netloc=parts.netloc.rpartition("@")[2], query="", fragment="")
-    return WebAddress(bare.geturl().rstrip("/"), login)
+    without_credentials = parts._replace(netloc=parts.netloc.rpartition("@")[2], query="", fragment="")
+    return WebAddress(without_credentials.geturl().rstrip("/"), login)

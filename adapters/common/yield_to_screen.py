@@ -29,20 +29,20 @@ class ScreenPriority:
     The UI's event loop sets `is_taken` while it works. Without a UI, the flag is never set.
     """
 
-    __slots__ = ("_goes_on_until", "is_taken")
+    __slots__ = ("_run_until", "is_taken")
 
     def __init__(self) -> None:
         self.is_taken = False
-        self._goes_on_until = 0.0
+        self._run_until = 0.0
 
     def wait(self) -> None:
         """Block the calling background thread until the UI is idle, for at most 10 ms."""
-        if not self.is_taken or time.monotonic() < self._goes_on_until:
+        if not self.is_taken or time.monotonic() < self._run_until:
             return
-        until = time.monotonic() + MOST_S
+        deadline = time.monotonic() + MOST_S
         while self.is_taken:
-            if time.monotonic() > until:
-                self._goes_on_until = time.monotonic() + LEAST_S
+            if time.monotonic() > deadline:
+                self._run_until = time.monotonic() + LEAST_S
                 return
             time.sleep(LOOK_AGAIN_S)
 
@@ -60,13 +60,13 @@ class _YieldingSelector(DefaultSelector):
     def __init__(self, screen: ScreenPriority) -> None:
         super().__init__()
         self._screen = screen
-        self._began_at = time.monotonic()
+        self._iteration_started_at = time.monotonic()
 
     def select(self, timeout: float | None = None) -> list[tuple[SelectorKey, int]]:
-        if self._screen.is_taken and time.monotonic() - self._began_at >= LONG_S:
+        if self._screen.is_taken and time.monotonic() - self._iteration_started_at >= LONG_S:
             self._screen.wait()
         ready = super().select(timeout)
-        self._began_at = time.monotonic()
+        self._iteration_started_at = time.monotonic()
         return ready
 
 

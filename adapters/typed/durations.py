@@ -7,7 +7,7 @@ from decimal import Decimal
 from typing import Final
 
 _UNITS_MS: Final = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000}
-_WORDS: Final = {
+_UNIT_NAMES: Final = {
     "millisecond": "ms", "msec": "ms", "second": "s", "sec": "s", "minute": "m", "min": "m",
     "hour": "h", "hr": "h", "day": "d", "week": "w",
 }  # fmt: skip
@@ -25,18 +25,18 @@ def one_spaced(text: str) -> str:
 
 def duration_ms(text: str) -> int:
     """Parse a duration into milliseconds. Raises ValueError with a hint about the expected format."""
-    bare = one_spaced(text)
-    if _MONTH.search(bare):
+    normalized = one_spaced(text)
+    if _MONTH.search(normalized):
         raise ValueError("use 5m for five minutes, or 30d for a month")
-    if not bare or _PART.sub("", bare):
+    if not normalized or _PART.sub("", normalized):
         raise ValueError(f"expected a duration such as {EXAMPLES}")
-    return round(sum(Decimal(count) * _unit_ms(unit) for count, unit in _PART.findall(bare)))
+    return round(sum(Decimal(count) * _unit_ms(unit) for count, unit in _PART.findall(normalized)))
 
 
 def _unit_ms(word: str) -> int:
     """Return the milliseconds in a unit such as `d`, `day` or `days`. Raises ValueError if the unit is unknown."""
     unit = word.lower()
-    unit = _WORDS.get(unit.removesuffix("s"), unit)
+    unit = _UNIT_NAMES.get(unit.removesuffix("s"), unit)
     if unit not in _UNITS_MS:
         raise ValueError(f"expected a duration such as {EXAMPLES}")
     return _UNITS_MS[unit]

@@ -24,19 +24,19 @@ LIMIT_S: Final = 0.05
 """The time limit for searching one text."""
 PATIENCE_S: Final = 5.0
 """The time limit for a search that does not block the user."""
-_MOST_SETTLED: Final = 10_000
-_QUICK_STEPS: Final = 3_000_000
+_MAX_CACHED_RESULTS: Final = 10_000
+_MAX_FAST_STEPS: Final = 3_000_000
 """The number of backtracking steps that take only a few milliseconds."""
 _ESCAPED: Final = re.compile(r"\\.", re.DOTALL)
 _REPEAT: Final = re.compile(r"[*+{]|(?<![(*+?}])\?")
 _REPEATED_GROUP: Final = re.compile(r"\)[*+{]")
-_LEADING: Final = re.compile(r"\A(\(\?[a-z]+\))?(?:\.\*\??)+(?![*+?{])")
+_LEADING_WILDCARD: Final = re.compile(r"\A(\(\?[a-z]+\))?(?:\.\*\??)+(?![*+?{])")
 """A leading `.*`, which is removed: `failed` matches the same texts as `.*failed`, but in a single pass."""
-_BRACE: Final = re.compile(r"(\\[NpP]\{[^}]*\}|\\.)|\{(?!\d*,?\d*\})", re.DOTALL)
+_LITERAL_BRACE: Final = re.compile(r"(\\[NpP]\{[^}]*\}|\\.)|\{(?!\d*,?\d*\})", re.DOTALL)
 """A brace that is not a quantifier, after any escapes to preserve. `/{id}/` is literal text, but `regex` would
 read `{i}` as fuzzy matching.
 """
-_FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
+_SHARED_FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
 """The flags that have the same value in `re` and `regex`. Other flags are inline in the pattern."""
 
 
@@ -56,50 +56,55 @@ class TakesTooLong(Exception):
 
         Call this on a background thread. It raises RegexTimeoutError if the search times out again.
         """
-        if len(_SETTLED) >= _MOST_SETTLED:
-            _SETTLED.clear()
-        _SETTLED[_sign(self.expression, self.text)] = _is_found_within(PATIENCE_S, self.expression, self.text)
+        if len(_SLOW_RESULTS) >= _MAX_CACHED_RESULTS:
+            _SLOW_RESULTS.clear()
+        _SLOW_RESULTS[_cache_key(self.expression, self.text)] = _search_with_timeout(
+            PATIENCE_S, self.expression, self.text
+        )
 
 
-_SETTLED: Final[dict[tuple[str, int, int, int], bool]] = {}
+_SLOW_RESULTS: Final[dict[tuple[str, int, int, int], bool]] = {}
 """The results of slow searches, keyed by pattern and text."""
 
 
 def is_found(expression: re.Pattern[str], text: str) -> bool:
     """Return whether a pattern matches anywhere in the text. Raises RegexTimeoutError if the search takes too long."""
-    known, quick_length = _prepared(expression.pattern, expression.flags)
-    if len(text) <= quick_length:
-        return known.search(text) is not None
-    settled = _SETTLED.get(_sign(known, text)) if _SETTLED else None
-    return _is_found_within(LIMIT_S, known, text) if settled is None else settled
+    prepared, max_fast_length = _prepare_pattern(expression.pattern, expression.flags)
+    if len(text) <= max_fast_length:
+        return prepared.search(text) is not None
+    cached = _SLOW_RESULTS.get(_cache_key(prepared, text)) if _SLOW_RESULTS else None
+    return _search_with_timeout(LIMIT_S, prepared, text) if cached is None else cached
 
 
-def _sign(expression: re.Pattern[str], text: str) -> tuple[str, int, int, int]:
+def _cache_key(expression: re.Pattern[str], text: str) -> tuple[str, int, int, int]:
     return expression.pattern, expression.flags, len(text), hash(text)
 
 
 @lru_cache(maxsize=64)
-def _prepared(source: str, flags: int) -> tuple[re.Pattern[str], int]:
+def _prepare_pattern(source: str, flags: int) -> tuple[re.Pattern[str], int]:
     """Compile a pattern without its leading `.*`, and return it with the longest text that `re` can safely search.
 
     The length comes from the number of ways to divide a text among the pattern's quantifiers.
     """
     with warnings.catch_warnings(action="ignore", category=FutureWarning):
-        expression = re.compile(_LEADING.sub(r"\1", source), flags)
-    bare = _ESCAPED.sub("x", expression.pattern)
-    if _REPEATED_GROUP.search(bare):
+        expression = re.compile(_LEADING_WILDCARD.sub(r"\1", source), flags)
+    without_escapes = _ESCAPED.sub("x", expression.pattern)
+    if _REPEATED_GROUP.search(without_escapes):
         return expression, 0
-    parts = len(_REPEAT.findall(bare)) + 1
+    parts = len(_REPEAT.findall(without_escapes)) + 1
     if parts == 1:
         return expression, sys.maxsize
-    lengths = range(1, _QUICK_STEPS)
-    return expression, bisect_right(lengths, _QUICK_STEPS, key=lambda length: comb(length + parts, parts))
+    lengths = range(1, _MAX_FAST_STEPS)
+    return expression, bisect_right(lengths, _MAX_FAST_STEPS, key=lambda length: comb(length + parts, parts))
 
 
-def _is_found_within(limit_s: float, expression: re.Pattern[str], text: str) -> bool:
+def _search_with_timeout(limit_s: float, expression: re.Pattern[str], text: str) -> bool:
     """Return whether a pattern matches, using `regex`. Raises RegexTimeoutError after `limit_s` seconds."""
     try:
-        return _ending(expression.pattern, expression.flags).search(text, timeout=limit_s) is not None
+        return (
+            _compile_with_regex(expression.pattern, expression.flags).search(text, timeout=limit_s)
+            is not None
+        )
     except TimeoutError:
         raise TakesTooLong(expression, text) from None
 
@@ -112,7 +117,7 @@ def is_found_by_schema(source: str, text: str) -> bool:
     import regex
 
     try:
-        return _ending(source, 0).search(text, timeout=PATIENCE_S) is not None
+        return _compile_with_regex(source, 0).search(text, timeout=PATIENCE_S) is not None
     except (regex.error, TimeoutError) as error:
         raise ValueError(f"the schema's pattern {source!r} cannot be used: {error}") from None
 
@@ -126,8 +131,8 @@ def load_behind() -> None:
 
 
 @lru_cache(maxsize=64)
-def _ending(source: str, flags: int) -> regex.Pattern[str]:
+def _compile_with_regex(source: str, flags: int) -> regex.Pattern[str]:
     """Compile a pattern with the `regex` module, which supports timeouts, after escaping its literal braces."""
     import regex  # It is rarely needed and slow to import.
 
-    return regex.compile(_BRACE.sub(lambda found: found[1] or r"\{", source), flags & _FLAGS)
+    return regex.compile(_LITERAL_BRACE.sub(lambda match: match[1] or r"\{", source), flags & _SHARED_FLAGS)

@@ -16,7 +16,7 @@ from ktui.adapters.typed.moments import NotAMoment, read_moment
 from ktui.adapters.typed.sizes import size_bytes
 from ktui.frozen import frozen
 
-_BETWEEN: Final = re.compile(r"[\s,]+")
+_SEPARATORS: Final = re.compile(r"[\s,]+")
 
 
 @frozen
@@ -97,16 +97,16 @@ def separate(text: str) -> Iterator[str]:
     A number after a semicolon is a name, because a topic can be called `2024`.
     """
     for part in text.split(";"):
-        held = ""
-        for word in filter(None, _BETWEEN.split(part)):
-            if ":" in held and word.isdigit():
-                held += word if held.endswith(":") else f",{word}"
+        pending = ""
+        for word in filter(None, _SEPARATORS.split(part)):
+            if ":" in pending and word.isdigit():
+                pending += word if pending.endswith(":") else f",{word}"
                 continue
-            if held:
-                yield held
-            held = word
-        if held:
-            yield held
+            if pending:
+                yield pending
+            pending = word
+        if pending:
+            yield pending
 
 
 def whole_line(text: str) -> Iterator[str]:
@@ -203,19 +203,21 @@ def value_of(field: Field, text: str | Sequence[str] | bool | None, now: Now) ->
     if field.is_flag:
         return bool(text)
     if field.is_many:
-        return tuple(_read(field, each, now) for each in (text if isinstance(text, Sequence) else ()))
-    typed = "" if text is None else str(text)
-    if (field.is_secret and typed) or (field.may_be_blank and text is not None):
-        return field.read(typed, now)  # Surrounding whitespace is part of the value.
-    typed = typed if typed.strip() else field.first
-    if not typed:
+        return tuple(
+            _parse_one_value(field, item, now) for item in (text if isinstance(text, Sequence) else ())
+        )
+    entered = "" if text is None else str(text)
+    if (field.is_secret and entered) or (field.may_be_blank and text is not None):
+        return field.read(entered, now)  # Surrounding whitespace is part of the value.
+    entered = entered if entered.strip() else field.first
+    if not entered:
         if field.is_needed:
             raise FieldFault(field, "is required")
         return None
-    return _read(field, typed, now)
+    return _parse_one_value(field, entered, now)
 
 
-def _read(field: Field, text: str, now: Now) -> Any:
+def _parse_one_value(field: Field, text: str, now: Now) -> Any:
     """Parse one value with the field's choices or parser. Raises FieldError if it is invalid.
 
     Plain text is not stripped, because a name from the shell may have surrounding spaces.

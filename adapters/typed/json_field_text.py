@@ -25,10 +25,10 @@ _STEP: Final = re.compile(
 )
 _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?")
 _FRACTION: Final = re.compile(r"-?\.\d+")
-_GROUPED: Final = re.compile(r"[-+]?\d[\d.,_']*[,_'][\d.,_']*")
-_MOMENT: Final = re.compile(r"\d{4}-\d\d")
+_GROUPED_DIGITS: Final = re.compile(r"[-+]?\d[\d.,_']*[,_'][\d.,_']*")
+_DATE_PREFIX: Final = re.compile(r"\d{4}-\d\d")
 """The start of an ISO date. Such dates sort chronologically as strings."""
-_NO_WORD: Final = re.compile(r"[=<>~!^*|,;()\[\]{}\"'“”„\u2018\u2019«»]")
+_RESERVED_CHARACTERS: Final = re.compile(r"[=<>~!^*|,;()\[\]{}\"'“”„\u2018\u2019«»]")
 _CONSTANTS: Final[dict[str, Literal]] = {"true": True, "false": False, "null": None, "none": None}
 _EXPECTED: Final = "expected a number, true, false, null or a quoted string"
 
@@ -42,11 +42,11 @@ def path_at(text: str, position: int) -> tuple[FieldPath, int]:
     if text.startswith(("$.", "$["), position):
         position += 1
     while text[position : position + 1] in (".", "["):
-        found = _STEP.match(text, position)
-        if found is None:
+        match = _STEP.match(text, position)
+        if match is None:
             break
-        steps.append(_step(found))
-        position = found.end()
+        steps.append(_parse_step(match))
+        position = match.end()
     if text[position : position + 1] == "." and not steps:
         return FieldPath(()), position + 1
     if text[position : position + 1] in (".", "[") or not steps:
@@ -54,15 +54,15 @@ def path_at(text: str, position: int) -> tuple[FieldPath, int]:
     return FieldPath(tuple(steps)), position
 
 
-def _step(found: re.Match[str]) -> PathStep:
+def _parse_step(match: re.Match[str]) -> PathStep:
     """Convert a match of one path segment to a `PathStep`."""
-    if found["deep"] is not None:
-        return Anywhere(found["deep"])
-    if found["index"] is not None:
-        return int(found["index"])
-    if found["every"] is not None:
+    if match["deep"] is not None:
+        return Anywhere(match["deep"])
+    if match["index"] is not None:
+        return int(match["index"])
+    if match["every"] is not None:
         return Every.ELEMENT
-    return found["name"] or unquoted_json(found["quoted"] or found["inner"])
+    return match["name"] or unquoted_json(match["quoted"] or match["inner"])
 
 
 def literal_of_word(word: str, *, is_ordered: bool) -> Literal:
@@ -77,9 +77,9 @@ def literal_of_word(word: str, *, is_ordered: bool) -> Literal:
         return number
     if _FRACTION.fullmatch(word):
         return float(word)
-    if _GROUPED.fullmatch(word):
+    if _GROUPED_DIGITS.fullmatch(word):
         raise ValueError("write numbers without digit separators, such as 1000 or 0.5")
-    if not word or _NO_WORD.search(word) or (is_ordered and not _MOMENT.match(word)):
+    if not word or _RESERVED_CHARACTERS.search(word) or (is_ordered and not _DATE_PREFIX.match(word)):
         raise ValueError(_EXPECTED)
     return word
 
@@ -96,5 +96,5 @@ def unquoted_json(quoted: str) -> str:
 
 def unquoted(quoted: str) -> str:
     """Remove the quotes around a string. In double quotes, only escaped quotes and backslashes are unescaped."""
-    inside = quoted[1:-1]
-    return re.sub(r'\\(["\\])', r"\1", inside) if quoted.startswith('"') else inside
+    content = quoted[1:-1]
+    return re.sub(r'\\(["\\])', r"\1", content) if quoted.startswith('"') else content

@@ -56,7 +56,7 @@ class FieldPath:
         """Return the values that the path selects. A field name applied to an array is looked up in each element."""
         found: Sequence[object] = (value,)
         for step in self.steps:
-            found = [inner for outer in found for inner in _inside(outer, step)]
+            found = [inner for outer in found for inner in _apply_step(outer, step)]
         return found
 
 
@@ -68,7 +68,9 @@ class Exists:
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
-        return any(one is not ABSENT and one is not None and one is not False for one in self.path.of(value))
+        return any(
+            item is not ABSENT and item is not None and item is not False for item in self.path.of(value)
+        )
 
 
 @frozen
@@ -88,23 +90,23 @@ class Compare:
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
         if self.sign == "!=":
-            return not any(self._fits(found, "==") for found in self.path.of(value))
-        return any(self._fits(found, self.sign) for found in self.path.of(value))
+            return not any(self._compare(found, "==") for found in self.path.of(value))
+        return any(self._compare(found, self.sign) for found in self.path.of(value))
 
-    def _fits(self, found: object, sign: str) -> bool:
+    def _compare(self, value: object, operator_symbol: str) -> bool:
         """Return the result of comparing one selected value with the literal."""
-        if found is ABSENT:
-            found = None
+        if value is ABSENT:
+            value = None
         literal: object = self.literal
-        if isinstance(found, str) and type(literal) in (int, float):
-            found = json_of(found)
-        elif isinstance(literal, str) and type(found) in (int, float):
+        if isinstance(value, str) and type(literal) in (int, float):
+            value = json_of(value)
+        elif isinstance(literal, str) and type(value) in (int, float):
             literal = json_of(literal)
-        if not _are_of_one_kind(found, literal):
+        if not _have_same_json_type(value, literal):
             return False
-        if found is None or isinstance(found, bool):
-            return sign == "==" and found == literal
-        return COMPARISONS[sign](found, literal)
+        if value is None or isinstance(value, bool):
+            return operator_symbol == "==" and value == literal
+        return COMPARISONS[operator_symbol](value, literal)
 
 
 @frozen
@@ -118,9 +120,9 @@ class Matches:
 
     def holds(self, value: object) -> bool:
         """Return whether the JSON value satisfies the condition."""
-        texts = (str(one) if type(one) in (int, float) else one for one in self.path.of(value))
-        is_somewhere = any(isinstance(text, str) and is_found(self.pattern, text) for text in texts)
-        return is_somewhere is not self.is_opposite
+        texts = (str(item) if type(item) in (int, float) else item for item in self.path.of(value))
+        has_match = any(isinstance(text, str) and is_found(self.pattern, text) for text in texts)
+        return has_match is not self.is_opposite
 
 
 Expression = Exists | Compare | Matches
@@ -145,41 +147,41 @@ def json_of(data: bytes | str | None) -> object:
     return value
 
 
-def _inside(value: object, step: PathStep) -> Iterable[object]:
+def _apply_step(value: object, step: PathStep) -> Iterable[object]:
     """Return the values that one path step selects from a JSON value."""
     match step:
         case Anywhere(name):
-            return _all_named(name, value)
+            return _find_recursively(name, value)
         case Every.ELEMENT:
             return value if isinstance(value, list) else ()
         case int():
             return (value[step] if isinstance(value, list) and -len(value) <= step < len(value) else ABSENT,)
         case str() if isinstance(value, list) and step.isdecimal():
-            return _inside(value, int(step[:9]))
+            return _apply_step(value, int(step[:9]))
         case str() if isinstance(value, list) and value:
-            return [_field(element, step) for element in value]
-    return (_field(value, step),)
+            return [_get_field(element, step) for element in value]
+    return (_get_field(value, step),)
 
 
-def _field(value: object, name: str) -> object:
+def _get_field(value: object, name: str) -> object:
     """Return an object's field, or ABSENT if it is missing or the value is not an object."""
     return value.get(name, ABSENT) if isinstance(value, dict) else ABSENT
 
 
-def _all_named(name: str, value: object) -> Iterator[object]:
+def _find_recursively(name: str, value: object) -> Iterator[object]:
     """Yield the value of every field with this name, at any depth."""
-    waiting = [value]
-    while waiting:
-        found = waiting.pop()
-        if isinstance(found, dict):
-            if name in found:
-                yield found[name]
-            waiting.extend(found.values())
-        elif isinstance(found, list):
-            waiting.extend(found)
+    stack = [value]
+    while stack:
+        current = stack.pop()
+        if isinstance(current, dict):
+            if name in current:
+                yield current[name]
+            stack.extend(current.values())
+        elif isinstance(current, list):
+            stack.extend(current)
 
 
-def _are_of_one_kind(found: object, literal: object) -> bool:
+def _have_same_json_type(found: object, literal: object) -> bool:
     """Return whether two values are both booleans, both numbers, both strings or both null."""
     if isinstance(found, bool) or isinstance(literal, bool):
         return isinstance(found, bool) and isinstance(literal, bool)

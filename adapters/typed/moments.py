@@ -18,15 +18,15 @@ ADVICE: Final = "expected a time such as 2026-11-23T13:00:00Z, yesterday 13:00, 
 MOST_AHEAD: Final = timedelta(days=366)
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _MS: Final = timedelta(milliseconds=1)
-_FARTHEST_ZONE: Final = timedelta(hours=14)
+_MAX_UTC_OFFSET: Final = timedelta(hours=14)
 _DAY: Final = timedelta(days=1)
 _EPOCH_MS_DIGITS: Final = 13
 _EPOCH_UNITS: Final = {10: "seconds", 16: "microseconds", 19: "nanoseconds"}
-_STAMP_DIGITS: Final = (12, 14)
+_COMPACT_DATETIME_DIGITS: Final = (12, 14)
 _MONTHS: Final = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 _AGO: Final = re.compile(r"-? ?(\d.*?)(?: ago)?", re.IGNORECASE | re.ASCII)
 _FRACTION: Final = r"(?:[.,]\d{1,9})?"
-_MOMENT: Final = re.compile(
+_DATE_TIME: Final = re.compile(
     rf"""
     (?:(?P<day> \d{{4}}-\d\d-\d\d | \d{{8}} | \d{{4}}-?w\d\d(?:-?\d)? | today | yesterday
         | (?:{"|".join(_MONTHS)})\ \d\d? )
@@ -38,8 +38,8 @@ _MOMENT: Final = re.compile(
 )
 
 
-_SLASHED: Final = re.compile(r"(\d{4})/(\d\d)/(\d\d)(?!\d)", re.ASCII)
-_BY_DATE: Final = re.compile(
+_SLASHED_DATE: Final = re.compile(r"(\d{4})/(\d\d)/(\d\d)(?!\d)", re.ASCII)
+_DATE_COMMAND_OUTPUT: Final = re.compile(
     rf"[a-z]{{3}} ({'|'.join(_MONTHS)}) (\d\d?) (\d\d:\d\d:\d\d) ([a-z]{{2,5}}|[+-]\d\d) (\d{{4}})",
     re.ASCII | re.IGNORECASE,
 )
@@ -58,13 +58,13 @@ def read_moment(text: str, now_ms: int, zone: tzinfo | None) -> int:
 
     Raises InvalidTimeError if the text is invalid, ambiguous, before 1970 or more than a year ahead.
     """
-    bare = _copied(one_spaced(text.replace("\N{MINUS SIGN}", "-")))
+    normalized = _normalize_pasted(one_spaced(text.replace("\N{MINUS SIGN}", "-")))
     try:
-        at_ms = _read(bare, now_ms, zone)
+        at_ms = _parse_normalized(normalized, now_ms, zone)
         if not 0 <= at_ms <= now_ms + MOST_AHEAD // _MS:
-            shown = written(at_ms, UTC)
+            formatted = written(at_ms, UTC)
             raise ValueError(
-                f"{shown} is out of range; the time must be after 1970 and at most a year in the future"
+                f"{formatted} is out of range; the time must be after 1970 and at most a year in the future"
             )
     except OverflowError:
         raise NotAMoment(text, ADVICE) from None
@@ -98,29 +98,29 @@ def iso_utc(at_ms: int) -> str:
     return (_EPOCH + at_ms * _MS).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def _copied(bare: str) -> str:
+def _normalize_pasted(text: str) -> str:
     """Convert pasted times to ISO form: `[2026-11-23 13:00:00,123]` from broker logs, dates with slashes, and
     `date` output.
     """
-    if bare[:1] == "[" and bare[-1:] == "]":
-        bare = bare[1:-1].strip()
-    found = _BY_DATE.fullmatch(bare)
-    if found is not None:
-        month = _MONTHS.index(found[1].lower()) + 1
-        return f"{found[5]}-{month:02}-{int(found[2]):02} {found[3]} {found[4]}"
-    return _SLASHED.sub(r"\1-\2-\3", bare, count=1)
+    if text[:1] == "[" and text[-1:] == "]":
+        text = text[1:-1].strip()
+    match = _DATE_COMMAND_OUTPUT.fullmatch(text)
+    if match is not None:
+        month = _MONTHS.index(match[1].lower()) + 1
+        return f"{match[5]}-{month:02}-{int(match[2]):02} {match[3]} {match[4]}"
+    return _SLASHED_DATE.sub(r"\1-\2-\3", text, count=1)
 
 
-def _read(bare: str, now_ms: int, zone: tzinfo | None) -> int:
+def _parse_normalized(text: str, now_ms: int, zone: tzinfo | None) -> int:
     """Parse epoch digits, `now`, a date or time of day, or a duration ago into epoch milliseconds."""
-    if bare.isascii() and bare.isdigit() and len(bare) != len("20261123"):
-        return _digits(bare)
-    if bare.lower() == "now":
+    if text.isascii() and text.isdigit() and len(text) != len("20261123"):
+        return _parse_epoch_ms(text)
+    if text.lower() == "now":
         return now_ms
-    found = _MOMENT.fullmatch(bare.lower())
-    if found is not None and (found["day"] or found["clock"]):
-        return _calendar(found, _EPOCH + now_ms * _MS, zone)
-    ago = _AGO.fullmatch(bare)
+    match = _DATE_TIME.fullmatch(text.lower())
+    if match is not None and (match["day"] or match["clock"]):
+        return _parse_date_time(match, _EPOCH + now_ms * _MS, zone)
+    ago = _AGO.fullmatch(text)
     if ago is None or not re.search("[A-Za-z]", ago[1]) or re.search(r"[-:/+]", ago[1]):
         raise ValueError(ADVICE)
     try:
@@ -129,7 +129,7 @@ def _read(bare: str, now_ms: int, zone: tzinfo | None) -> int:
         raise ValueError(ADVICE if EXAMPLES in str(error) else str(error)) from None
 
 
-def _digits(digits: str) -> int:
+def _parse_epoch_ms(digits: str) -> int:
     """Parse a string of digits as epoch milliseconds, which have had 13 digits since 2001.
 
     Raises ValueError with a hint for any other length, since the number then means something else.
@@ -138,45 +138,45 @@ def _digits(digits: str) -> int:
     if count == _EPOCH_MS_DIGITS:
         return int(digits)
     if count in _EPOCH_UNITS:
-        meant = digits[:_EPOCH_MS_DIGITS].ljust(_EPOCH_MS_DIGITS, "0")
-        raise ValueError(f"use milliseconds ({meant}), not {_EPOCH_UNITS[count]}")
-    if count in _STAMP_DIGITS:
+        milliseconds = digits[:_EPOCH_MS_DIGITS].ljust(_EPOCH_MS_DIGITS, "0")
+        raise ValueError(f"use milliseconds ({milliseconds}), not {_EPOCH_UNITS[count]}")
+    if count in _COMPACT_DATETIME_DIGITS:
         parts = [digits[at : at + 2] for at in range(8, count, 2)]
         day = f"{digits[:4]}-{digits[4:6]}-{digits[6:8]}"
         raise ValueError(f"use {day}T{':'.join(parts)}, or epoch milliseconds (13 digits)")
     raise ValueError(f"{ADVICE}; epoch milliseconds have 13 digits")
 
 
-def _calendar(found: re.Match[str], now: datetime, shown: tzinfo | None) -> int:
+def _parse_date_time(match: re.Match[str], now: datetime, display_zone: tzinfo | None) -> int:
     """Return the epoch milliseconds of a matched date, time of day, or both."""
-    zone, name = _zone(found, shown)
+    zone, name = _parse_zone(match, display_zone)
     today = now.astimezone(zone).date()
-    clock = _clock(found["clock"])
-    if found["day"] is None:
-        at_ms = _instant(datetime.combine(today, clock), zone, name)
+    clock = _parse_time_of_day(match["clock"])
+    if match["day"] is None:
+        at_ms = _resolve_wall_time(datetime.combine(today, clock), zone, name)
         if at_ms <= (now - _EPOCH) // _MS:
             return at_ms
-        return _instant(datetime.combine(today - _DAY, clock), zone, name)
-    moment = datetime.combine(_day(found["day"], today), clock)
-    return _instant(moment, zone, name, is_day=found["clock"] is None)
+        return _resolve_wall_time(datetime.combine(today - _DAY, clock), zone, name)
+    wall_time = datetime.combine(_parse_date(match["day"], today), clock)
+    return _resolve_wall_time(wall_time, zone, name, is_day=match["clock"] is None)
 
 
-def _zone(found: re.Match[str], shown: tzinfo | None) -> tuple[tzinfo | None, str]:
+def _parse_zone(match: re.Match[str], display_zone: tzinfo | None) -> tuple[tzinfo | None, str]:
     """Return the time zone of a match, and any typed abbreviation (such as `cet`) that the zone must have at
     that time.
     """
-    if found["offset"]:
-        digits = found["offset"].replace(":", "")
-        away = timedelta(hours=int(digits[1:3]), minutes=int(digits[3:] or 0))
-        if away > _FARTHEST_ZONE:
+    if match["offset"]:
+        digits = match["offset"].replace(":", "")
+        offset = timedelta(hours=int(digits[1:3]), minutes=int(digits[3:] or 0))
+        if offset > _MAX_UTC_OFFSET:
             raise ValueError("the UTC offset must be between -12:00 and +14:00")
-        return timezone(-away if digits[0] == "-" else away), ""
-    if found["zone"] in ("z", "utc", "gmt"):
+        return timezone(-offset if digits[0] == "-" else offset), ""
+    if match["zone"] in ("z", "utc", "gmt"):
         return UTC, ""
-    return shown, found["zone"] or ""
+    return display_zone, match["zone"] or ""
 
 
-def _clock(text: str | None) -> time:
+def _parse_time_of_day(text: str | None) -> time:
     """Parse a time of day, with or without colons. None means midnight."""
     if text is None:
         return time()
@@ -190,7 +190,7 @@ def _clock(text: str | None) -> time:
         raise ValueError("the time of day must be between 00:00 and 23:59") from None
 
 
-def _day(text: str, today: date) -> date:
+def _parse_date(text: str, today: date) -> date:
     """Parse an ISO date, `today`, `yesterday`, or a month and day, which means their latest occurrence."""
     if text in ("today", "yesterday"):
         return today if text == "today" else today - _DAY
@@ -203,37 +203,37 @@ def _day(text: str, today: date) -> date:
         raise ValueError("no such date; expected a date such as 2026-11-23") from None
 
 
-def _instant(moment: datetime, zone: tzinfo | None, name: str, *, is_day: bool = False) -> int:
+def _resolve_wall_time(wall_time: datetime, zone: tzinfo | None, name: str, *, is_day: bool = False) -> int:
     """Convert a wall-clock time in a zone to epoch milliseconds. With `is_day`, return the day's first instant.
 
     Raises ValueError if a daylight saving change skipped the time or made it ambiguous.
     """
-    either = [_aware(moment.replace(fold=fold), zone) for fold in (0, 1)]
-    first, second = ((at.astimezone(UTC) - _EPOCH) // _MS for at in either)
+    candidates = [_attach_zone(wall_time.replace(fold=fold), zone) for fold in (0, 1)]
+    first, second = ((at.astimezone(UTC) - _EPOCH) // _MS for at in candidates)
     if is_day:
         return first
     if first > second:
         raise ValueError("that time was skipped by a daylight saving change")
     if name:
-        return _named(name, either, (first, second))
+        return _select_by_zone_name(name, candidates, (first, second))
     if first < second:
-        choice = " or ".join(at.isoformat(timespec="minutes") for at in either)
-        raise ValueError(f"that time occurred twice because of a daylight saving change; use {choice}")
+        alternatives = " or ".join(at.isoformat(timespec="minutes") for at in candidates)
+        raise ValueError(f"that time occurred twice because of a daylight saving change; use {alternatives}")
     return first
 
 
-def _named(name: str, either: Sequence[datetime], instants: Sequence[int]) -> int:
+def _select_by_zone_name(name: str, candidates: Sequence[datetime], instants: Sequence[int]) -> int:
     """Return the candidate instant at which the zone has this abbreviation. Raises ValueError if there is none."""
     if name in ("am", "pm"):
         raise ValueError("the hour must be between 00 and 23")
-    names = [(at.tzname() or "").lower() for at in either]
+    names = [(at.tzname() or "").lower() for at in candidates]
     if name not in names:
         raise ValueError(
-            f"the local time zone is {either[0].tzname()}; for another zone, use an offset such as +02:00"
+            f"the local time zone is {candidates[0].tzname()}; for another zone, use an offset such as +02:00"
         )
     return instants[names.index(name)]
 
 
-def _aware(moment: datetime, zone: tzinfo | None) -> datetime:
+def _attach_zone(wall_time: datetime, zone: tzinfo | None) -> datetime:
     """Make a naive datetime aware in the given zone, or in the local zone for None."""
-    return moment.astimezone() if zone is None else moment.replace(tzinfo=zone)
+    return wall_time.astimezone() if zone is None else wall_time.replace(tzinfo=zone)
