@@ -29,21 +29,25 @@ T = TypeVar("T")
 class AdminClient(admin.AdminClient, Protocol):
     """The admin client's protocol, with the routing methods that `client` has replaced."""
 
-    async def at_any(self, ask: Callable[[Link], Awaitable[T]], lane: Lane = Lane.READ) -> T: ...
+    async def at_any(self, ask: Callable[[Link], Awaitable[T]], lane: Lane = Lane.READ) -> T:
+        """Send a request to any broker."""
 
     async def at_broker(
         self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = Lane.ADMIN
-    ) -> T: ...
+    ) -> T:
+        """Send a request to the given broker."""
 
-    async def at_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T: ...
+    async def at_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:
+        """Send a request to the controller."""
 
     async def answer_at_controller(
         self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
-    ) -> ChangeResult: ...
+    ) -> ChangeResult:
+        """Send a change to the controller and return its result."""
 
 
 class BrokerAdmin(kafka_admin.BrokerAdmin):
-    """Implements the released `AdminClient`."""
+    """The current `BrokerAdmin`, extended with the routing methods of the released `AdminClient`."""
 
     def __init__(
         self,
@@ -60,27 +64,32 @@ class BrokerAdmin(kafka_admin.BrokerAdmin):
         self._pool = pool
 
     async def at_any(self, ask: Callable[[Link], Awaitable[T]], lane: Lane = Lane.READ) -> T:
+        """Send a request to any broker."""
         return await ask(self._pool.bootstrap_link(lane, timeout_s=self._timeout_s))
 
     async def at_broker(
         self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = Lane.ADMIN
     ) -> T:
+        """Refresh the metadata, then send a request to the given broker."""
         await before_change(self.client.metadata())
         return await send(self._pool.link(broker, lane, timeout_s=self._timeout_s))
 
     async def at_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:
+        """Send a request to the controller."""
         return await self.client.on_controller(send, timeout_s)
 
     async def answer_at_controller(
         self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
     ) -> ChangeResult:
+        """Send a change to the controller and return its result."""
         return await self.client.on_controller(send, timeout_s)
 
 
 class Brokers(topic_log.Brokers, Protocol):
     """The part of the released `AdminClient` that `TopicLog` used."""
 
-    async def at_broker(self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = ...) -> T: ...
+    async def at_broker(self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = ...) -> T:
+        """Send a request to the given broker."""
 
 
 class TopicLog(topic_log.TopicLog):
@@ -97,7 +106,9 @@ class TopicLog(topic_log.TopicLog):
         return await self._client.on_leader(api, (self.name, partition), ask, self._leaders)
 
     async def fetched(self, partition: int, offset: int, size: int) -> tuple[bytes, FetchedPartition] | None:
-        """Return a raw response, or None if the offset is out of range."""
+        """Fetch from a partition, and return the raw record bytes and the response header, or None if the
+        offset is out of range.
+        """
         try:
             record_set = await self.reader.fetch(partition, offset, size)
         except OffsetOutOfRangeError:
@@ -106,7 +117,7 @@ class TopicLog(topic_log.TopicLog):
 
 
 async def retried(ask: Callable[[], Awaitable[T]], within_s: float) -> T:
-    """Repeat a call after retriable errors, and raise the last one when the time is up."""
+    """Call `ask` until it succeeds, retrying after retriable errors. Raises the last error after `within_s` seconds."""
     deadline, attempt = time.monotonic() + within_s, 0
     while True:
         try:

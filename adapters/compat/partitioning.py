@@ -1,4 +1,4 @@
-"""The released partitioner detector of send-back, on top of `Learner`."""
+"""The released function that detects a topic's partitioner for send-back, on top of the current detection."""
 
 from __future__ import annotations
 
@@ -9,6 +9,9 @@ from ktui.adapters.records.record import Record
 
 
 def partitioner_of(newest: Sequence[Record], count: int) -> str | None:
-    """Return the partitioner that explains the keys, with `count` partitions or fewer; None if none is established."""
+    """Return the partitioner that matches where the records' keys landed, or None if that is uncertain.
+
+    Partition counts up to `count` are considered.
+    """
     fit = best_fit(sampled_keys(newest), count)
     return fit.partitioner if fit is not None and fit.is_certain else None

@@ -44,11 +44,14 @@ Open = Callable[[int], Awaitable[Connection]]
 class AdminLinks(LinkPool, Protocol):
     """A pool that can also open the connections of a `RecordWriter`."""
 
-    async def open(self, broker: int, *, timeout_s: float) -> Connection: ...
+    async def open(self, broker: int, *, timeout_s: float) -> Connection:
+        """Open a dedicated connection to a broker."""
 
 
 class _OpenerPool(BrokerPool):
-    """A pool that connects through a function of the broker ID. Its addresses are placeholders that hold the ID."""
+    """A pool that opens connections by calling a function with the broker ID. Its addresses are placeholders
+    for the IDs.
+    """
 
     def __init__(self, open_: Open, brokers: Sequence[int], guard: BlockingGuard | None) -> None:
         super().__init__([Address("broker", broker) for broker in brokers])
@@ -60,7 +63,7 @@ class _OpenerPool(BrokerPool):
         return node if isinstance(node, Address) else Address("broker", node)
 
     def learn(self, brokers: Mapping[int, Address]) -> None:
-        """Ignore the addresses: the function knows them."""
+        """Ignore the advertised addresses, because the connect function already knows them."""
 
     async def close(self) -> None:
         if not self._has_own_guard:
@@ -75,7 +78,7 @@ class _OpenerPool(BrokerPool):
 
 
 class RecordWriter(BufferedWriter):
-    """A `BufferedWriter` on connections of its own. `partitions` says for each index whether it has a leader."""
+    """A `BufferedWriter` with its own connections. `partitions` says for each index whether it has a leader."""
 
     def __init__(
         self,

@@ -30,7 +30,7 @@ from ktui.adapters.records.tail_spec import Isolation
 
 
 class _SingleLinkPool:
-    """Sends every request over the link that the caller has chosen."""
+    """A pool that sends every request over one link chosen by the caller."""
 
     def __init__(self, link: Link) -> None:
         self._link = link
@@ -49,10 +49,12 @@ class _SingleLinkPool:
 
 
 def _client(link: Link) -> KafkaClient:
+    """Create a client that uses only the given link and never retries."""
     return KafkaClient(_SingleLinkPool(link), retry=NO_RETRY)
 
 
 def _reader(link: Link, topic: FetchedTopic, partition: int, *, read_committed: bool) -> PartitionReader:
+    """Create a reader for a topic's partition that uses only the given link."""
     partitions = tuple(Partition(index, 0, -1, (), (), (), -1) for index in range(partition + 1))
     described = TopicDescription(topic.name, topic.id, False, partitions)
     return PartitionReader(_client(link), described, read_committed=read_committed)
@@ -87,7 +89,7 @@ async def fetched_records(
 async def next_unread(
     link: Link, topic: FetchedTopic, partition: int, offset: int, *, reads_committed: bool
 ) -> Next:
-    """Return the record that a group at this offset gets next. Raises AdapterError."""
+    """Return the next record that a consumer group at this offset will read. Raises AdapterError on failure."""
     return await read_next(_reader(link, topic, partition, read_committed=reads_committed), partition, offset)
 
 
@@ -112,7 +114,7 @@ async def reach_back(run: TailContext, pool: BrokerPool, lookup: Lookup) -> None
 
 
 class Around:
-    """The neighbours of a record. Its methods raise AdapterError."""
+    """A reader for the records next to an offset in one partition. Its methods raise AdapterError on failure."""
 
     def __init__(
         self, pool: BrokerPool, lookup: Lookup, topic: FetchedTopic, partition: int, isolation: Isolation
@@ -121,7 +123,7 @@ class Around:
         self._read_committed = isolation is Isolation.READ_COMMITTED
 
     async def look(self, offset: int, *, before: int, after: int) -> tuple[Record, ...]:
-        """Return the record at the offset, if there is one, between its neighbours."""
+        """Return the record at the offset, if there is one, together with the records before and after it."""
         found = await self._lookup.find()
         if found is None:
             raise unknown_topic(self._topic.name)

@@ -57,7 +57,7 @@ async def at_coordinator(
 
 
 async def asked_first(question: Awaitable[T]) -> T:
-    """Await a read that precedes a change."""
+    """Await a read request that must complete before a change is sent, and return its result."""
     return await before_change(question)
 
 

@@ -1,4 +1,4 @@
-"""Sizes as people type them: `500M`, `1.5 GB` (thousands), `1 GiB` (1,024 times 1,024 …)."""
+"""Parses sizes such as `500M` and `1.5 GB` (powers of 1,000) or `1 GiB` (powers of 1,024)."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _POWER: Final = {"": 0, "k": 1, "m": 2, "g": 3, "t": 4}
 
 
 def size_bytes(text: str) -> int:
-    """Bytes. ValueError says what to type instead."""
+    """Parse a size into bytes. Raises ValueError with a hint about the expected format."""
     found = _SIZE.fullmatch(one_spaced(text))
     if found is None:
         raise ValueError("expected a size such as 500M, 2G, 1 GiB, or a number of bytes")

@@ -1,4 +1,7 @@
-"""`alerts` of a profile: where `ktui watch` sends them. An address is a secret, unless it is a bare Alertmanager's."""
+"""Parses a profile's `alerts` setting: the URLs to which `ktui watch` sends alerts.
+
+A URL counts as a secret, unless it is an Alertmanager URL without credentials or a query.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,10 @@ _SOURCES: Final = ("env", "file", "command")
 
 
 def alert_tables(profile: Table) -> tuple[Table, ...]:
-    """One for each address; no secret is read. ConfigError."""
+    """Validate the `alerts` setting, and return one table per destination without reading any secret.
+
+    Raises ConfigError if an entry is invalid.
+    """
     value = profile.values.get(NAME, [])
     entries = value if isinstance(value, list) else [value]
     for entry in entries:
@@ -35,7 +41,7 @@ def alert_tables(profile: Table) -> tuple[Table, ...]:
 
 
 def alert_addresses(tables: Iterable[Table]) -> Iterator[Secret]:
-    """May run a command. ConfigError."""
+    """Yield the URL of each alert destination, which may run a command. Raises ConfigError if a URL cannot be read."""
     for table in tables:
         entry = table.values[NAME]
         yield Secret(entry) if isinstance(entry, str) else secret_of(table, NAME, may_ask=False)

@@ -1,4 +1,4 @@
-"""The table `client` of a profile: names of Java's clients or of librdkafka, secrets from elsewhere."""
+"""Parses a profile's `client` table, which uses Java or librdkafka property names and refers to external secrets."""
 
 from __future__ import annotations
 
@@ -23,13 +23,16 @@ SECRETS: Final = frozenset({
     "sasl.oauthbearer.client.credentials.client.secret",
 })  # fmt: skip
 _SINGLE: Final = SECRETS | {"sasl.username"}
-"""Where a table says from where the value comes."""
+"""The settings for which a nested table names the value's source and is not part of a dotted name."""
 _MOST_DOTS: Final = 8
 _REVOKED: Final = "ssl.crl.location"
 
 
 def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool = True) -> Security:
-    """What the table says of encryption and login. ConfigError names file, line and setting, never a secret."""
+    """Build the TLS and SASL settings from a `client` table, resolving its secrets.
+
+    Raises ConfigError with the file, line and setting. The message never contains a secret.
+    """
     entries: dict[str, PropertyEntry] = {}
     table = with_dotted_names(table)
     for name in table.values:
@@ -46,17 +49,21 @@ def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool =
 
 
 def secret_sources(table: Table) -> set[str]:
-    """Where its secrets come from, of `SOURCES`."""
+    """Return the kinds of secret source that the table uses: env, file, command or prompt."""
     values = with_dotted_names(table).values.values()
     return {kind for value in values if isinstance(value, dict) for kind in value}
 
 
 def with_dotted_names(table: Table) -> Table:
-    """`security.protocol = …` without quotes is a table in a table to TOML; people mean the name with dots."""
+    """Return the table with its nested tables flattened into dotted property names.
+
+    TOML parses an unquoted `security.protocol = …` as a nested table, but users mean one name.
+    """
     return replace(table, values=dict(_dotted("", table.values)))
 
 
 def _dotted(before: str, values: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
+    """Yield a (dotted name, value) pair for each setting in nested tables, leaving secret sources intact."""
     for key, value in values.items():
         name = f"{before}{key}"
         is_name = name in _SINGLE or name.count(".") > _MOST_DOTS
@@ -67,6 +74,7 @@ def _dotted(before: str, values: Mapping[str, Any]) -> Iterator[tuple[str, Any]]
 
 
 def _refuse_inline(table: Table, name: str, takes_inline_secrets: bool) -> None:
+    """Raise ConfigError if a secret is written directly in the file and `inline_secrets` is off."""
     if name in SECRETS and isinstance(table.values[name], str) and not takes_inline_secrets:
         raise table.bad(
             name,
@@ -77,6 +85,7 @@ def _refuse_inline(table: Table, name: str, takes_inline_secrets: bool) -> None:
 
 
 def _value_of(table: Table, name: str, may_ask: bool) -> str:
+    """Return a setting as the text of a Java property, resolving secret sources, file contents and relative paths."""
     value = table.values[name]
     if isinstance(value, dict):
         return secret_of(table, name, may_ask=may_ask).reveal()
@@ -94,6 +103,7 @@ def _value_of(table: Table, name: str, may_ask: bool) -> str:
 
 
 def _content(table: Table, name: str, text: str) -> str:
+    """Return the text of the file that a setting names. Raises ConfigError if it cannot be read."""
     try:
         return read_text(table.place_of(text), otherwise="latin-1")
     except ConfigError as error:

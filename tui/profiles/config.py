@@ -1,4 +1,4 @@
-"""The file `config.toml` as a whole."""
+"""Reads and validates `config.toml`."""
 
 from __future__ import annotations
 
@@ -36,26 +36,26 @@ _AT_LINE: Final = re.compile(r"at line (\d+)")
 
 @frozen
 class Config:
-    """What the file says; everything is optional."""
+    """The contents of `config.toml`. Every setting is optional."""
 
     profiles: Mapping[str, Profile] = field(default_factory=dict)
     theme: str | None = None
     wants_ascii: bool | None = None
-    """Whether signs and frames are drawn in ASCII; None: where the terminal cannot show others."""
+    """True to draw symbols and borders in ASCII, or None to do so only if the terminal requires it."""
     uses_utc: bool = False
     keymap: Mapping[str, str] = field(default_factory=dict)
-    """Keys by the name of a command."""
+    """The custom key bindings, by command name."""
     file: str = ""
     recordings: Path | None = None
-    """The folder into which a watcher records, where that is another user."""
+    """The directory that a watcher records to, for use when it runs as another user."""
 
     @property
     def path(self) -> Path:
-        """The file, which need not exist."""
+        """Return the path of the file, which need not exist."""
         return Path(self.file)
 
     def profile(self, name: str) -> Profile:
-        """ConfigError when there is none of this name."""
+        """Return the profile with this name. Raises ConfigError, with a suggestion, if there is none."""
         if name in self.profiles:
             return self.profiles[name]
         near = difflib.get_close_matches(name, self.profiles, n=1)
@@ -65,18 +65,21 @@ class Config:
 
 
 def config_path() -> Path:
-    """Where the file is looked for; it need not exist."""
+    """Return the default path of `config.toml`, which need not exist."""
     return platformdirs.user_config_path("ktui", appauthor=False) / "config.toml"
 
 
 def read_config(path: Path | None = None) -> Config:
-    """An empty one where there is no file; ConfigError that names file, line, setting and reason."""
+    """Read `config.toml`, or return an empty configuration if the file does not exist.
+
+    Raises ConfigError with the file, line, setting and reason.
+    """
     file = path or config_path()
     return _parsed(read_text(file, largest=_LARGEST), file) if _is_there(file) else Config(file=str(file))
 
 
 def _is_there(file: Path) -> bool:
-    """Also one that cannot be read: reading it says why."""
+    """Return False only if the file is certainly missing. For other errors, reading the file reports the cause."""
     try:
         file.stat()
     except FileNotFoundError:
@@ -87,6 +90,7 @@ def _is_there(file: Path) -> bool:
 
 
 def _parsed(text: str, file: Path) -> Config:
+    """Parse and validate the text of `config.toml`. Raises ConfigError if it is invalid."""
     try:
         values = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
@@ -119,18 +123,19 @@ def _parsed(text: str, file: Path) -> Config:
 
 
 def _read_again(file: Path, profile: str) -> Profile:
+    """Read the file again and return the named profile."""
     return read_config(file).profile(profile)
 
 
 def _quotes_near(text: str, error: str) -> str:
-    """The likely cause, where the line that the parser names has quotes of a word processor."""
+    """Return a hint to append to a TOML error if its line contains a typographic quote, or else an empty string."""
     found = _AT_LINE.search(error)
     complaint = quote_complaint(text.split("\n")[int(found[1]) - 1]) if found is not None else None
     return f"; {complaint}" if complaint else ""
 
 
 def _keys_of(table: Table, name: str) -> str:
-    """One or several by comma, as the console names them."""
+    """Return a command's configured keys as comma-separated Textual key names. Raises ConfigError for an invalid key."""
     typed = str(table.text_of(name))
     named = {text.strip(): key_name(text) for text in ([","] if typed == "," else typed.split(","))}
     for text, key in named.items():
@@ -142,6 +147,9 @@ def _keys_of(table: Table, name: str) -> str:
 
 
 def _keymap(table: Table) -> Mapping[str, str]:
+    """Parse the `[keys]` table into keys by command name. Raises ConfigError for unknown commands and
+    conflicting keys.
+    """
     keys = table.table_of("keys")
     if keys is None:
         return {}

@@ -1,4 +1,4 @@
-"""The configuration file in the editor of its owner."""
+"""Opens `config.toml` in the user's editor."""
 
 from __future__ import annotations
 
@@ -13,11 +13,14 @@ from ktui.adapters.common.text_files import read_text
 from ktui.tui.profiles.places import line_of
 
 _TAKE_A_LINE: Final = frozenset({"vi", "vim", "nvim", "nano", "emacs", "emacsclient", "micro", "kak", "hx"})
-"""As `+12` before the file; another one would open a file of that name."""
+"""The editors that accept `+12` before the file name. Other editors would open a file with that name."""
 
 
 def edit_profile(file: Path, name: str) -> None:
-    """On this terminal, until the editor ends. ConfigError: it cannot be started."""
+    """Open a profile in the user's editor on this terminal, and wait for the editor to exit.
+
+    Raises ConfigError if the editor cannot be started.
+    """
     editor = os.environ.get("VISUAL", "").strip() or os.environ.get("EDITOR", "").strip() or "vi"
     line = line_of(read_text(file), ("profiles", name))
     try:

@@ -1,4 +1,4 @@
-"""Keys as people write them (`Ctrl-N`, `^n`, `Esc`) to the names that the console knows."""
+"""Converts key names as users write them (`Ctrl-N`, `^n`, `Esc`) to Textual's key names."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _OTHERS: Final = {
 
 
 def key_name(text: str) -> str | None:
-    """None: there is no such key."""
+    """Return Textual's name for a key as the user wrote it, or None if there is no such key."""
     key = text.strip()
     if len(key) == 1:
         return "comma" if key == "," else key
@@ -36,7 +36,7 @@ def key_name(text: str) -> str | None:
 
 
 def _is_sign(name: str) -> bool:
-    """Whether Unicode has a character of this name, as in `question_mark`."""
+    """Return whether Unicode has a character with this name, as in `question_mark`."""
     try:
         return bool(unicodedata.lookup(name.replace("_", " ")))
     except KeyError:

@@ -1,4 +1,4 @@
-"""The tables `masks` and `key_masks` of a profile: what of which topics must not be seen."""
+"""Parses a profile's `masks` and `key_masks` tables, which say what to hide in the records of which topics."""
 
 from __future__ import annotations
 
@@ -12,20 +12,24 @@ from ktui.tui.profiles.topic_patterns import patterns_in
 from ktui.tui.profiles.values import Table
 
 _PATH: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\[[^]]*\]|[^\s,;"'[])+""")
-"""Of several in one text, by comma, semicolon or blank."""
+"""One path in a list that is separated by commas, semicolons or spaces."""
 _BEFORE_NAME: Final = re.compile(r"\s*\.\s+")
 _AROUND_DOT: Final = re.compile(r"\s*\.\s*")
 _INNER: Final = re.compile(r"->|[/:>]")
-"""What some write for a dot, as in the JSON Pointer `/card/number`."""
+"""The separators that some users write instead of a dot, as in the JSON Pointer `/card/number`."""
 _WHOLE: Final = frozenset({"", "$"})
 
 
 def mask_rules(profile: Table) -> tuple[MaskRule, ...]:
-    """By pattern of a topic: true for the whole, or a list of paths such as `.card.number`. ConfigError."""
+    """Parse a profile's mask rules for values and keys. Raises ConfigError if one is invalid.
+
+    Each topic pattern maps to true, which masks everything, or to a list of paths such as `.card.number`.
+    """
     return (*_rules(profile, "masks", RecordPart.VALUE), *_rules(profile, "key_masks", RecordPart.KEY))
 
 
 def _rules(profile: Table, name: str, part: RecordPart) -> Iterator[MaskRule]:
+    """Yield a rule for each topic pattern and field path in one mask table."""
     table = profile.table_of(name)
     for topics, what in table.values.items() if table is not None else ():
         assert table is not None
@@ -35,7 +39,10 @@ def _rules(profile: Table, name: str, part: RecordPart) -> Iterator[MaskRule]:
 
 
 def _fields(table: Table, topics: str, what: object, part: RecordPart) -> tuple[str | None, ...]:
-    """The paths, each as it is written and as it may be meant: what is masked too much does no harm."""
+    """Return the field paths of one mask setting, in which None stands for the whole value.
+
+    Every plausible interpretation of a path is included, because masking too much does no harm.
+    """
     if what is True:
         return (None,)
     if (
@@ -56,19 +63,19 @@ def _fields(table: Table, topics: str, what: object, part: RecordPart) -> tuple[
                     ".items[].name or ..number",
                 )
             found |= dict.fromkeys(usable)
-        if len(pieces) > 1:  # It may be one name with blanks.
+        if len(pieces) > 1:  # It may also be one name that contains spaces.
             found |= dict.fromkeys(_usable(_AROUND_DOT.sub(".", path.strip()), part))
     return tuple(found)
 
 
 def _usable(path: str, part: RecordPart) -> list[str | None]:
-    """None: the whole."""
+    """Return the interpretations of a path that can be parsed. None stands for the whole value."""
     ways = [way for way in _ways(path, part) if steps_of(way) is not None]
     return [None if way.strip(".") in _WHOLE else way for way in ways]
 
 
 def _ways(path: str, part: RecordPart) -> Iterator[str]:
-    """As it is written, and as a path from within the value."""
+    """Yield a path as written, with other separators replaced by dots, and without a leading `value.` or `key.`."""
     dotted = (
         path
         if path.startswith("$") or '"' in path or "'" in path

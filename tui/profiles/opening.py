@@ -1,4 +1,4 @@
-"""From a profile alone to a target: no option and no variable of the command line counts here."""
+"""Builds a `ConnectionConfig` from a profile alone, ignoring command-line options and their environment variables."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ if TYPE_CHECKING:
 
 
 def profile_target(profile: Profile) -> ConnectionConfig:
-    """Reads its secrets: it may run a command, or ask on the terminal. ConfigError."""
+    """Build a profile's connection settings. Reading its secrets may run a command or prompt on the terminal.
+
+    Raises ConfigError if a setting or secret is unusable.
+    """
     return ConnectionConfig(
         bootstrap_servers=profile.bootstrap_servers,
         bootstrap_controllers=profile.bootstrap_controllers,
@@ -45,9 +48,10 @@ def profile_target(profile: Profile) -> ConnectionConfig:
 
 
 def unattended_target(profile: Profile) -> ConnectionConfig:
-    """The same without a question to anybody, now or later. NeedsLogin where it takes a person; ConfigError.
+    """Build a profile's connection settings without prompting the user, now or later.
 
-    A command that tells a secret may take 30 s: who opens many profiles gives each a thread.
+    A secret command may take 30 seconds, so use a thread per profile when opening many. Raises
+    PromptRequiredError if a secret needs user input, and ConfigError for other problems.
     """
     target = profile_target(replace(profile, may_ask=False))
     if target.via is not None:
@@ -56,7 +60,7 @@ def unattended_target(profile: Profile) -> ConnectionConfig:
 
 
 def route_of(text: str | None) -> Route | None:
-    """Of what follows `--via`. ConfigError."""
+    """Parse a `--via` value into a tunnel, or return None if it is empty. Raises ConfigError if it is invalid."""
     if not text:
         return None
     from ktui.adapters.routes.parse import parse_via

@@ -1,4 +1,4 @@
-"""Where a setting stands in a TOML file: the parser tells lines of broken syntax only."""
+"""Finds the line of a setting in a TOML file. The parser reports lines only for syntax errors."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ _KEY: Final = re.compile(r"""\s*(?P<key>(?:[\w.\- ]|"[^"]*"|'[^']*')+?)\s*=""")
 
 
 def line_of(text: str, path: Path) -> int | None:
-    """The line, from 1, on which this setting or its nearest table begins; None when it cannot be found."""
-    wanted = _dotted(path)  # the same whether a name with dots stands in quotes or not
+    """Return the 1-based line on which a setting or its nearest enclosing table begins, or None if it is not found."""
+    wanted = _dotted(path)  # A dotted name compares the same with or without quotes.
     best: tuple[int, int] | None = None
     for number, found in _settings(text):
         name = _dotted(found)
@@ -25,10 +25,12 @@ def line_of(text: str, path: Path) -> int | None:
 
 
 def _dotted(path: Path) -> str:
+    """Join a key path with a dot after every part, so that prefixes match only at whole parts."""
     return "".join(f"{part}." for part in path)
 
 
 def _settings(text: str) -> Iterator[tuple[int, Path]]:
+    """Yield the line number and full key path of each table header and assignment."""
     section: Path = ()
     for number, line in enumerate(text.split("\n"), start=1):
         if (match := _SECTION.match(line)) is not None:
@@ -39,7 +41,7 @@ def _settings(text: str) -> Iterator[tuple[int, Path]]:
 
 
 def _parts(key: str) -> Path:
-    """A dotted key, with quotes, as its parts."""
+    """Split a dotted TOML key into its parts, honouring quotes. Returns an empty tuple if the key is invalid."""
     parts: list[str] = []
     try:
         inner: object = tomllib.loads(f"{key.strip()} = 0")

@@ -1,4 +1,4 @@
-"""The table `problems` of a profile: how long groups may be late, and which problems are none."""
+"""Parses a profile's `problems` table: the time lag allowed for consumer groups, and the problems to ignore."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from ktui.tui.profiles.values import Table
 SETTINGS: Final = ("groups", "ignore")
 _KINDS: Final = (*Kind, BLIND)
 _LEAST_S: Final = 300.0
-"""Before that no group counts as late."""
+"""The time lag below which no group is reported as lagging."""
 
 
 def own_limits(profile: Table) -> OwnLimits:
-    """ConfigError."""
+    """Parse a profile's lag thresholds and ignored problems. Raises ConfigError if a setting is invalid."""
     table = profile.table_of("problems")
     if table is None:
         return NO_LIMITS
@@ -32,6 +32,9 @@ def own_limits(profile: Table) -> OwnLimits:
 
 
 def _seconds(groups: Table, pattern: str) -> float:
+    """Return the time lag threshold for a group pattern, in seconds. Raises ConfigError if it is invalid or
+    below 5 minutes.
+    """
     from ktui.adapters.typed.durations import duration_ms
 
     text = groups.text_of(pattern) or ""
@@ -45,6 +48,7 @@ def _seconds(groups: Table, pattern: str) -> float:
 
 
 def _check_kind(table: Table, pattern: str) -> None:
+    """Raise ConfigError if an `ignore` pattern does not start with a known problem kind."""
     typed = pattern.partition(":")[0]
     if not any(fnmatchcase(kind, typed) for kind in _KINDS):
         near = get_close_matches(typed, _KINDS, n=1)

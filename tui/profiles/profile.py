@@ -1,4 +1,4 @@
-"""One profile: a cluster by name, and what is allowed there."""
+"""Parses a profile: a named cluster, how to connect to it, and what is allowed on it."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _LEAST_TRAFFIC: Final = 10_000
 
 @frozen
 class Profile:
-    """Checked: every value can be used, every file name is absolute. Secrets are read when asked for."""
+    """The validated settings of one named cluster. File paths are absolute, and secrets are read only on demand."""
 
     name: str
     bootstrap_servers: tuple[Address, ...] = ()
@@ -48,16 +48,16 @@ class Profile:
     controller_command_config: str | None = None
     zk_config: str | None = None
     via: str | None = field(default=None, repr=False)
-    """As after `--via`; a name and password may stand in it."""
+    """The tunnel, in the syntax of `--via`. It may contain a username and password."""
     places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict)
-    """As in `Security`."""
+    """Overrides for advertised broker addresses, as in `Security.places`."""
     environment: str | None = None
     color: str | None = None
-    """Of its badge."""
+    """The colour of the cluster's badge."""
     live_log: bool = False
     is_read_only: bool = False
     allows_writes: bool = False
-    """Not locked although it is a production cluster."""
+    """True if changes are unlocked even though this is a production cluster."""
     expect_cluster_id: str | None = None
     protected_topics: tuple[str, ...] = ()
     traffic_bytes_per_s: int | None = None
@@ -68,31 +68,35 @@ class Profile:
     mask_rules: tuple[MaskRule, ...] = ()
     limits: OwnLimits = NO_LIMITS
     alerts: tuple[Table, ...] = field(default=(), repr=False)
-    """Where `ktui watch` sends them."""
+    """The destinations to which `ktui watch` sends alerts."""
     client: Table | None = field(default=None, repr=False)
     controller_client: Table | None = field(default=None, repr=False)
     is_in_all_clusters: bool = True
-    """Whether it is asked together with the others."""
+    """True if the cluster is included when all profiles are queried together."""
     takes_inline_secrets: bool = False
     may_ask: bool = True
-    """Whether somebody may be asked for its secrets."""
+    """True if the user may be prompted for the profile's secrets."""
     reread: Callable[[], Profile] | None = field(default=None, repr=False, compare=False)
-    """What the file says of it by now. ConfigError."""
+    """A function that reloads the profile from its file, and raises ConfigError on failure."""
 
     def security(self) -> Security | None:
-        """Encryption and login of the table `client`; None: there is no such table. May run a command or ask."""
+        """Return the TLS and SASL settings from the `client` table, or None if there is no such table.
+
+        This may run a command or prompt the user.
+        """
         return self._security("client")
 
     def controller_security(self) -> Security | None:
-        """The same for the controllers' listener."""
+        """Return the TLS and SASL settings from the `controller_client` table, or None if there is no such table."""
         return self._security("controller_client")
 
     @property
     def rack(self) -> str | None:
-        """`client.rack` of the table `client`."""
+        """Return `client.rack` from the `client` table, or None if it is not set."""
         return with_dotted_names(self.client).text_of("client.rack") if self.client is not None else None
 
     def _security(self, name: str) -> Security | None:
+        """Build the security settings from the named table, and make them reloadable unless they need a prompt."""
         table: Table | None = getattr(self, name)
         if table is None:
             return None
@@ -100,7 +104,7 @@ class Profile:
             table, takes_inline_secrets=self.takes_inline_secrets, may_ask=self.may_ask
         )
         sources = secret_sources(table)
-        # Nobody can be asked for a secret while the console is on the terminal.
+        # The user cannot be prompted for a secret while the console occupies the terminal.
         if self.reread is None or "prompt" in sources:
             return security
         return replace(
@@ -111,7 +115,7 @@ class Profile:
 
 
 def _read_again(profile: Callable[[], Profile], name: str, may_ask: bool) -> Security:
-    """ConfigError."""
+    """Reload the profile and return the security settings of its named table. Raises ConfigError on failure."""
     security = replace(profile(), may_ask=may_ask)._security(name)
     if security is None:
         raise ConfigError(f"the profile no longer has a {name} table")
@@ -119,7 +123,7 @@ def _read_again(profile: Callable[[], Profile], name: str, may_ask: bool) -> Sec
 
 
 def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profile:
-    """ConfigError that names the file, the line, the setting and the reason."""
+    """Parse and validate a profile's table. Raises ConfigError with the file, line, setting and reason."""
     for key, value in table.values.items():
         if isinstance(value, dict) and not get_close_matches(key, SETTINGS):
             raise table.bad(
@@ -161,6 +165,7 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
 
 
 def _refuse_contradictions(table: Table) -> None:
+    """Raise ConfigError if a profile has no cluster address, or has settings that exclude each other."""
     if not any(table.values.get(name) for name in _ADDRESSES):
         raise table.bad("", f"no cluster address. Set one of {', '.join(_ADDRESSES)}")
     for one, other in (
@@ -173,6 +178,7 @@ def _refuse_contradictions(table: Table) -> None:
 
 
 def _addresses(table: Table, name: str) -> tuple[Address, ...]:
+    """Parse a setting that holds HOST:PORT addresses."""
     listed = table.texts_of(name)
     try:
         return parse_addresses(",".join(listed), name) if listed else ()
@@ -181,11 +187,13 @@ def _addresses(table: Table, name: str) -> tuple[Address, ...]:
 
 
 def _protected_topics(table: Table) -> tuple[str, ...]:
+    """Return the topic patterns in the `protected_topics` setting."""
     name = "protected_topics"
     return tuple(pattern for text in table.texts_of(name) for pattern in patterns_in(table, name, text))
 
 
 def _color(table: Table) -> str | None:
+    """Return the badge colour, or None if it is not set. Raises ConfigError if it is unknown."""
     color = (table.text_of("color") or "").lower() or None
     if color is not None and color not in COLORS:
         raise table.bad("color", f"must be one of {', '.join(COLORS)}")
@@ -193,12 +201,13 @@ def _color(table: Table) -> str | None:
 
 
 def _file(table: Table, name: str) -> str | None:
-    """Relative to the folder of the configuration file."""
+    """Return a path setting resolved against the configuration file's directory, or None if it is not set."""
     text = table.text_of(name)
     return None if text is None else str(table.place_of(text))
 
 
 def _registry(table: Table) -> str | None:
+    """Return the validated `schema_registry` URL, or None if it is not set."""
     url = table.text_of("schema_registry")
     if url is None:
         return None
@@ -211,6 +220,7 @@ def _registry(table: Table) -> str | None:
 
 
 def _connect(table: Table) -> tuple[WebAddress, ...]:
+    """Return the addresses of the Connect workers in the `kafka_connect` setting."""
     urls = table.texts_of("kafka_connect")
     try:
         return parse_web_addresses(urls, "must be a URL such as http://connect:8083, or a list of URLs")
@@ -219,6 +229,7 @@ def _connect(table: Table) -> tuple[WebAddress, ...]:
 
 
 def _via(table: Table) -> str | None:
+    """Validate the `via` setting and return its text, or None if it is not set."""
     text = table.text_of("via")
     if text is None:
         return None
@@ -232,6 +243,7 @@ def _via(table: Table) -> str | None:
 
 
 def _places(table: Table) -> Mapping[str, tuple[str, int | None]]:
+    """Parse the `addresses` table, which maps advertised broker addresses to the ones to connect to."""
     given = table.table_of("addresses")
     places: dict[str, tuple[str, int | None]] = {}
     for name in given.values if given is not None else ():
@@ -247,6 +259,7 @@ def _places(table: Table) -> Mapping[str, tuple[str, int | None]]:
 
 
 def _metrics(table: Table) -> Mapping[int, str]:
+    """Parse the `metrics` table into a metrics URL for each broker ID."""
     urls = table.table_of("metrics")
     if urls is None:
         return {}

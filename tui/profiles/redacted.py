@@ -1,4 +1,4 @@
-"""The configuration file without what must not be handed on."""
+"""Redacts the secrets in `config.toml`, so that its text can be shared."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ _SECRET: Final = re.compile(
     re.IGNORECASE,
 )
 _CLIENT: Final = re.compile(r"""^\s*\[[^\]]*(?:\b|_)client["']?\s*[\].]""")
-"""The head of a table of logins and certificates, for brokers or controllers, and of the tables in it."""
+"""The header of a `client` or `controller_client` table, or of a table nested in one."""
 _TABLE: Final = re.compile(r"^\s*\[+[^\[\]=]*\]+\s*(?:#.*)?$")
 _SETTING: Final = re.compile(r"""^\s*["']?(?P<key>[^"'=]*?)["']?\s*=\s*(?P<value>.*)""")
 _IN_CLIENT: Final = re.compile(
     r"""^[^=#]*?(?:\b|_)client["']?\s*\.\s*["']?(?P<key>[^"'=]*?)["']?\s*=\s*(?P<value>.*)"""
 )
-"""A setting of such a table that stands outside of it: `client.sasl.username = …`."""
+"""A client setting that is written outside its table, such as `client.sasl.username = …`."""
 _INLINE: Final = re.compile(r"""(?:\b|_)client["']?\s*=\s*(?P<value>\{.*)""")
 _KEY: Final = re.compile(r"""["']?(?P<key>[\w.-]+)["']?\s*=""")
 _HARMLESS: Final = frozenset({
@@ -26,21 +26,24 @@ _HARMLESS: Final = frozenset({
     "ssl.certificate.location", "ssl.certificate.pem", "ssl.key.location", "ssl.endpoint.identification.algorithm",
     "client.id", "client.rack", "env", "file", "prompt",
 })  # fmt: skip
-"""What may be shown of such a table. A name with a slip in it may hold a password."""
+"""The client settings that may be shown. All others are redacted, because a misspelled name may hold a password."""
 _SOURCE: Final = re.compile(r"\{\s*(?:env|file|prompt)\s*=[^{}]*\}\s*(?:#.*)?$")
 _URL_LOGIN: Final = re.compile(r"(?P<scheme>\w+://)[^/\s\"']+@")
 _LONG: Final = re.compile(r"""(?:\{\s*command\s*=\s*)?(?P<mark>\"{3}|'{3}|\[)(?P<rest>.*)""")
-"""What may go on over several lines."""
+"""The start of a value that can span several lines."""
 _ENDS: Final = {
     '"""': re.compile('"""'),
     "'''": re.compile("'''"),
     "[": re.compile(r"\]\s*\}?\s*(?:#.*)?$"),
 }
-"""Where it ends, by the mark that it begins with."""
+"""The pattern that ends a multi-line value, by its opening delimiter."""
 
 
 def redacted(text: str) -> str:
-    """Values of settings that hold secrets are `***`; where a secret comes from stays, unless it is a command."""
+    """Return the text of `config.toml` with its secret values replaced by `***`.
+
+    The source of a secret stays visible, unless it is a command.
+    """
     lines: list[str] = []
     end: re.Pattern[str] | None = None
     is_client = False
@@ -59,7 +62,7 @@ def redacted(text: str) -> str:
 
 
 def _unknown(line: str, *, is_client: bool) -> re.Match[str] | None:
-    """A setting of a client that this program does not know."""
+    """Match a line that sets a client property which is not known to be safe to show, or return None."""
     inline = _INLINE.search(line)
     if inline is not None:
         keys = (found["key"] for found in _KEY.finditer(inline["value"]))
@@ -69,7 +72,7 @@ def _unknown(line: str, *, is_client: bool) -> re.Match[str] | None:
 
 
 def _end_of(value: str) -> re.Pattern[str] | None:
-    """What ends a value on another line; None: it ends on its own."""
+    """Return the pattern that ends a multi-line value, or None if the value ends on its first line."""
     begun = _LONG.match(value)
     if begun is None:
         return None

@@ -1,4 +1,4 @@
-"""The tables `schemas` and `key_schemas` of a profile: files with the schemas of topics."""
+"""Parses a profile's `schemas` and `key_schemas` tables, which assign local schema files to topics."""
 
 from __future__ import annotations
 
@@ -11,11 +11,14 @@ from ktui.tui.profiles.topic_patterns import patterns_in
 from ktui.tui.profiles.values import Table
 
 _MESSAGE: Final = "#"
-"""Stands before the name of a message of Protobuf."""
+"""The separator between a file name and the name of a Protobuf message."""
 
 
 def schema_files(profile: Table) -> tuple[SchemaFile, ...]:
-    """By pattern of a topic: `order.avsc`, `shop.proto#Order`. ConfigError. They are read when they are needed."""
+    """Return the schema files that a profile assigns to topic patterns, such as `order.avsc` or `shop.proto#Order`.
+
+    The files themselves are read only when they are needed. Raises ConfigError if an entry is invalid.
+    """
     return (
         *_files(profile, "schemas", RecordPart.VALUE),
         *_files(profile, "key_schemas", RecordPart.KEY),
@@ -23,6 +26,7 @@ def schema_files(profile: Table) -> tuple[SchemaFile, ...]:
 
 
 def _files(profile: Table, name: str, part: RecordPart) -> Iterator[SchemaFile]:
+    """Yield a `SchemaFile` for each topic pattern in one schema table."""
     table = profile.table_of(name)
     for topics in table.values if table is not None else ():
         assert table is not None

@@ -1,4 +1,6 @@
-"""Where a secret comes from: the environment, a file, a command or a prompt; never, by default, the file itself."""
+"""Reads secrets from the environment, a file, a command or a prompt. By default, `config.toml` itself cannot
+hold them.
+"""
 
 from __future__ import annotations
 
@@ -25,9 +27,10 @@ _LARGEST: Final = 1 << 16
 
 
 def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
-    """The secret that `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}` names. ConfigError without one.
+    """Read the secret that a setting refers to with `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}`.
 
-    NeedsLogin where it takes a person, who may not be asked.
+    Raises ConfigError if it is unreadable or empty, and PromptRequiredError if it needs user input while
+    `may_ask` is false.
     """
     source = table.table_of(name)
     if source is None:
@@ -43,17 +46,19 @@ def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
 
 
 def is_open_to_others(path: Path) -> bool:
-    """Whether the group or the world may do anything with the file."""
+    """Return whether a file grants any permission to its group or to other users."""
     return bool(path.stat().st_mode & OTHERS)
 
 
 def _from_environment(table: Table, name: str, value: Any) -> str:
+    """Return a secret from an environment variable. Raises ConfigError if the variable is not set."""
     if not isinstance(value, str) or value not in os.environ:
         raise table.bad(name, f"the environment variable {value} is not set")
-    return os.environ[value].removeprefix("\ufeff").strip("\r\n")  # as $(cat FILE) leaves it there
+    return os.environ[value].removeprefix("\ufeff").strip("\r\n")  # $(cat FILE) leaves a BOM and CR behind.
 
 
 def _from_file(table: Table, name: str, value: Any) -> str:
+    """Return a secret from a file. Raises ConfigError if the file is unreadable or accessible to other users."""
     path = table.place_of(str(value))
     try:
         if is_open_to_others(path):
@@ -67,13 +72,14 @@ def _from_file(table: Table, name: str, value: Any) -> str:
 
 
 def _from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) -> str:
+    """Run a command and return its output as the secret. Raises ConfigError if it fails or times out."""
     try:
         words = shlex.split(value) if isinstance(value, str) else value
     except ValueError:
         raise table.bad(name, "the command has an unclosed quote") from None
     if not words or not isinstance(words, list) or not all(isinstance(word, str) for word in words):
         raise table.bad(name, "command must be a string or a list of strings")
-    # Without a terminal a password manager that is locked fails, where it would have asked.
+    # Without a terminal, a locked password manager fails instead of prompting.
     failed = table.bad if may_ask else partial(_needs_login, table)
     try:
         done = subprocess.run(
@@ -98,6 +104,7 @@ def _from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) 
 
 
 def _from_prompt(table: Table, name: str, value: Any) -> str:
+    """Prompt for a secret on the terminal. Raises ConfigError if there is no terminal or the user cancels."""
     if not sys.stdin.isatty():
         raise table.bad(
             name, "cannot prompt for the secret without a terminal. Use env, file or command instead"
@@ -110,10 +117,12 @@ def _from_prompt(table: Table, name: str, value: Any) -> str:
 
 
 def _not_asked(table: Table, name: str, value: Any) -> str:
+    """Raise PromptRequiredError. This replaces the prompt when the user may not be asked."""
     raise _needs_login(table, name, "must be entered at a prompt")
 
 
 def _needs_login(table: Table, name: str, reason: str) -> ConfigError:
+    """Build the error for a secret that cannot be read without user input."""
     return NeedsLogin(f"{name}: {reason}")
 
 
