@@ -133,7 +133,7 @@ class BatchWriter(Producer):
         """Write all the records, and return the position of the first one."""
         targets = {
             name: (await topic_there(self._admin, name, self._logs[name].id), JAVA_LIMIT)
-            for name in {each.topic for each in batch}
+            for name in {record.topic for record in batch}
         }
         delivery = await deliver(self, batch, targets)
         if failure := delivery.failure or next(iter(delivery.rejected), None):

@@ -48,23 +48,25 @@ class _SingleLinkPool:
         pass
 
 
-def _client(link: Link) -> KafkaClient:
+def _single_link_client(link: Link) -> KafkaClient:
     """Create a client that uses only the given link and never retries."""
     return KafkaClient(_SingleLinkPool(link), retry=NO_RETRY)
 
 
-def _reader(link: Link, topic: FetchedTopic, partition: int, *, read_committed: bool) -> PartitionReader:
+def _single_link_reader(
+    link: Link, topic: FetchedTopic, partition: int, *, read_committed: bool
+) -> PartitionReader:
     """Create a reader for a topic's partition that uses only the given link."""
     partitions = tuple(Partition(index, 0, -1, (), (), (), -1) for index in range(partition + 1))
-    described = TopicDescription(topic.name, topic.id, False, partitions)
-    return PartitionReader(_client(link), described, read_committed=read_committed)
+    description = TopicDescription(topic.name, topic.id, False, partitions)
+    return PartitionReader(_single_link_client(link), description, read_committed=read_committed)
 
 
 async def next_record(
     link: Link, topic: FetchedTopic, partition: int, offset: int, end: int
 ) -> Record | None:
     """Return the first committed record in a range, or None. Raises AdapterError."""
-    reader = _reader(link, topic, partition, read_committed=True)
+    reader = _single_link_reader(link, topic, partition, read_committed=True)
     stream = RecordStream(reader, partition, range(offset, end), fetch_bytes=1 << 16)
     return next(iter(await stream.first(1, max_reads=50)), None)
 
@@ -80,7 +82,7 @@ async def fetched_records(
     reads_committed: bool,
 ) -> tuple[Sequence[Record], int]:
     """Return the first records of a range, and the offset to continue from. Raises AdapterError."""
-    reader = _reader(link, topic, partition, read_committed=reads_committed)
+    reader = _single_link_reader(link, topic, partition, read_committed=reads_committed)
     stream = RecordStream(reader, partition, range(first, end), fetch_bytes=most_bytes)
     records = await stream.read()
     return records, end if stream.is_done else stream.position
@@ -90,12 +92,16 @@ async def next_unread(
     link: Link, topic: FetchedTopic, partition: int, offset: int, *, reads_committed: bool
 ) -> Next:
     """Return the next record that a consumer group at this offset will read. Raises AdapterError on failure."""
-    return await read_next(_reader(link, topic, partition, read_committed=reads_committed), partition, offset)
+    return await read_next(
+        _single_link_reader(link, topic, partition, read_committed=reads_committed), partition, offset
+    )
 
 
 async def next_since(link: Link, topic: FetchedTopic, partition: int, since: float) -> Next:
     """Return the first committed record with this timestamp or a later one. Raises AdapterError."""
-    return await read_next_since(_reader(link, topic, partition, read_committed=True), partition, since)
+    return await read_next_since(
+        _single_link_reader(link, topic, partition, read_committed=True), partition, since
+    )
 
 
 async def first_records(
@@ -103,7 +109,7 @@ async def first_records(
 ) -> Found:
     """Return the first record at each offset of this leader's partitions. Raises AdapterError."""
     return await read_first_records(
-        _client(pool.link(leader, Lane.FETCH, timeout_s=timeout_s)), topics, places
+        _single_link_client(pool.link(leader, Lane.FETCH, timeout_s=timeout_s)), topics, places
     )
 
 
@@ -134,5 +140,5 @@ class Around:
     async def before(self, leader: int, earliest: int, end: int, count: int) -> list[Record]:
         """Return the last `count` records below an offset."""
         link = self._pool.link(leader, Lane.FETCH, timeout_s=10.0)
-        reader = _reader(link, self._topic, self._partition, read_committed=self._read_committed)
+        reader = _single_link_reader(link, self._topic, self._partition, read_committed=self._read_committed)
         return await NearbyRecords(reader, self._partition).last(range(earliest, end), count)

@@ -15,7 +15,7 @@ from ktui.tui.profiles.secret_values import secret_of
 from ktui.tui.profiles.values import Table
 
 NAME: Final = "alerts"
-_BARE: Final = re.compile(r"https?://[^@?#\s]+/api/v2/alerts/?")
+_ALERTMANAGER_URL: Final = re.compile(r"https?://[^@?#\s]+/api/v2/alerts/?")
 _SOURCES: Final = ("env", "file", "command")
 
 
@@ -27,14 +27,14 @@ def alert_tables(profile: Table) -> tuple[Table, ...]:
     value = profile.values.get(NAME, [])
     entries = value if isinstance(value, list) else [value]
     for entry in entries:
-        if isinstance(entry, str) and not _BARE.fullmatch(entry):
+        if isinstance(entry, str) and not _ALERTMANAGER_URL.fullmatch(entry):
             raise profile.bad(
                 NAME,
                 "webhook URLs can contain tokens, so they cannot be stored in this file. Use { file "
                 '= "…" } or { env = "…" }',
             )
         if not isinstance(entry, str) and not (
-            isinstance(entry, dict) and [*entry] in ([one] for one in _SOURCES)
+            isinstance(entry, dict) and [*entry] in ([source] for source in _SOURCES)
         ):
             raise profile.bad(NAME, f"each entry must have exactly one of {', '.join(_SOURCES)}")
     return tuple(replace(profile, values={NAME: entry}) for entry in entries)

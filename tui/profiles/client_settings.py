@@ -22,10 +22,10 @@ SECRETS: Final = frozenset({
     "ssl.key.pem", "ssl.truststore.password", "sasl.oauthbearer.client.secret",
     "sasl.oauthbearer.client.credentials.client.secret",
 })  # fmt: skip
-_SINGLE: Final = SECRETS | {"sasl.username"}
+_SOURCED_SETTINGS: Final = SECRETS | {"sasl.username"}
 """The settings for which a nested table names the value's source and is not part of a dotted name."""
-_MOST_DOTS: Final = 8
-_REVOKED: Final = "ssl.crl.location"
+_MAX_DOTS: Final = 8
+_CRL_LOCATION: Final = "ssl.crl.location"
 
 
 def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool = True) -> Security:
@@ -36,14 +36,14 @@ def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool =
     entries: dict[str, PropertyEntry] = {}
     table = with_dotted_names(table)
     for name in table.values:
-        _refuse_inline(table, name, takes_inline_secrets)
-        if name == _REVOKED:
+        _reject_inline_secret(table, name, takes_inline_secrets)
+        if name == _CRL_LOCATION:
             raise table.bad(name, "ktui does not check certificate revocation. Remove this line")
-        value = _value_of(table, name, may_ask)
-        java = RENAMED.get(name) or FILES.get(name) or name
-        entries[java] = PropertyEntry(value, line_of(table.text, (*table.path, name)) or 0)
+        value = _resolve_value(table, name, may_ask)
+        java_name = RENAMED.get(name) or FILES.get(name) or name
+        entries[java_name] = PropertyEntry(value, line_of(table.text, (*table.path, name)) or 0)
         if name == "ssl.ca.location":
-            entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java].line)
+            entries["ssl.truststore.type"] = PropertyEntry("PEM", entries[java_name].line)
     join_login(entries, table.bad)
     return security_from(PropertyValues(entries, table.file))
 
@@ -59,21 +59,21 @@ def with_dotted_names(table: Table) -> Table:
 
     TOML parses an unquoted `security.protocol = …` as a nested table, but users mean one name.
     """
-    return replace(table, values=dict(_dotted("", table.values)))
+    return replace(table, values=dict(_flatten("", table.values)))
 
 
-def _dotted(before: str, values: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
+def _flatten(prefix: str, values: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
     """Yield a (dotted name, value) pair for each setting in nested tables, leaving secret sources intact."""
     for key, value in values.items():
-        name = f"{before}{key}"
-        is_name = name in _SINGLE or name.count(".") > _MOST_DOTS
+        name = f"{prefix}{key}"
+        is_name = name in _SOURCED_SETTINGS or name.count(".") > _MAX_DOTS
         if isinstance(value, dict) and not is_name and not value.keys() & set(SOURCES):
-            yield from _dotted(f"{name}.", value)
+            yield from _flatten(f"{name}.", value)
         else:
             yield name, value
 
 
-def _refuse_inline(table: Table, name: str, takes_inline_secrets: bool) -> None:
+def _reject_inline_secret(table: Table, name: str, takes_inline_secrets: bool) -> None:
     """Raise ConfigError if a secret is written directly in the file and `inline_secrets` is off."""
     if name in SECRETS and isinstance(table.values[name], str) and not takes_inline_secrets:
         raise table.bad(
@@ -84,7 +84,7 @@ def _refuse_inline(table: Table, name: str, takes_inline_secrets: bool) -> None:
         )
 
 
-def _value_of(table: Table, name: str, may_ask: bool) -> str:
+def _resolve_value(table: Table, name: str, may_ask: bool) -> str:
     """Return a setting as the text of a Java property, resolving secret sources, file contents and relative paths."""
     value = table.values[name]
     if isinstance(value, dict):
@@ -93,16 +93,16 @@ def _value_of(table: Table, name: str, may_ask: bool) -> str:
         raise table.bad(name, "must be a string, a number or a boolean")
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if name in FILES:
-        return _content(table, name, text)
-    change = _CHANGED.get(name)
-    if change is not None:
-        return change(text)
+        return _read_referenced_file(table, name, text)
+    normalize = _NORMALIZERS.get(name)
+    if normalize is not None:
+        return normalize(text)
     if name.endswith(".location"):
         return str(table.place_of(text))
     return text
 
 
-def _content(table: Table, name: str, text: str) -> str:
+def _read_referenced_file(table: Table, name: str, text: str) -> str:
     """Return the text of the file that a setting names. Raises ConfigError if it cannot be read."""
     try:
         return read_text(table.place_of(text), otherwise="latin-1")
@@ -110,7 +110,7 @@ def _content(table: Table, name: str, text: str) -> str:
         raise table.bad(name, str(error)) from None
 
 
-_CHANGED: Final[Mapping[str, Callable[[str], str]]] = {
+_NORMALIZERS: Final[Mapping[str, Callable[[str], str]]] = {
     "security.protocol": str.upper,
     HOST_CHECK: lambda text: "" if text.lower() == "none" else text,
 }

@@ -23,14 +23,16 @@ from ktui.tui.profiles.secret_values import is_open_to_others
 from ktui.tui.profiles.values import Table
 
 SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
-COMMAND_ALIASES: Final = {each.words[0]: name for name, each in BY_NAME.items() if each.words[0] != name}
+COMMAND_ALIASES: Final = {
+    command.words[0]: name for name, command in BY_NAME.items() if command.words[0] != name
+}
 """The `:` words that `[keys]` accepts besides the released names of their commands."""
-_USUAL_KEYS: Final = {
+_DEFAULT_KEYS: Final = {
     name: frozenset((*command.keys.split(","), command.shown))
     for name, command in BY_NAME.items()
     if command.keys
 }
-_LARGEST: Final = 1 << 20
+_MAX_FILE_BYTES: Final = 1 << 20
 _AT_LINE: Final = re.compile(r"at line (\d+)")
 
 
@@ -58,9 +60,9 @@ class Config:
         """Return the profile with this name. Raises ConfigError, with a suggestion, if there is none."""
         if name in self.profiles:
             return self.profiles[name]
-        near = difflib.get_close_matches(name, self.profiles, n=1)
+        suggestions = difflib.get_close_matches(name, self.profiles, n=1)
         known = ", ".join(sorted(self.profiles)) or "none"
-        hint = f"did you mean {near[0]}?" if near else f"available profiles: {known}"
+        hint = f"did you mean {suggestions[0]}?" if suggestions else f"available profiles: {known}"
         raise ConfigError(f"--profile {name}: profile not found in {self.file}; {hint}")
 
 
@@ -75,10 +77,14 @@ def read_config(path: Path | None = None) -> Config:
     Raises ConfigError with the file, line, setting and reason.
     """
     file = path or config_path()
-    return _parsed(read_text(file, largest=_LARGEST), file) if _is_there(file) else Config(file=str(file))
+    return (
+        _parse_config(read_text(file, largest=_MAX_FILE_BYTES), file)
+        if _may_exist(file)
+        else Config(file=str(file))
+    )
 
 
-def _is_there(file: Path) -> bool:
+def _may_exist(file: Path) -> bool:
     """Return False only if the file is certainly missing. For other errors, reading the file reports the cause."""
     try:
         file.stat()
@@ -89,12 +95,12 @@ def _is_there(file: Path) -> bool:
     return True
 
 
-def _parsed(text: str, file: Path) -> Config:
+def _parse_config(text: str, file: Path) -> Config:
     """Parse and validate the text of `config.toml`. Raises ConfigError if it is invalid."""
     try:
         values = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
-        raise ConfigError(f"{file}: {error}{_quotes_near(text, str(error))}") from None
+        raise ConfigError(f"{file}: {error}{_typographic_quote_hint(text, str(error))}") from None
     except RecursionError:
         raise ConfigError(f"{file}: lists or tables are nested too deeply") from None
     table = Table(values, (), str(file), text)
@@ -102,13 +108,13 @@ def _parsed(text: str, file: Path) -> Config:
     takes_inline_secrets = bool(table.flag_of("inline_secrets"))
     if takes_inline_secrets and is_open_to_others(file):
         raise table.bad("inline_secrets", f"{file} is accessible to other users. Restrict it with chmod 600")
-    named = table.table_of("profiles")
+    profile_tables = table.table_of("profiles")
     profiles = {
-        inner.path[-1]: replace(
-            profile_of(inner.path[-1], inner, takes_inline_secrets=takes_inline_secrets),
-            reread=partial(_read_again, file, inner.path[-1]),
+        profile_table.path[-1]: replace(
+            profile_of(profile_table.path[-1], profile_table, takes_inline_secrets=takes_inline_secrets),
+            reread=partial(_reload_profile, file, profile_table.path[-1]),
         )
-        for inner in (named.tables() if named is not None else ())
+        for profile_table in (profile_tables.tables() if profile_tables is not None else ())
     }
     recordings = table.text_of("recordings")
     return Config(
@@ -116,37 +122,39 @@ def _parsed(text: str, file: Path) -> Config:
         theme=table.text_of("theme"),
         wants_ascii=table.flag_of("ascii"),
         uses_utc=bool(table.flag_of("utc")),
-        keymap=_keymap(table),
+        keymap=_parse_keymap(table),
         file=str(file),
         recordings=table.place_of(recordings) if recordings else None,
     )
 
 
-def _read_again(file: Path, profile: str) -> Profile:
+def _reload_profile(file: Path, profile: str) -> Profile:
     """Read the file again and return the named profile."""
     return read_config(file).profile(profile)
 
 
-def _quotes_near(text: str, error: str) -> str:
+def _typographic_quote_hint(text: str, error: str) -> str:
     """Return a hint to append to a TOML error if its line contains a typographic quote, or else an empty string."""
-    found = _AT_LINE.search(error)
-    complaint = quote_complaint(text.split("\n")[int(found[1]) - 1]) if found is not None else None
-    return f"; {complaint}" if complaint else ""
+    match = _AT_LINE.search(error)
+    problem = quote_complaint(text.split("\n")[int(match[1]) - 1]) if match is not None else None
+    return f"; {problem}" if problem else ""
 
 
-def _keys_of(table: Table, name: str) -> str:
+def _parse_keys(table: Table, name: str) -> str:
     """Return a command's configured keys as comma-separated Textual key names. Raises ConfigError for an invalid key."""
-    typed = str(table.text_of(name))
-    named = {text.strip(): key_name(text) for text in ([","] if typed == "," else typed.split(","))}
-    for text, key in named.items():
+    configured = str(table.text_of(name))
+    key_names = {
+        text.strip(): key_name(text) for text in ([","] if configured == "," else configured.split(","))
+    }
+    for text, key in key_names.items():
         if key is None:
             raise table.bad(
                 name, f"{text!r} is not a valid key. Use a name such as n, ctrl+n, f5 or question_mark"
             )
-    return ",".join(key for key in named.values() if key is not None)
+    return ",".join(key for key in key_names.values() if key is not None)
 
 
-def _keymap(table: Table) -> Mapping[str, str]:
+def _parse_keymap(table: Table) -> Mapping[str, str]:
     """Parse the `[keys]` table into keys by command name. Raises ConfigError for unknown commands and
     conflicting keys.
     """
@@ -157,16 +165,19 @@ def _keymap(table: Table) -> Mapping[str, str]:
     for alias, name in COMMAND_ALIASES.items():
         if alias in keys.values and name in keys.values:
             raise keys.bad(name, f"is the same command as {alias}. Remove one of the two")
-    written = {COMMAND_ALIASES.get(name, name): name for name in keys.values}
-    own = {name: _keys_of(keys, typed) for name, typed in written.items()}
-    for name, key in own.items():
+    configured_names = {COMMAND_ALIASES.get(name, name): name for name in keys.values}
+    bindings = {
+        name: _parse_keys(keys, configured_name) for name, configured_name in configured_names.items()
+    }
+    for name, key in bindings.items():
         for other, taken in {
-            **_USUAL_KEYS,
-            **{each: frozenset(own[each].split(",")) for each in own},
+            **_DEFAULT_KEYS,
+            **{command: frozenset(bindings[command].split(",")) for command in bindings},
         }.items():
             if other != name and taken.intersection(key.split(",")):
-                shown = written.get(other, BY_NAME[other].words[0])
+                other_name = configured_names.get(other, BY_NAME[other].words[0])
                 raise keys.bad(
-                    written[name], f"{key} is already bound to {shown}. Bind {shown} to a different key"
+                    configured_names[name],
+                    f"{key} is already bound to {other_name}. Bind {other_name} to a different key",
                 )
-    return own
+    return bindings

@@ -12,7 +12,9 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 from ktui.tui.profiles.places import line_of
 
-_TAKE_A_LINE: Final = frozenset({"vi", "vim", "nvim", "nano", "emacs", "emacsclient", "micro", "kak", "hx"})
+_EDITORS_WITH_LINE_ARGUMENT: Final = frozenset(
+    {"vi", "vim", "nvim", "nano", "emacs", "emacsclient", "micro", "kak", "hx"}
+)
 """The editors that accept `+12` before the file name. Other editors would open a file with that name."""
 
 
@@ -24,9 +26,9 @@ def edit_profile(file: Path, name: str) -> None:
     editor = os.environ.get("VISUAL", "").strip() or os.environ.get("EDITOR", "").strip() or "vi"
     line = line_of(read_text(file), ("profiles", name))
     try:
-        words = shlex.split(editor)
-        place = [f"+{line}"] if line and Path(words[0]).name in _TAKE_A_LINE else []
-        subprocess.run([*words, *place, str(file)], check=False)
+        argv = shlex.split(editor)
+        line_argument = [f"+{line}"] if line and Path(argv[0]).name in _EDITORS_WITH_LINE_ARGUMENT else []
+        subprocess.run([*argv, *line_argument, str(file)], check=False)
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
         raise ConfigError(f"cannot start {editor}: {reason}. Set EDITOR, or edit {file} manually.") from None

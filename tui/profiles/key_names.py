@@ -14,7 +14,7 @@ _NAMES: Final = frozenset({
     "greater_than_sign",
     *(f"f{number}" for number in range(1, 25)),
 })  # fmt: skip
-_OTHERS: Final = {
+_ALIASES: Final = {
     "esc": "escape", "return": "enter", "del": "delete", "ins": "insert", "pgup": "pageup", "pgdn": "pagedown",
 }  # fmt: skip
 
@@ -25,17 +25,19 @@ def key_name(text: str) -> str | None:
     if len(key) == 1:
         return "comma" if key == "," else key
     rest = re.sub(r"^\^(?=.)", "ctrl+", key.lower())
-    held = []
+    modifiers = []
     while (match := _MODIFIER.match(rest)) is not None:
-        held.append(_MODIFIERS.get(match[1], match[1]))
+        modifiers.append(_MODIFIERS.get(match[1], match[1]))
         rest = rest[match.end() :]
-    name = _OTHERS.get(rest, rest)
-    if held == ["shift"] and len(name) == 1:
+    name = _ALIASES.get(rest, rest)
+    if modifiers == ["shift"] and len(name) == 1:
         return name.upper()
-    return "+".join([*held, name]) if len(name) == 1 or name in _NAMES or _is_sign(name) else None
+    return (
+        "+".join([*modifiers, name]) if len(name) == 1 or name in _NAMES or _is_unicode_name(name) else None
+    )
 
 
-def _is_sign(name: str) -> bool:
+def _is_unicode_name(name: str) -> bool:
     """Return whether Unicode has a character with this name, as in `question_mark`."""
     try:
         return bool(unicodedata.lookup(name.replace("_", " ")))

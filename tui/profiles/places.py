@@ -15,32 +15,32 @@ _KEY: Final = re.compile(r"""\s*(?P<key>(?:[\w.\- ]|"[^"]*"|'[^']*')+?)\s*=""")
 
 def line_of(text: str, path: Path) -> int | None:
     """Return the 1-based line on which a setting or its nearest enclosing table begins, or None if it is not found."""
-    wanted = _dotted(path)  # A dotted name compares the same with or without quotes.
+    target = _join_path(path)  # A dotted name compares the same with or without quotes.
     best: tuple[int, int] | None = None
-    for number, found in _settings(text):
-        name = _dotted(found)
-        if wanted.startswith(name) and (best is None or len(name) > best[0]):
+    for number, setting_path in _scan_settings(text):
+        name = _join_path(setting_path)
+        if target.startswith(name) and (best is None or len(name) > best[0]):
             best = (len(name), number)
     return best[1] if best else None
 
 
-def _dotted(path: Path) -> str:
+def _join_path(path: Path) -> str:
     """Join a key path with a dot after every part, so that prefixes match only at whole parts."""
     return "".join(f"{part}." for part in path)
 
 
-def _settings(text: str) -> Iterator[tuple[int, Path]]:
+def _scan_settings(text: str) -> Iterator[tuple[int, Path]]:
     """Yield the line number and full key path of each table header and assignment."""
     section: Path = ()
     for number, line in enumerate(text.split("\n"), start=1):
         if (match := _SECTION.match(line)) is not None:
-            section = _parts(match["name"])
+            section = _split_key(match["name"])
             yield number, section
         elif (match := _KEY.match(line)) is not None:
-            yield number, (*section, *_parts(match["key"]))
+            yield number, (*section, *_split_key(match["key"]))
 
 
-def _parts(key: str) -> Path:
+def _split_key(key: str) -> Path:
     """Split a dotted TOML key into its parts, honouring quotes. Returns an empty tuple if the key is invalid."""
     parts: list[str] = []
     try:

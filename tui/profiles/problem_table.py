@@ -13,7 +13,7 @@ from ktui.tui.profiles.values import Table
 
 SETTINGS: Final = ("groups", "ignore")
 _KINDS: Final = (*Kind, BLIND)
-_LEAST_S: Final = 300.0
+_MIN_TIME_LAG_S: Final = 300.0
 """The time lag below which no group is reported as lagging."""
 
 
@@ -24,14 +24,18 @@ def own_limits(profile: Table) -> OwnLimits:
         return NO_LIMITS
     table.refuse_unknown(SETTINGS)
     groups = table.table_of("groups")
-    times = () if groups is None else tuple((pattern, _seconds(groups, pattern)) for pattern in groups.values)
+    thresholds = (
+        ()
+        if groups is None
+        else tuple((pattern, _parse_lag_threshold(groups, pattern)) for pattern in groups.values)
+    )
     ignored = table.texts_of("ignore")
     for pattern in ignored:
-        _check_kind(table, pattern)
-    return OwnLimits(times, ignored)
+        _validate_ignore_pattern(table, pattern)
+    return OwnLimits(thresholds, ignored)
 
 
-def _seconds(groups: Table, pattern: str) -> float:
+def _parse_lag_threshold(groups: Table, pattern: str) -> float:
     """Return the time lag threshold for a group pattern, in seconds. Raises ConfigError if it is invalid or
     below 5 minutes.
     """
@@ -42,15 +46,15 @@ def _seconds(groups: Table, pattern: str) -> float:
         seconds = duration_ms(text) / 1000
     except ValueError as error:
         raise groups.bad(pattern, f"{text!r} is not a valid duration: {error}") from None
-    if seconds < _LEAST_S:
+    if seconds < _MIN_TIME_LAG_S:
         raise groups.bad(pattern, "must be at least 5m, the default threshold for time lag")
     return seconds
 
 
-def _check_kind(table: Table, pattern: str) -> None:
+def _validate_ignore_pattern(table: Table, pattern: str) -> None:
     """Raise ConfigError if an `ignore` pattern does not start with a known problem kind."""
-    typed = pattern.partition(":")[0]
-    if not any(fnmatchcase(kind, typed) for kind in _KINDS):
-        near = get_close_matches(typed, _KINDS, n=1)
-        hint = f"did you mean {near[0]}?" if near else f"valid kinds: {', '.join(_KINDS)}"
+    kind_pattern = pattern.partition(":")[0]
+    if not any(fnmatchcase(kind, kind_pattern) for kind in _KINDS):
+        suggestions = get_close_matches(kind_pattern, _KINDS, n=1)
+        hint = f"did you mean {suggestions[0]}?" if suggestions else f"valid kinds: {', '.join(_KINDS)}"
         raise table.bad("ignore", f"{pattern!r} does not start with a known problem kind; {hint}")

@@ -25,15 +25,15 @@ from ktui.tui.profiles.schema_table import schema_files
 from ktui.tui.profiles.topic_patterns import patterns_in
 from ktui.tui.profiles.values import Table
 
-_ADDRESSES: Final = ("bootstrap_servers", "bootstrap_controllers", "zookeeper")
-_FILES: Final = ("command_config", "controller_command_config", "zk_config")
+_ADDRESS_SETTINGS: Final = ("bootstrap_servers", "bootstrap_controllers", "zookeeper")
+_FILE_SETTINGS: Final = ("command_config", "controller_command_config", "zk_config")
 SETTINGS: Final = (
-    *_ADDRESSES, *_FILES, "client", "controller_client", "environment", "color", "read_only",
+    *_ADDRESS_SETTINGS, *_FILE_SETTINGS, "client", "controller_client", "environment", "color", "read_only",
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
     "problems", "alerts", "all_clusters",
 )  # fmt: skip
-_LEAST_TRAFFIC: Final = 10_000
+_MIN_TRAFFIC_BYTES_PER_S: Final = 10_000
 
 
 @frozen
@@ -84,18 +84,18 @@ class Profile:
 
         This may run a command or prompt the user.
         """
-        return self._security("client")
+        return self._load_security("client")
 
     def controller_security(self) -> Security | None:
         """Return the TLS and SASL settings from the `controller_client` table, or None if there is no such table."""
-        return self._security("controller_client")
+        return self._load_security("controller_client")
 
     @property
     def rack(self) -> str | None:
         """Return `client.rack` from the `client` table, or None if it is not set."""
         return with_dotted_names(self.client).text_of("client.rack") if self.client is not None else None
 
-    def _security(self, name: str) -> Security | None:
+    def _load_security(self, name: str) -> Security | None:
         """Build the security settings from the named table, and make them reloadable unless they need a prompt."""
         table: Table | None = getattr(self, name)
         if table is None:
@@ -109,14 +109,14 @@ class Profile:
             return security
         return replace(
             security,
-            reread=partial(_read_again, self.reread, name, self.may_ask),
+            reread=partial(_reload_security, self.reread, name, self.may_ask),
             reread_starts_program="command" in sources,
         )
 
 
-def _read_again(profile: Callable[[], Profile], name: str, may_ask: bool) -> Security:
+def _reload_security(load_profile: Callable[[], Profile], name: str, may_ask: bool) -> Security:
     """Reload the profile and return the security settings of its named table. Raises ConfigError on failure."""
-    security = replace(profile(), may_ask=may_ask)._security(name)
+    security = replace(load_profile(), may_ask=may_ask)._load_security(name)
     if security is None:
         raise ConfigError(f"the profile no longer has a {name} table")
     return security
@@ -132,26 +132,26 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
     table.refuse_unknown(SETTINGS)
     profile = Profile(
         name=name,
-        bootstrap_servers=_addresses(table, "bootstrap_servers"),
-        bootstrap_controllers=_addresses(table, "bootstrap_controllers"),
+        bootstrap_servers=_parse_address_list(table, "bootstrap_servers"),
+        bootstrap_controllers=_parse_address_list(table, "bootstrap_controllers"),
         zookeeper=table.text_of("zookeeper"),
-        command_config=_file(table, "command_config"),
-        controller_command_config=_file(table, "controller_command_config"),
-        zk_config=_file(table, "zk_config"),
-        via=_via(table),
-        places=_places(table),
+        command_config=_parse_file_path(table, "command_config"),
+        controller_command_config=_parse_file_path(table, "controller_command_config"),
+        zk_config=_parse_file_path(table, "zk_config"),
+        via=_parse_via_setting(table),
+        places=_parse_address_overrides(table),
         environment=table.text_of("environment"),
-        color=_color(table),
+        color=_parse_color(table),
         live_log=bool(table.flag_of("live_log")),
         is_read_only=bool(table.flag_of("read_only")),
         allows_writes=bool(table.flag_of("allow_writes")),
         expect_cluster_id=table.text_of("expect_cluster_id"),
-        protected_topics=_protected_topics(table),
-        traffic_bytes_per_s=table.size_of("traffic_bytes_per_s", _LEAST_TRAFFIC),
-        metrics_urls=_metrics(table),
-        schema_registry=_registry(table),
+        protected_topics=_parse_protected_topics(table),
+        traffic_bytes_per_s=table.size_of("traffic_bytes_per_s", _MIN_TRAFFIC_BYTES_PER_S),
+        metrics_urls=_parse_metrics_urls(table),
+        schema_registry=_parse_registry_url(table),
         schema_files=schema_files(table),
-        connect=_connect(table),
+        connect=_parse_connect_urls(table),
         mask_rules=mask_rules(table),
         limits=own_limits(table),
         alerts=alert_tables(table),
@@ -160,24 +160,24 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
         controller_client=table.table_of("controller_client"),
         takes_inline_secrets=takes_inline_secrets,
     )
-    _refuse_contradictions(table)
+    _validate_combinations(table)
     return profile
 
 
-def _refuse_contradictions(table: Table) -> None:
+def _validate_combinations(table: Table) -> None:
     """Raise ConfigError if a profile has no cluster address, or has settings that exclude each other."""
-    if not any(table.values.get(name) for name in _ADDRESSES):
-        raise table.bad("", f"no cluster address. Set one of {', '.join(_ADDRESSES)}")
-    for one, other in (
+    if not any(table.values.get(name) for name in _ADDRESS_SETTINGS):
+        raise table.bad("", f"no cluster address. Set one of {', '.join(_ADDRESS_SETTINGS)}")
+    for first, second in (
         ("command_config", "client"),
         ("controller_command_config", "controller_client"),
         ("read_only", "allow_writes"),
     ):
-        if table.values.get(one) and table.values.get(other):
-            raise table.bad(other, f"cannot be combined with {one}. Remove one of the two")
+        if table.values.get(first) and table.values.get(second):
+            raise table.bad(second, f"cannot be combined with {first}. Remove one of the two")
 
 
-def _addresses(table: Table, name: str) -> tuple[Address, ...]:
+def _parse_address_list(table: Table, name: str) -> tuple[Address, ...]:
     """Parse a setting that holds HOST:PORT addresses."""
     listed = table.texts_of(name)
     try:
@@ -186,13 +186,13 @@ def _addresses(table: Table, name: str) -> tuple[Address, ...]:
         raise table.bad(name, str(error).removeprefix(f"{name}: ")) from None
 
 
-def _protected_topics(table: Table) -> tuple[str, ...]:
+def _parse_protected_topics(table: Table) -> tuple[str, ...]:
     """Return the topic patterns in the `protected_topics` setting."""
     name = "protected_topics"
     return tuple(pattern for text in table.texts_of(name) for pattern in patterns_in(table, name, text))
 
 
-def _color(table: Table) -> str | None:
+def _parse_color(table: Table) -> str | None:
     """Return the badge colour, or None if it is not set. Raises ConfigError if it is unknown."""
     color = (table.text_of("color") or "").lower() or None
     if color is not None and color not in COLORS:
@@ -200,13 +200,13 @@ def _color(table: Table) -> str | None:
     return color
 
 
-def _file(table: Table, name: str) -> str | None:
+def _parse_file_path(table: Table, name: str) -> str | None:
     """Return a path setting resolved against the configuration file's directory, or None if it is not set."""
     text = table.text_of(name)
     return None if text is None else str(table.place_of(text))
 
 
-def _registry(table: Table) -> str | None:
+def _parse_registry_url(table: Table) -> str | None:
     """Return the validated `schema_registry` URL, or None if it is not set."""
     url = table.text_of("schema_registry")
     if url is None:
@@ -219,7 +219,7 @@ def _registry(table: Table) -> str | None:
         raise table.bad("schema_registry", str(error)) from None
 
 
-def _connect(table: Table) -> tuple[WebAddress, ...]:
+def _parse_connect_urls(table: Table) -> tuple[WebAddress, ...]:
     """Return the addresses of the Connect workers in the `kafka_connect` setting."""
     urls = table.texts_of("kafka_connect")
     try:
@@ -228,7 +228,7 @@ def _connect(table: Table) -> tuple[WebAddress, ...]:
         raise table.bad("kafka_connect", str(error)) from None
 
 
-def _via(table: Table) -> str | None:
+def _parse_via_setting(table: Table) -> str | None:
     """Validate the `via` setting and return its text, or None if it is not set."""
     text = table.text_of("via")
     if text is None:
@@ -242,23 +242,23 @@ def _via(table: Table) -> str | None:
     return text
 
 
-def _places(table: Table) -> Mapping[str, tuple[str, int | None]]:
+def _parse_address_overrides(table: Table) -> Mapping[str, tuple[str, int | None]]:
     """Parse the `addresses` table, which maps advertised broker addresses to the ones to connect to."""
-    given = table.table_of("addresses")
-    places: dict[str, tuple[str, int | None]] = {}
-    for name in given.values if given is not None else ():
-        assert given is not None
-        value = str(given.text_of(name))
+    overrides_table = table.table_of("addresses")
+    overrides: dict[str, tuple[str, int | None]] = {}
+    for name in overrides_table.values if overrides_table is not None else ():
+        assert overrides_table is not None
+        value = str(overrides_table.text_of(name))
         try:
-            called, where = (parse_place(text, name) for text in (name, value))
+            advertised, replacement = (parse_place(text, name) for text in (name, value))
         except ConfigError as error:
-            raise given.bad(name, str(error).removeprefix(f"{name}: ")) from None
-        host, port = called
-        places[host if port is None else str(Address(host, port))] = where
-    return places
+            raise overrides_table.bad(name, str(error).removeprefix(f"{name}: ")) from None
+        host, port = advertised
+        overrides[host if port is None else str(Address(host, port))] = replacement
+    return overrides
 
 
-def _metrics(table: Table) -> Mapping[int, str]:
+def _parse_metrics_urls(table: Table) -> Mapping[int, str]:
     """Parse the `metrics` table into a metrics URL for each broker ID."""
     urls = table.table_of("metrics")
     if urls is None:

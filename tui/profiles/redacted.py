@@ -9,17 +9,17 @@ _SECRET: Final = re.compile(
     r"""(?:[\w."'-]*(?:password|secret|jaas|keystore\.key|key\.pem|token)[\w."'-]*|\b(?:command|alerts)["']?|\bvia["']?(?!\s*=\s*["'](?:ssh|socks5h?|http):))\s*=\s*(?P<value>.*)""",
     re.IGNORECASE,
 )
-_CLIENT: Final = re.compile(r"""^\s*\[[^\]]*(?:\b|_)client["']?\s*[\].]""")
+_CLIENT_TABLE: Final = re.compile(r"""^\s*\[[^\]]*(?:\b|_)client["']?\s*[\].]""")
 """The header of a `client` or `controller_client` table, or of a table nested in one."""
 _TABLE: Final = re.compile(r"^\s*\[+[^\[\]=]*\]+\s*(?:#.*)?$")
 _SETTING: Final = re.compile(r"""^\s*["']?(?P<key>[^"'=]*?)["']?\s*=\s*(?P<value>.*)""")
-_IN_CLIENT: Final = re.compile(
+_DOTTED_CLIENT_SETTING: Final = re.compile(
     r"""^[^=#]*?(?:\b|_)client["']?\s*\.\s*["']?(?P<key>[^"'=]*?)["']?\s*=\s*(?P<value>.*)"""
 )
 """A client setting that is written outside its table, such as `client.sasl.username = …`."""
-_INLINE: Final = re.compile(r"""(?:\b|_)client["']?\s*=\s*(?P<value>\{.*)""")
+_INLINE_CLIENT_TABLE: Final = re.compile(r"""(?:\b|_)client["']?\s*=\s*(?P<value>\{.*)""")
 _KEY: Final = re.compile(r"""["']?(?P<key>[\w.-]+)["']?\s*=""")
-_HARMLESS: Final = frozenset({
+_SAFE_KEYS: Final = frozenset({
     "security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username", "sasl.kerberos.service.name",
     "sasl.oauthbearer.scope", "ssl.truststore.location", "ssl.truststore.type", "ssl.truststore.certificates",
     "ssl.keystore.location", "ssl.keystore.type", "ssl.keystore.certificate.chain", "ssl.ca.location", "ssl.ca.pem",
@@ -29,9 +29,9 @@ _HARMLESS: Final = frozenset({
 """The client settings that may be shown. All others are redacted, because a misspelled name may hold a password."""
 _SOURCE: Final = re.compile(r"\{\s*(?:env|file|prompt)\s*=[^{}]*\}\s*(?:#.*)?$")
 _URL_LOGIN: Final = re.compile(r"(?P<scheme>\w+://)[^/\s\"']+@")
-_LONG: Final = re.compile(r"""(?:\{\s*command\s*=\s*)?(?P<mark>\"{3}|'{3}|\[)(?P<rest>.*)""")
+_MULTILINE_START: Final = re.compile(r"""(?:\{\s*command\s*=\s*)?(?P<mark>\"{3}|'{3}|\[)(?P<rest>.*)""")
 """The start of a value that can span several lines."""
-_ENDS: Final = {
+_MULTILINE_ENDS: Final = {
     '"""': re.compile('"""'),
     "'''": re.compile("'''"),
     "[": re.compile(r"\]\s*\}?\s*(?:#.*)?$"),
@@ -52,29 +52,29 @@ def redacted(text: str) -> str:
             end = None if end.search(line) else end
             continue
         if _TABLE.match(line):
-            is_client = _CLIENT.match(line) is not None
-        match = _SECRET.search(line) or _unknown(line, is_client=is_client)
+            is_client = _CLIENT_TABLE.match(line) is not None
+        match = _SECRET.search(line) or _match_unsafe_client_setting(line, is_client=is_client)
         if match is not None and not _SOURCE.match(match["value"]):
-            end = _end_of(match["value"])
+            end = _multiline_terminator(match["value"])
             line = line[: match.start("value")] + "***"
         lines.append(_URL_LOGIN.sub(r"\g<scheme>***@", line))
     return "\n".join(lines) + "\n"
 
 
-def _unknown(line: str, *, is_client: bool) -> re.Match[str] | None:
+def _match_unsafe_client_setting(line: str, *, is_client: bool) -> re.Match[str] | None:
     """Match a line that sets a client property which is not known to be safe to show, or return None."""
-    inline = _INLINE.search(line)
+    inline = _INLINE_CLIENT_TABLE.search(line)
     if inline is not None:
-        keys = (found["key"] for found in _KEY.finditer(inline["value"]))
-        return inline if any(key not in _HARMLESS for key in keys) else None
-    setting = (_SETTING if is_client else _IN_CLIENT).match(line)
-    return None if setting is None or setting["key"].strip() in _HARMLESS else setting
+        keys = (key_match["key"] for key_match in _KEY.finditer(inline["value"]))
+        return inline if any(key not in _SAFE_KEYS for key in keys) else None
+    setting = (_SETTING if is_client else _DOTTED_CLIENT_SETTING).match(line)
+    return None if setting is None or setting["key"].strip() in _SAFE_KEYS else setting
 
 
-def _end_of(value: str) -> re.Pattern[str] | None:
+def _multiline_terminator(value: str) -> re.Pattern[str] | None:
     """Return the pattern that ends a multi-line value, or None if the value ends on its first line."""
-    begun = _LONG.match(value)
-    if begun is None:
+    start = _MULTILINE_START.match(value)
+    if start is None:
         return None
-    end = _ENDS[begun["mark"]]
-    return None if end.search(begun["rest"]) else end
+    end = _MULTILINE_ENDS[start["mark"]]
+    return None if end.search(start["rest"]) else end

@@ -10,7 +10,7 @@ from ktui.adapters.common.schema_file import SchemaFile
 from ktui.tui.profiles.topic_patterns import patterns_in
 from ktui.tui.profiles.values import Table
 
-_MESSAGE: Final = "#"
+_MESSAGE_SEPARATOR: Final = "#"
 """The separator between a file name and the name of a Protobuf message."""
 
 
@@ -20,19 +20,19 @@ def schema_files(profile: Table) -> tuple[SchemaFile, ...]:
     The files themselves are read only when they are needed. Raises ConfigError if an entry is invalid.
     """
     return (
-        *_files(profile, "schemas", RecordPart.VALUE),
-        *_files(profile, "key_schemas", RecordPart.KEY),
+        *_parse_table(profile, "schemas", RecordPart.VALUE),
+        *_parse_table(profile, "key_schemas", RecordPart.KEY),
     )
 
 
-def _files(profile: Table, name: str, part: RecordPart) -> Iterator[SchemaFile]:
+def _parse_table(profile: Table, name: str, part: RecordPart) -> Iterator[SchemaFile]:
     """Yield a `SchemaFile` for each topic pattern in one schema table."""
     table = profile.table_of(name)
     for topics in table.values if table is not None else ():
         assert table is not None
-        path, _, message = str(table.text_of(topics)).partition(_MESSAGE)
+        path, _, message = str(table.text_of(topics)).partition(_MESSAGE_SEPARATOR)
         if not path.strip():
             raise table.bad(topics, "the file name is missing")
-        place = str(table.place_of(path.strip()))
+        resolved_path = str(table.place_of(path.strip()))
         for topic in patterns_in(table, topics, topics):
-            yield SchemaFile(topic, place, message.strip() or None, part)
+            yield SchemaFile(topic, resolved_path, message.strip() or None, part)

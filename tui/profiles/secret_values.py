@@ -22,8 +22,8 @@ from ktui.tui.profiles.values import Table
 
 SOURCES: Final = ("env", "file", "command", "prompt")
 OTHERS: Final = stat.S_IRWXG | stat.S_IRWXO
-_COMMAND_S: Final = 30.0
-_LARGEST: Final = 1 << 16
+_COMMAND_TIMEOUT_S: Final = 30.0
+_MAX_SECRET_BYTES: Final = 1 << 16
 
 
 def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
@@ -39,7 +39,7 @@ def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
     if len(source.values) != 1:
         raise table.bad(name, f"must have exactly one of {', '.join(SOURCES)}")
     ((kind, value),) = source.values.items()
-    text = (_READERS if may_ask else _UNATTENDED)[kind](table, name, value)
+    text = (_READERS if may_ask else _UNATTENDED_READERS)[kind](table, name, value)
     if not text:
         raise table.bad(name, f"the secret is empty (source: {kind})")
     return Secret(text)
@@ -50,14 +50,14 @@ def is_open_to_others(path: Path) -> bool:
     return bool(path.stat().st_mode & OTHERS)
 
 
-def _from_environment(table: Table, name: str, value: Any) -> str:
+def _read_from_environment(table: Table, name: str, value: Any) -> str:
     """Return a secret from an environment variable. Raises ConfigError if the variable is not set."""
     if not isinstance(value, str) or value not in os.environ:
         raise table.bad(name, f"the environment variable {value} is not set")
     return os.environ[value].removeprefix("\ufeff").strip("\r\n")  # $(cat FILE) leaves a BOM and CR behind.
 
 
-def _from_file(table: Table, name: str, value: Any) -> str:
+def _read_from_file(table: Table, name: str, value: Any) -> str:
     """Return a secret from a file. Raises ConfigError if the file is unreadable or accessible to other users."""
     path = table.place_of(str(value))
     try:
@@ -66,74 +66,74 @@ def _from_file(table: Table, name: str, value: Any) -> str:
     except OSError as error:
         raise table.bad(name, f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     try:
-        return read_text(path, largest=_LARGEST).strip("\n")
+        return read_text(path, largest=_MAX_SECRET_BYTES).strip("\n")
     except ConfigError as error:
         raise table.bad(name, str(error)) from None
 
 
-def _from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) -> str:
+def _read_from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) -> str:
     """Run a command and return its output as the secret. Raises ConfigError if it fails or times out."""
     try:
-        words = shlex.split(value) if isinstance(value, str) else value
+        argv = shlex.split(value) if isinstance(value, str) else value
     except ValueError:
         raise table.bad(name, "the command has an unclosed quote") from None
-    if not words or not isinstance(words, list) or not all(isinstance(word, str) for word in words):
+    if not argv or not isinstance(argv, list) or not all(isinstance(argument, str) for argument in argv):
         raise table.bad(name, "command must be a string or a list of strings")
     # Without a terminal, a locked password manager fails instead of prompting.
-    failed = table.bad if may_ask else partial(_needs_login, table)
+    make_error = table.bad if may_ask else partial(_prompt_required_error, table)
     try:
-        done = subprocess.run(
-            words,
+        result = subprocess.run(
+            argv,
             stdin=subprocess.DEVNULL,
             capture_output=True,
-            timeout=_COMMAND_S,
+            timeout=_COMMAND_TIMEOUT_S,
             check=False,
             start_new_session=not may_ask,
             env=None if may_ask else {key: text for key, text in os.environ.items() if key != "GPG_TTY"},
         )
     except (OSError, ValueError) as error:
-        raise table.bad(name, f"{words[0]}: {getattr(error, 'strerror', None) or error}") from None
+        raise table.bad(name, f"{argv[0]}: {getattr(error, 'strerror', None) or error}") from None
     except subprocess.TimeoutExpired:
-        raise failed(name, f"{words[0]} did not finish within {_COMMAND_S:g}s") from None
-    if done.returncode != 0:
-        raise failed(name, f"{words[0]} exited with code {done.returncode}")
+        raise make_error(name, f"{argv[0]} did not finish within {_COMMAND_TIMEOUT_S:g}s") from None
+    if result.returncode != 0:
+        raise make_error(name, f"{argv[0]} exited with code {result.returncode}")
     try:
-        return text_of(done.stdout, f"the output of {words[0]}").strip("\n")
+        return text_of(result.stdout, f"the output of {argv[0]}").strip("\n")
     except ConfigError as error:
         raise table.bad(name, str(error)) from None
 
 
-def _from_prompt(table: Table, name: str, value: Any) -> str:
+def _read_from_prompt(table: Table, name: str, value: Any) -> str:
     """Prompt for a secret on the terminal. Raises ConfigError if there is no terminal or the user cancels."""
     if not sys.stdin.isatty():
         raise table.bad(
             name, "cannot prompt for the secret without a terminal. Use env, file or command instead"
         )
-    asked = value if isinstance(value, str) and value else f"{'.'.join((*table.path, name))}: "
+    prompt = value if isinstance(value, str) and value else f"{'.'.join((*table.path, name))}: "
     try:
-        return getpass.getpass(asked)
+        return getpass.getpass(prompt)
     except (EOFError, KeyboardInterrupt):
         raise ConfigError("no secret was entered") from None
 
 
-def _not_asked(table: Table, name: str, value: Any) -> str:
+def _reject_prompt(table: Table, name: str, value: Any) -> str:
     """Raise PromptRequiredError. This replaces the prompt when the user may not be asked."""
-    raise _needs_login(table, name, "must be entered at a prompt")
+    raise _prompt_required_error(table, name, "must be entered at a prompt")
 
 
-def _needs_login(table: Table, name: str, reason: str) -> ConfigError:
+def _prompt_required_error(table: Table, name: str, reason: str) -> ConfigError:
     """Build the error for a secret that cannot be read without user input."""
     return NeedsLogin(f"{name}: {reason}")
 
 
 _READERS: Final[dict[str, Callable[[Table, str, Any], str]]] = {
-    "env": _from_environment,
-    "file": _from_file,
-    "command": _from_command,
-    "prompt": _from_prompt,
+    "env": _read_from_environment,
+    "file": _read_from_file,
+    "command": _read_from_command,
+    "prompt": _read_from_prompt,
 }
-_UNATTENDED: Final[dict[str, Callable[[Table, str, Any], str]]] = {
+_UNATTENDED_READERS: Final[dict[str, Callable[[Table, str, Any], str]]] = {
     **_READERS,
-    "command": partial(_from_command, may_ask=False),
-    "prompt": _not_asked,
+    "command": partial(_read_from_command, may_ask=False),
+    "prompt": _reject_prompt,
 }
