@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Everything a developer of ktui needs; asks for nothing but Python. See: python3 dev.py help"""
+"""The development tasks of ktui, which need nothing but Python. Run `python3 dev.py help` to list them."""
 
-# No syntax newer than Python 3.6 in this file, so that an old Python reads a sentence and not a traceback.
+# Use no syntax newer than Python 3.6 in this file, so that an old Python prints a message instead of a traceback.
 import contextlib
 import hashlib
 import os
@@ -47,7 +47,7 @@ LEFT_OUT = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHONS)
 
 
 class Failure(Exception):
-    """One sentence for the person at the terminal; the process ends with 2, or with `code`."""
+    """An error with a message for the user. The process exits with `code`, which defaults to 2."""
 
     def __init__(self, sentence: str, code: int = 2) -> None:
         super().__init__(sentence)
@@ -55,11 +55,12 @@ class Failure(Exception):
 
 
 def step(text: str) -> None:
+    """Print a progress message to standard error."""
     print(f"dev.py: {text}", file=sys.stderr, flush=True)
 
 
 def quiet(command: list[object], what: str, cwd: Path = ROOT) -> str:
-    """Run `command`, return what it printed; if it fails, quote that and give up on `what`."""
+    """Run a command and return its captured output. If it fails, print the output and raise DevError naming `what`."""
     env = {**os.environ, "PIP_USER": "0", "PIP_NO_INPUT": "1", "PIP_DISABLE_PIP_VERSION_CHECK": "1"}
     done = subprocess.run(
         [str(part) for part in command],
@@ -82,6 +83,7 @@ def quiet(command: list[object], what: str, cwd: Path = ROOT) -> str:
 
 
 def digest(*parts: object) -> str:
+    """Return the SHA-256 digest of the parts. For a path, the file's content is hashed."""
     content = hashlib.sha256()
     for part in parts:
         content.update(part.read_bytes() if isinstance(part, Path) else str(part).encode())
@@ -90,7 +92,7 @@ def digest(*parts: object) -> str:
 
 
 def wanted(is_developer: bool) -> dict[Path, str]:
-    """What the environment must have been made from, by the file in it that says what it was made from."""
+    """Return the digest that each stamp file in .venv must contain for the environment to be up to date."""
     libraries = digest(RUN_LOCK, DEVELOPER_LOCK, sys.version, sys.base_prefix, str(VENV))
     project = digest(libraries, ROOT / "pyproject.toml", ROOT / "src/ktui/__init__.py")
     needed = {VENV / "libraries.sha256": libraries, VENV / "project.sha256": project}
@@ -98,18 +100,22 @@ def wanted(is_developer: bool) -> dict[Path, str]:
 
 
 def is_current(stamp: Path, expected: str) -> bool:
+    """Return whether a stamp file contains the expected digest and .venv has a Python."""
     return stamp.is_file() and stamp.read_text() == expected and PYTHON.exists()
 
 
 def packages_in(lock_file: Path) -> int:
+    """Return the number of packages pinned in a lock file."""
     return len(re.findall(r"^[a-z0-9][^ ]*==", lock_file.read_text(), re.MULTILINE))
 
 
 def install(python: Path, arguments: list[object], what: str) -> None:
+    """Run `pip install` with the given interpreter and arguments."""
     quiet([python, "-m", "pip", "install", *arguments], what)
 
 
 def make_libraries() -> None:
+    """Recreate .venv and install the runtime dependencies. Raises DevError if dev.py did not create the existing one."""
     if VENV.exists() and not MADE_HERE.exists():
         raise Failure(f"{VENV} was not created by dev.py. Move or delete it, then try again")
     shutil.rmtree(VENV, ignore_errors=True)
@@ -121,18 +127,19 @@ def make_libraries() -> None:
 
 
 def install_locked(lock_file: Path, what: str) -> None:
-    """Lock files are whole, so nothing is resolved; modules are compiled when they are first imported."""
+    """Install a lock file into .venv without resolving dependencies. Modules are compiled when first imported."""
     step(f"installing {what} into .venv: {packages_in(lock_file)} locked packages (first run only)")
     install(PYTHON, ["--no-deps", "--no-compile", "--require-hashes", "-r", lock_file], f"installing {what}")
 
 
 def make_project() -> None:
+    """Install ktui into .venv in editable mode."""
     step("installing ktui into .venv in editable mode")
     install(PYTHON, ["--no-deps", "--no-build-isolation", "-e", ROOT], "installing ktui")
 
 
 def make_links() -> None:
-    """Make the links that a checkout holds and a source distribution does not."""
+    """Create the package symlinks in src/ktui, which a checkout has but a source distribution lacks."""
     for name in LINKS:
         link = ROOT / name
         if not link.exists():
@@ -145,6 +152,7 @@ def make_links() -> None:
 
 
 def refresh(is_developer: bool) -> None:
+    """Rebuild the parts of .venv whose stamp files are out of date."""
     make_links()
     make_tools = partial(install_locked, DEVELOPER_LOCK, "development dependencies")
     makers: tuple[Callable[[], None], ...] = (make_libraries, make_project, make_tools)
@@ -156,7 +164,10 @@ def refresh(is_developer: bool) -> None:
 
 @contextlib.contextmanager
 def environment(*, is_developer: bool = True) -> Iterator[None]:
-    """Bring .venv up to date; no other dev.py remakes it until the block, or what it becomes, ends."""
+    """Bring .venv up to date, and hold a shared lock so that no other dev.py rebuilds it.
+
+    The lock lasts until the block ends, or until a process that the block executes exits.
+    """
     with (ROOT / ".venv.lock").open("a") as lock:
         while True:
             take(lock.fileno(), fcntl.LOCK_SH)
@@ -169,7 +180,7 @@ def environment(*, is_developer: bool = True) -> Iterator[None]:
 
 
 def take(lock: int, mode: int) -> None:
-    """Take the lock of .venv, shared or alone, in the open where that takes waiting."""
+    """Acquire the lock on .venv in the given mode, printing a message if that requires waiting."""
     try:
         fcntl.flock(lock, mode | fcntl.LOCK_NB)
     except BlockingIOError:
@@ -179,26 +190,27 @@ def take(lock: int, mode: int) -> None:
 
 
 def become(command: list[object]) -> None:
-    """Go on as `command`, from the environment, so that signals, terminal and exit code are its own."""
+    """Replace this process with a command, so that it gets the signals and the terminal and sets the exit code."""
     sys.stdout.flush()
     os.execv(str(command[0]), [str(part) for part in command])
 
 
 def become_module(module: str, *arguments: str) -> None:
+    """Update .venv, then replace this process with `python -m module` in the repository's root."""
     with environment():
         os.chdir(ROOT)
         become([PYTHON, "-m", module, *arguments])
 
 
 def check(what: str, *command: object) -> None:
-    """Run one of several checks in the open; give up on `what` if it finds something."""
+    """Run a check with its output visible. Raises DevError with the message `what` if it fails."""
     code = subprocess.run([str(part) for part in command], cwd=ROOT, check=False).returncode
     if code != 0:
         raise Failure(f"{what}: see above", code=1)
 
 
 def try_installed(elsewhere: Path, what: str) -> None:
-    """Run the installed program from another folder, each way it can be run."""
+    """Smoke-test an installed distribution from another directory, both as a script and with `python -m`."""
     version = quiet([PYTHON, "-c", "import ktui; print(ktui.__version__)"], "reading the version").strip()
     script, python = elsewhere / "venv/bin/ktui", elsewhere / "venv/bin/python"
     quiet([python, "-m", "pip", "check"], "checking the dependencies", elsewhere)
@@ -215,7 +227,7 @@ def try_installed(elsewhere: Path, what: str) -> None:
     step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
 
 
-# --- the words ---
+# --- the commands ---
 
 
 def word_run(arguments: list[str]) -> None:
@@ -390,6 +402,7 @@ WORDS = {name[5:].replace("_", "-"): act for name, act in list(globals().items()
 
 
 def main(arguments: list[str]) -> None:
+    """Run the command named by the first argument, and turn its failures into exit codes."""
     word, rest = (arguments[0], arguments[1:]) if arguments else ("help", [])
     act = word_help if word in ("-h", "--help") else WORDS.get(word)
     for name in LEFT_OUT:

@@ -1,4 +1,4 @@
-"""``python -m ktui`` is the command ``ktui``."""
+"""Runs the ``ktui`` command as ``python -m ktui``."""
 
 from ktui.tui.cli import main
 

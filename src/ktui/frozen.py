@@ -1,7 +1,8 @@
-"""Values that never change, with slots: what `@dataclass(frozen=True, slots=True)` makes, in a third of the time.
+"""A replacement for `@dataclass(frozen=True, slots=True)` that defines a class in a third of the time.
 
-Some two hundred of them are made before the first frame stands, and the standard library compiles six functions for
-each. Here a method is compiled when it is first used: a command never instantiates most of the classes it imports.
+About two hundred such classes are defined before the first frame is drawn, and the standard library compiles
+six functions for each. Here a method is compiled on first use, because a command never instantiates most of the
+classes that it imports.
 """
 
 from __future__ import annotations
@@ -23,16 +24,17 @@ def frozen(*, eq: bool = True, kw_only: bool = False) -> Callable[[type[T]], typ
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
 def frozen(cls: Any = None, /, *, eq: bool = True, kw_only: bool = False) -> Any:
-    """Make a frozen dataclass with slots; the arguments mean what they mean to `dataclass`."""
+    """Turn a class into a frozen dataclass with slots. The arguments have the same meaning as for `dataclass`."""
     if cls is None:
         return lambda cls: _made(cls, eq=eq, kw_only=kw_only)
     return _made(cls, eq=eq, kw_only=kw_only)
 
 
 def _made(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
+    """Create the slotted dataclass, and add each generated method that the class does not define itself."""
     own = dict(cls.__dict__)
     if cls.__doc__ is None:
-        cls.__doc__ = cls.__name__  # Otherwise its signature is looked up, which takes long.
+        cls.__doc__ = cls.__name__  # Otherwise `dataclass` inspects the signature, which is slow.
     made: Any = dataclass(init=False, repr=False, eq=False, slots=True, kw_only=kw_only)(cls)
     made.__init__ = own.get("__init__") or _PendingInitialiser(made)
     methods: dict[str, Callable[..., Any]] = {
@@ -45,14 +47,14 @@ def _made(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
     if eq:
         methods |= _comparisons(made, [one.name for one in fields(made) if one.compare])
     for name, method in methods.items():
-        # A class that has its own __eq__ is given None as its __hash__ by Python.
+        # Python sets __hash__ to None in a class that defines its own __eq__.
         if own.get(name) is None:
             setattr(made, name, method)
     return made  # type: ignore[no-any-return]
 
 
 class _PendingInitialiser:
-    """Takes the place of `__init__` until that is first looked up, whether to call it or to inspect it."""
+    """A descriptor that stands in for `__init__`, and compiles it when it is first called or inspected."""
 
     def __init__(self, cls: type[Any]) -> None:
         self._cls = cls
@@ -63,7 +65,7 @@ class _PendingInitialiser:
 
 
 def _initialiser(cls: type[Any]) -> Callable[..., None]:
-    """Puts its arguments straight into the slots."""
+    """Generate and compile an `__init__` that writes its arguments directly to the slots."""
     known: dict[str, Any] = {"MISSING": MISSING}
     all_fields = fields(cls)
     arguments = [*_arguments([one for one in all_fields if one.init and not one.kw_only], known)]
@@ -80,6 +82,7 @@ def _initialiser(cls: type[Any]) -> Callable[..., None]:
 
 
 def _arguments(some: Sequence[Field[Any]], known: dict[str, Any]) -> Iterator[str]:
+    """Yield the source text of each field's `__init__` parameter, and add its default to the namespace."""
     for one in some:
         if one.default_factory is not MISSING:
             yield f"{one.name}=MISSING"
@@ -91,6 +94,7 @@ def _arguments(some: Sequence[Field[Any]], known: dict[str, Any]) -> Iterator[st
 
 
 def _assignment(cls: type[Any], one: Field[Any], known: dict[str, Any]) -> Iterator[str]:
+    """Yield the line of `__init__` that sets a field, if one is needed, and add its helpers to the namespace."""
     known[f"set_{one.name}"] = getattr(cls, one.name).__set__
     value = one.name
     if one.default_factory is not MISSING:
@@ -105,7 +109,10 @@ def _assignment(cls: type[Any], one: Field[Any], known: dict[str, Any]) -> Itera
 
 
 def _comparisons(cls: type[Any], names: Sequence[str]) -> dict[str, Callable[..., Any]]:
-    """Equal are two of one class whose fields are equal. Compiled when first asked for: most classes never are."""
+    """Return `__eq__` and `__hash__` methods based on the named fields. Only instances of the same class are equal.
+
+    They are compiled on first use, because most classes are never compared.
+    """
 
     def compiled() -> dict[str, Callable[..., Any]]:
         mine, others = (f"({''.join(f'{whose}.{name}, ' for name in names)})" for whose in ("self", "other"))
@@ -136,17 +143,21 @@ def _repr(self: Any) -> str:
 
 
 def _refuse_to_set(self: object, name: str, value: object) -> None:
+    """Raise FrozenInstanceError. This is the `__setattr__` of frozen classes."""
     raise FrozenInstanceError(f"cannot assign to field {name!r}")
 
 
 def _refuse_to_delete(self: object, name: str) -> None:
+    """Raise FrozenInstanceError. This is the `__delattr__` of frozen classes."""
     raise FrozenInstanceError(f"cannot delete field {name!r}")
 
 
 def _state(self: Any) -> list[Any]:
+    """Return the field values for pickling and copying."""
     return [getattr(self, one.name) for one in fields(self)]
 
 
 def _take_state(self: Any, state: Sequence[Any]) -> None:
+    """Restore the field values when unpickling or copying, bypassing the frozen `__setattr__`."""
     for one, value in zip(fields(self), state, strict=True):
         object.__setattr__(self, one.name, value)

@@ -1,1 +1,5 @@
-"""Which cluster: the screen that comes first when none was named, and when another one is wanted."""
+"""The cluster chooser, which is shown at start-up if no cluster was specified, and when the user switches clusters.
+
+Start with `app.py`, which lists the choices. `form.py` is the form for a new cluster, and `pasted.py` extracts
+its values from pasted text.
+"""

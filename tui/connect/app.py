@@ -1,4 +1,4 @@
-"""The first screen when no cluster was named: profiles, a form for another cluster, the sandbox, the demo."""
+"""The start screen for choosing a profile, a new cluster, the sandbox or the demo."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ TITLE_WIDTH = 26
 
 
 class ConnectApp(ThemedApp[Choice]):
-    """Its result is what was chosen; None: nothing."""
+    """The app in which the user chooses a cluster. It returns the choice, or None if the user quits."""
 
     CSS_PATH = Path(__file__).with_name("connect.tcss")
     TITLE = "ktui"
@@ -72,6 +72,7 @@ class ConnectApp(ThemedApp[Choice]):
 
     @on(OptionList.OptionSelected)
     def _chosen(self, event: OptionList.OptionSelected) -> None:
+        """Exit with the selected choice, or open the form for a new cluster."""
         choice = self._entries[event.option_index].choice
         if choice is not None:
             self.exit(choice)
@@ -89,10 +90,13 @@ class ConnectApp(ThemedApp[Choice]):
             self.push_screen(connect_help())
 
     def action_leave(self) -> None:
+        """Quit without choosing a cluster."""
         self.exit(None)
 
     def action_stay(self) -> None:
-        """To the console that one came from. As there, one escape too many does not end the program."""
+        """Return to the previous cluster, if there is one. As in the console, an extra escape does not quit the
+        program.
+        """
         if self._stays is not None:
             self.exit(self._stays)
 
@@ -107,6 +111,7 @@ class ConnectApp(ThemedApp[Choice]):
 
 
 def _text(entry: ChoiceLine) -> Text:
+    """Format a list entry as a bold, fixed-width title followed by its dimmed detail."""
     title = entry.title if len(entry.title) < TITLE_WIDTH else entry.title[: TITLE_WIDTH - 2] + "…"
     return Text.assemble(
         (title.ljust(TITLE_WIDTH), "bold"), (entry.detail, "dim"), no_wrap=True, overflow="ellipsis"

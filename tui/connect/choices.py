@@ -1,4 +1,4 @@
-"""What can be chosen before there is a cluster."""
+"""The possible results of the cluster chooser."""
 
 from __future__ import annotations
 
@@ -9,28 +9,28 @@ from ktui.frozen import frozen
 
 @frozen
 class UseProfile:
-    """A cluster that has a name."""
+    """The choice to open a saved profile."""
 
     name: str
 
 
 @frozen
 class UseTarget:
-    """A cluster that was typed in and answered."""
+    """The choice to open a cluster that was entered in the form and has responded."""
 
     target: ConnectionConfig
 
 
 @frozen
 class RunCommand:
-    """One of ktui's own commands in place of a cluster: the sandbox, the demo."""
+    """The choice to run a ktui command, such as the sandbox or the demo, instead of opening a cluster."""
 
     name: str
 
 
 @frozen
 class KeepCluster:
-    """The cluster that was on the screen before."""
+    """The choice to return to the cluster that was open before."""
 
 
 Choice = UseProfile | UseTarget | RunCommand | KeepCluster
@@ -38,7 +38,7 @@ Choice = UseProfile | UseTarget | RunCommand | KeepCluster
 
 @frozen
 class ChoiceLine:
-    """One line to choose; a choice of None opens the form for a cluster that has no name yet."""
+    """An entry in the cluster chooser. A `choice` of None opens the form for a new cluster."""
 
     title: str
     detail: str

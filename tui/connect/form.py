@@ -1,4 +1,4 @@
-"""The form of a cluster that has no name yet: it asks for an address, and then for what the cluster wants."""
+"""The form for a new cluster. It asks for an address, then for any TLS or SASL details that the cluster requires."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ _ABOUT_FILES: Final = (
     ("certificate was rejected", AUTHORITY),
     ("client certificate", CERTIFICATE),
 )
-"""What a reason says, and the field that helps; the first that fits counts."""
+"""Fragments of TLS failure reasons, each with the field that fixes the failure. The first match wins."""
 
 
 _SETTING_OF: Final = {
@@ -53,11 +53,11 @@ _SETTING_OF: Final = {
     "ca": "ssl.truststore.location",
     "certificate": "ssl.keystore.location",
 }
-"""As a complaint about a field names it."""
+"""The name that error messages use for each form field."""
 
 
 class ConnectForm(FormScreen):
-    """`choice` is set once the cluster has answered."""
+    """A form that tests the connection to a new cluster and can save it as a profile. `choice` is set on success."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "name", "Save as profile", id="connect.name"),
@@ -67,13 +67,17 @@ class ConnectForm(FormScreen):
     def __init__(
         self, file: Path, taken: frozenset[str], via: Route | None = None, *, is_profile: bool = False
     ) -> None:
-        """`is_profile`: it is saved, and so needs a name."""
+        """Create the form. `taken` holds the existing profile names. With `is_profile`, the cluster is saved
+        and needs a name.
+        """
         self._via = via
         self._file = file
         self._login_asked: tuple[tuple[Address, ...], bool] | None = None
-        """Of which brokers, and whether they speak TLS: no password goes anywhere else."""
+        """The brokers, and whether they use TLS, for which credentials were requested. The password is sent
+        nowhere else.
+        """
         self._login_came_with = ""
-        """The address that stood in one text with the login."""
+        """The address that was pasted together with the credentials."""
         self.choice: UseTarget | None = None
         saving = f"The profile is saved to {safe(str(file))}." if is_profile else "ctrl+n: save as a profile."
         intro = f"TLS and SASL are detected automatically. {saving} F1: help."
@@ -94,11 +98,15 @@ class ConnectForm(FormScreen):
         self.app.push_screen(connect_help())
 
     async def action_name(self) -> None:
+        """Add the fields for saving the cluster as a profile."""
         for field in (NAME, PRODUCTION, NAME):
             await self.ask_for(field)
 
     def _take_pasted(self, text: str) -> bool:
-        """Settings and commands fill the form: what they say of a password is never shown in a field."""
+        """Fill the form from pasted settings or a command, and return whether the paste was handled.
+
+        The raw text is not inserted, so that a password in it is never visible.
+        """
         if is_plain(text):
             return False
         try:
@@ -108,11 +116,16 @@ class ConnectForm(FormScreen):
         return True
 
     async def _take(self, found: Mapping[str, str]) -> None:
+        """Fill the form with values that were extracted from pasted text or a file."""
         if "user" in found:
             self._login_came_with = found.get("address", "")
         await self.fill(filled(found))
 
     async def _try(self, values: Mapping[str, str]) -> FormOutcome:
+        """Detect the cluster's security settings, test the connection, and save the profile if it has a name.
+
+        Returns success, an error, or further fields that the user must fill in.
+        """
         try:
             found = understood(values["address"])
             if found != {"address": values["address"]}:
@@ -137,7 +150,7 @@ class ConnectForm(FormScreen):
         return FormOutcome(True)
 
     def _login_missing(self, values: Mapping[str, str], entrance: DetectedSecurity) -> FormOutcome | None:
-        """None: everything was typed, for these brokers."""
+        """Return an outcome that asks for credentials, or None if they were already entered for these brokers."""
         fields = login_fields(entrance.mechanisms)
         if not fields:
             offered = safe(", ".join(entrance.mechanisms))
@@ -145,7 +158,7 @@ class ConnectForm(FormScreen):
                 False, f"This cluster requires {offered} authentication. Use ktui -b … -c FILE."
             )
         here = (entrance.brokers, entrance.has_tls)
-        # Whoever pasted a login for TLS is asked before it goes over a connection that can be read.
+        # Accept pasted credentials only over TLS. Otherwise the user confirms before they are sent unencrypted.
         if entrance.has_tls and "user" in values and values["address"] == self._login_came_with:
             self._login_asked = here
         if self._login_asked != here or values["mechanism"] not in entrance.mechanisms:
@@ -157,6 +170,7 @@ class ConnectForm(FormScreen):
 
 
 def _at_its_field(sentence: str) -> FormOutcome:
+    """Return a failed outcome that shows the message at the field it names, or for the whole form if it names none."""
     for key, setting in _SETTING_OF.items():
         _, found, reason = sentence.partition(f"{setting}: ")
         if found:
@@ -165,7 +179,7 @@ def _at_its_field(sentence: str) -> FormOutcome:
 
 
 def _about_files(failure: ConnectFailed, values: Mapping[str, str]) -> FormOutcome | None:
-    """None: no field that was not filled in yet helps."""
+    """Return an outcome that asks for a CA or client certificate, or None if no empty field would fix the failure."""
     if failure.step is not ConnectStep.TLS:
         return None
     field = next((field for words, field in _ABOUT_FILES if words in failure.reason), None)
@@ -179,7 +193,7 @@ def _about_files(failure: ConnectFailed, values: Mapping[str, str]) -> FormOutco
 
 
 async def _refused(target: ConnectionConfig) -> FormOutcome | None:
-    """None as soon as one address is reached and the cluster tells of itself."""
+    """Run the connection checks, and return a failed outcome, or None once the cluster has described itself."""
     failed: Reached | None = None
     async for finding in check_up(target):
         if isinstance(finding, Reached) and finding.mismatch is not None:

@@ -1,4 +1,4 @@
-"""What the first screen offers, and what may be typed there."""
+"""The help dialog of the cluster chooser."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 
 
 def _about(name: str, words: str) -> Line:
+    """Format a help line as a padded title followed by its description."""
     return line(Run(f"{name:<12}", Tone.TITLE), words)
 
 
@@ -30,5 +31,6 @@ _LINES: Final[tuple[Line, ...]] = (
 
 
 def connect_help() -> Notice:
+    """Return the dialog that explains the choices and the accepted address formats."""
     sentence = "Browsing never changes a cluster. ktui shows you a plan before it makes any change."
     return Notice("Help", sentence, _LINES)

@@ -1,6 +1,6 @@
-"""What people have at hand in place of an address: a client.properties, its path or a line of it, YAML, a command.
+"""Extracts connection form values from pasted text: a client.properties file, its path, YAML or a command line.
 
-It becomes values of the form's fields. Nothing of it is kept that no field holds.
+Anything that does not belong in a form field is discarded.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 
 LARGEST: Final = 1 << 20
-"""Of a file, in bytes."""
+"""The maximum size of a properties file."""
 _AROUND: Final = " \t\r\n\"'`“”[](){}<>,;"
 _SETTING: Final = re.compile(
     r"""^[\s\-{,]*(?:export\s+|set\s+)?["']?(?P<name>[A-Za-z][\w.\-]*)["']?\s*(?:=|:(?=[\s"'\[]|$))\s*(?P<value>.*?),?\s*$"""
@@ -25,14 +25,16 @@ _ITEM: Final = re.compile(r"^\s*-\s+(?P<value>\S.*)$")
 _COMMENT: Final = re.compile(r"(?:^|\s)#")
 _OPTION: Final = re.compile(r"(?:^|\s)(?:--bootstrap-servers?|--broker-list|-b)[= ]\s*(?P<value>\S+)")
 _OF_BROKERS: Final = ("bootstrapservers", "bootstrapserver", "brokerlist", "brokers")
-"""How the name of a setting ends that holds addresses, without its signs: `spring.kafka.bootstrap-servers`."""
+"""The endings of setting names that hold broker addresses, such as `spring.kafka.bootstrap-servers`, without
+punctuation.
+"""
 _OF_CLIENTS: Final = re.compile(r"(?:^|\.)(?P<name>(?:security\.protocol|(?:sasl|ssl)\.[\w.]+))$")
 _MODULE: Final = re.compile(r"\b(?P<name>Plain|Scram)LoginModule\b")
 _CONTINUED: Final = re.compile(r"(?<!\\)((?:\\\\)*)\\(?:\r\n?|\n)")
-"""The end of a line that goes on in the next one, in a file of properties as in a shell."""
+"""A backslash that continues a line, in a properties file or in a shell."""
 _WEB: Final = re.compile(r"^https?://(?P<place>[^/]+)/.*$")
 _LOGIN: Final = re.compile(r"(?:^\W*+(?P<web>https?://)?+|(?<=@)(?P<place>[^\s,;@]++))[^@]*@")
-"""Behind the address that stands before it, if any: its password may hold every sign that parts addresses."""
+"""The credentials before an `@`, with any address that precedes them. A password may contain any address separator."""
 _PEM: Final = {
     "ca": ("ssl.ca.location", "ssl.truststore.location"),
     "certificate": ("ssl.keystore.location",),
@@ -40,14 +42,14 @@ _PEM: Final = {
 
 
 def is_plain(text: str) -> bool:
-    """Whether it is an address or a path, or part of one, and can hold no secret."""
+    """Return whether the text is just an address or path, or part of one, and so cannot contain a secret."""
     is_one_line = len(text.splitlines()) <= 1
     says_more = "=" in text or "@" in text or _SETTING.match(text) or _OPTION.search(text)
     return is_one_line and not says_more
 
 
 def file_of(text: str) -> Path | None:
-    """The file that is there by this name."""
+    """Return the path of the existing file that the text names, or None if there is no such file."""
     name = text.strip(_AROUND).removeprefix("file://")
     if "/" not in name and "." not in name:
         return None
@@ -59,7 +61,10 @@ def file_of(text: str) -> Path | None:
 
 
 def understood(text: str) -> Mapping[str, str]:
-    """Values by the keys of the form's fields, `address` among them. ConfigError: a file that cannot be read."""
+    """Extract form values, by field key, from an address, a file path, settings or a command line.
+
+    Raises ConfigError if a file cannot be read, the settings are invalid, or no broker address is found.
+    """
     if (file := file_of(text)) is not None:
         found = _settings(read_text(file, largest=LARGEST, otherwise="latin-1"))
         if "address" not in found:
@@ -72,13 +77,15 @@ def understood(text: str) -> Mapping[str, str]:
         return found
     address = _address(text)
     if "=" in address or any(map(_SETTING.match, text.splitlines())):
-        # It may hold a password, which the field of the address would show.
+        # The text may contain a password, which the address field would show.
         raise ConfigError("the pasted text has no broker addresses. Include the bootstrap.servers line")
     return {"address": address}
 
 
 def _settings(text: str) -> dict[str, str]:
-    """Empty where no line is a setting that says something of a cluster."""
+    """Extract form values from properties, YAML or environment lines. The result is empty if none describes a
+    cluster.
+    """
     client: dict[str, str] = {}
     lists: list[list[str]] = []
     is_list = False
@@ -98,7 +105,7 @@ def _settings(text: str) -> dict[str, str]:
         elif (known := _OF_CLIENTS.search(name.lower())) is not None:
             client[known["name"]] = _unquoted(value)
     clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
-    if len(clusters) > 1:  # Joined, one cluster would get the other's password.
+    if len(clusters) > 1:  # If the lists were merged, one cluster would get the other's password.
         raise ConfigError(
             f"address: found two clusters, {clusters[0]} and {clusters[1]}. Paste the settings for only one"
         )
@@ -106,12 +113,12 @@ def _settings(text: str) -> dict[str, str]:
 
 
 def _brokers(value: str) -> list[str]:
-    """Without the comment that YAML and shells allow behind them."""
+    """Return the broker addresses in a setting's value, ignoring a trailing YAML or shell comment."""
     return list(filter(None, _address(_COMMENT.split(value)[0]).split(",")))
 
 
 def _fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """What the form asks for besides the address, as far as these settings tell."""
+    """Yield the (field key, value) pairs for the certificates and credentials in the client settings."""
     for field, names in _PEM.items():
         file = next((client[name] for name in names if client.get(name)), "")
         if file and not file.lower().endswith((".jks", ".p12", ".pfx")):
@@ -120,12 +127,12 @@ def _fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     if not login:
         return
     if (module := _MODULE.search(login.get("sasl.jaas.config", ""))) and "sasl.mechanism" not in login:
-        # The cluster says later which of SCRAM's it takes.
+        # The cluster reports later which SCRAM mechanism it supports.
         login["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
     lines = "\n".join(f"{name}={value.replace(chr(92), chr(92) * 2)}" for name, value in login.items())
     try:
         held = security_of(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
-    except ConfigError as error:  # It counts the lines from above, not those that were pasted.
+    except ConfigError as error:  # Its line numbers refer to the generated text, not the pasted one.
         raise ConfigError(re.sub(r"line \d+: ", "", str(error), count=1)) from None
     if isinstance(held, PasswordLogin):
         yield "user", held.username
@@ -138,13 +145,13 @@ def _unquoted(text: str) -> str:
 
 
 def _address(text: str) -> str:
-    """Addresses as `parse_addresses` takes them: `b1:9092` of `ops:secret@b1:9092`."""
+    """Reduce text to comma-separated addresses for `parse_addresses`: `ops:secret@b1:9092` becomes `b1:9092`."""
     bare = _LOGIN.sub(lambda login: f"{login['place']}," if login["place"] else login["web"] or "", text)
     parts = re.split(r"[\s,;]+", bare.replace("\\:", ":"))
     return ",".join(_WEB.sub(r"\g<place>", place) for part in parts if (place := _bare(part)))
 
 
 def _bare(address: str) -> str:
-    """The brackets of a list go, those of `[::1]:9092` stay."""
+    """Strip quotes and list brackets from an address, but keep the brackets of an IPv6 address such as `[::1]:9092`."""
     bare = address.strip(_AROUND)
     return f"[{bare}" if "]:" in bare and "[" not in bare else bare

@@ -1,4 +1,4 @@
-"""What was typed into the form of a cluster, as settings of a profile and as a target."""
+"""The fields of the connection form, and the conversion of their values to connection and profile settings."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ PRODUCTION: Final = FieldSpec(
 PASSWORD_MECHANISMS: Final = tuple(
     each.value for each in (Mechanism.SCRAM_SHA_512, Mechanism.SCRAM_SHA_256, Mechanism.PLAIN)
 )
-"""Those that take a name and a password, the safest first."""
+"""The SASL mechanisms that use a username and password, most secure first."""
 _PROMPT: Final = {"prompt": True}
 
 
 def login_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
-    """Empty when none of what is offered takes a password."""
+    """Return the user, password and mechanism fields, or an empty tuple if no offered mechanism uses a password."""
     usable = tuple(each for each in PASSWORD_MECHANISMS if each in offered)
     if not usable:
         return ()
@@ -56,16 +56,16 @@ def login_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
 
 
 def filled(found: Mapping[str, str]) -> tuple[FieldSpec, ...]:
-    """The fields that hold what was found in a text."""
+    """Return the form fields for the values that were extracted from pasted text, with those values filled in."""
     login = login_fields(PASSWORD_MECHANISMS) if "user" in found else ()
     specs = (ADDRESS, AUTHORITY, CERTIFICATE, *login)
     return tuple(replace(spec, value=found[spec.key]) for spec in specs if spec.key in found)
 
 
 def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
-    """One sentence for each field that cannot be used; `taken` are the names of profiles."""
+    """Return an error message for each invalid field. `taken` holds the names of existing profiles."""
     errors: dict[str, str] = {}
-    # A file is read when it is to be used, and not at every key.
+    # A file is read on submission, not on every keystroke.
     if values["address"].strip() and file_of(values["address"]) is None:
         try:
             address = understood(values["address"]).get("address", "")
@@ -83,21 +83,26 @@ def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
 
 @frozen
 class Typed:
-    """A cluster, with the settings that a profile of it would have: no secret is among them."""
+    """A cluster entered in the form: its connection config, and the settings to save as a profile, which hold
+    no secrets.
+    """
 
     target: ConnectionConfig
     settings: Mapping[str, Any]
 
 
 def tls_of(values: Mapping[str, str]) -> TlsSettings:
-    """ConfigError for a file that cannot be used."""
+    """Build TLS settings from the form's certificate fields. Raises ConfigError if a file cannot be used."""
     return client_security(
         _table({"security.protocol": "SSL", **_tls(values)}), takes_inline_secrets=True
     ).tls
 
 
 def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | None = None) -> Typed:
-    """With what the cluster wants; what it does not want is left out. ConfigError."""
+    """Build the connection config and profile settings from the form's values and the detected security (`entrance`).
+
+    Values that the cluster does not need are omitted. Raises ConfigError if a value is unusable.
+    """
     client = {"security.protocol": entrance.protocol.value} | (_tls(values) if entrance.has_tls else {})
     secrets: dict[str, str] = {}
     if entrance.mechanisms:
@@ -127,10 +132,11 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
 
 
 def _tls(values: Mapping[str, str]) -> dict[str, str]:
+    """Return the `ssl.*` client properties for the form's certificate fields, with absolute paths."""
     settings = {}
     for key, setting in (("ca", "ssl.ca.location"), ("certificate", "ssl.keystore.location")):
         if file := values.get(key, "").strip():
-            # In a profile it would be looked for beside the configuration file.
+            # In a profile, a relative path would be resolved against the configuration file's directory.
             settings[setting] = str(_table({}).place_of(file).absolute())
     if "ssl.keystore.location" in settings:
         settings["ssl.keystore.type"] = "PEM"
@@ -138,4 +144,5 @@ def _tls(values: Mapping[str, str]) -> dict[str, str]:
 
 
 def _table(settings: Mapping[str, str]) -> Table:
+    """Wrap settings in a table whose errors refer to the connection form."""
     return Table(settings, (), "connection form", "")

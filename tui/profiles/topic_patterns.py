@@ -1,4 +1,4 @@
-"""Patterns of topics as people write them in a profile: one that can match no topic must not look like a guard."""
+"""Validates the topic patterns in a profile, so that a pattern which can never match is not mistaken for a safeguard."""
 
 from __future__ import annotations
 
@@ -8,12 +8,15 @@ from typing import Final
 from ktui.tui.profiles.values import Table
 
 _BETWEEN: Final = re.compile(r"[\s,;]+")
-"""No name of a topic holds one of these."""
+"""The separators between patterns. A topic name cannot contain any of them."""
 _PATTERN: Final = re.compile(r"[A-Za-z0-9._*?-]+")
 
 
 def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
-    """The patterns in one text, several by comma or blank. ConfigError for one that no topic can match."""
+    """Split text into topic patterns at commas, semicolons and spaces.
+
+    Raises ConfigError if there is no pattern, or if a pattern cannot match any topic.
+    """
     found = tuple(part for part in _BETWEEN.split(text) if part)
     for pattern in found:
         if not _PATTERN.fullmatch(pattern):
@@ -26,7 +29,7 @@ def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
 
 
 def hint_of(pattern: str) -> str | None:
-    """What a pattern may miss that was meant as a regular expression; None: it does not look like one."""
+    """Return a warning if a wildcard pattern ends in `.*` and so looks like a regular expression, or else None."""
     stem = pattern.removesuffix(".*")
     if stem == pattern or not stem:
         return None

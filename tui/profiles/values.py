@@ -1,4 +1,4 @@
-"""Values of the configuration file, with complaints that name the file, the line, the setting and the reason."""
+"""Typed access to the tables of `config.toml`, with errors that name the file, line, setting and reason."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ktui.tui.profiles.places import line_of
 
 @frozen
 class Table:
-    """One table of the file; `path` is where it stands."""
+    """One table of `config.toml`, with typed accessors. `path` is its key path, and `text` is the whole file's text."""
 
     values: Mapping[str, Any]
     path: tuple[str, ...]
@@ -24,14 +24,14 @@ class Table:
     text: str
 
     def bad(self, name: str, reason: str) -> ConfigError:
-        """The error to raise for one setting of this table."""
+        """Build a ConfigError that names the file, the line and a setting of this table."""
         path = (*self.path, name) if name else self.path
         line = line_of(self.text, path)
         where = f"line {line}: " if line else ""
         return ConfigError(f"{self.file}: {where}{'.'.join(path)}: {reason}")
 
     def refuse_unknown(self, known: Collection[str]) -> None:
-        """ConfigError for the first setting that has no such name."""
+        """Raise ConfigError, with a suggestion, for the first setting whose name is not in `known`."""
         for name in self.values:
             if name not in known:
                 near = difflib.get_close_matches(name, known, n=1)
@@ -39,23 +39,30 @@ class Table:
                 raise self.bad(name, f"unknown setting; {hint}")
 
     def text_of(self, name: str) -> str | None:
+        """Return a stripped string setting, or None if it is absent. Raises ConfigError if it is blank or not a
+        string.
+        """
         value = self.values.get(name)
         if value is not None and not (isinstance(value, str) and value.strip()):
             raise self.bad(name, "must be a non-empty string")
         return None if value is None else value.strip()
 
     def place_of(self, path: str) -> Path:
-        """A file that is named relative to the folder of this one."""
+        """Resolve a path against the configuration file's directory, expanding `~`."""
         return Path(self.file).parent / os.path.expanduser(path)  # noqa: PTH111 - pathlib raises where nobody has that home
 
     def flag_of(self, name: str) -> bool | None:
+        """Return a boolean setting, or None if it is absent. Raises ConfigError for any other type."""
         value = self.values.get(name)
         if value is not None and not isinstance(value, bool):
             raise self.bad(name, "must be true or false")
         return value
 
     def size_of(self, name: str, least: int) -> int | None:
-        """Bytes: a number, or a text such as `200k`."""
+        """Return a size in bytes, written as a number or as a string such as `200k`, or None if it is absent.
+
+        Raises ConfigError if it is invalid or smaller than `least`.
+        """
         value = self.values.get(name)
         if isinstance(value, str):
             from ktui.adapters.typed.sizes import size_bytes
@@ -69,7 +76,9 @@ class Table:
         return value
 
     def texts_of(self, name: str) -> tuple[str, ...]:
-        """A list of texts, or one text for a list of one."""
+        """Return a list of strings, accepting a single string as a list of one. Raises ConfigError for any
+        other type.
+        """
         value = self.values.get(name, [])
         listed = [value] if isinstance(value, str) else value
         if not isinstance(listed, list) or not all(isinstance(one, str) and one.strip() for one in listed):
@@ -77,6 +86,7 @@ class Table:
         return tuple(one.strip() for one in listed)
 
     def table_of(self, name: str) -> Table | None:
+        """Return a nested table, or None if it is absent. Raises ConfigError if the setting is not a table."""
         value = self.values.get(name)
         if value is None:
             return None
@@ -85,7 +95,7 @@ class Table:
         return Table(value, (*self.path, name), self.file, self.text)
 
     def tables(self) -> Iterator[Table]:
-        """The tables that this one holds; ConfigError when it holds anything else."""
+        """Yield each nested table. Raises ConfigError if this table contains anything else."""
         for name in self.values:
             table = self.table_of(name)
             if table is not None:

@@ -1,4 +1,4 @@
-"""A new profile at the end of the configuration file; what is there stays as it is."""
+"""Appends a new profile to `config.toml`, leaving the existing content unchanged."""
 
 from __future__ import annotations
 
@@ -18,7 +18,11 @@ _BARE: Final = re.compile(r"[A-Za-z0-9_-]+")
 
 
 def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
-    """Settings: texts, lists of texts, and tables of them. ConfigError when the file cannot be written."""
+    """Append a profile to the configuration file, creating the file if needed.
+
+    Settings can be strings, lists of strings, or tables of those. Raises ConfigError if the file cannot be
+    written.
+    """
     try:
         file.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
         before = read_data(file) if file.exists() else b""
@@ -35,10 +39,12 @@ def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
 
 
 def _text(name: str, settings: Mapping[str, Any]) -> str:
+    """Return the TOML text of a profile, starting with a blank line."""
     return "\n" + "\n".join(_lines(f"profiles.{_key(name)}", settings)) + "\n"
 
 
 def _lines(section: str, settings: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the TOML lines of a section. A profile's own tables become subsections, and deeper ones are inline."""
     yield f"[{section}]"
     tables = {}
     for name, value in settings.items():
@@ -51,7 +57,7 @@ def _lines(section: str, settings: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _value(value: Any) -> str:
-    """JSON writes texts, lists and truth as TOML does."""
+    """Format a value as TOML. Strings, lists and booleans have the same syntax as in JSON."""
     if isinstance(value, dict):
         inner = ", ".join(f"{_key(name)} = {_value(each)}" for name, each in value.items())
         return f"{{ {inner} }}"
@@ -59,11 +65,12 @@ def _value(value: Any) -> str:
 
 
 def _key(name: str) -> str:
+    """Format a TOML key, quoting it if necessary."""
     return name if _BARE.fullmatch(name) else json.dumps(name, ensure_ascii=False)
 
 
 def _replace(file: Path, data: bytes) -> None:
-    """All of it or nothing; a link is followed, and the file keeps its rights."""
+    """Replace a file's content atomically, following symbolic links and preserving its permissions."""
     real = file.resolve()
     handle, beside = tempfile.mkstemp(dir=real.parent, prefix=".config-")
     try:
