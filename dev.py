@@ -62,7 +62,7 @@ def step(text: str) -> None:
 def quiet(command: list[object], what: str, cwd: Path = ROOT) -> str:
     """Run a command and return its captured output. If it fails, print the output and raise DevError naming `what`."""
     env = {**os.environ, "PIP_USER": "0", "PIP_NO_INPUT": "1", "PIP_DISABLE_PIP_VERSION_CHECK": "1"}
-    done = subprocess.run(
+    result = subprocess.run(
         [str(part) for part in command],
         cwd=cwd,
         env=env,
@@ -73,10 +73,10 @@ def quiet(command: list[object], what: str, cwd: Path = ROOT) -> str:
         errors="replace",
         check=False,
     )
-    if done.returncode != 0:
-        print(done.stdout.rstrip(), file=sys.stderr)
-        raise Failure(f"{what} failed with exit code {done.returncode}; its output is above")
-    return done.stdout
+    if result.returncode != 0:
+        print(result.stdout.rstrip(), file=sys.stderr)
+        raise Failure(f"{what} failed with exit code {result.returncode}; its output is above")
+    return result.stdout
 
 
 # --- the environment ---
@@ -95,8 +95,8 @@ def wanted(is_developer: bool) -> dict[Path, str]:
     """Return the digest that each stamp file in .venv must contain for the environment to be up to date."""
     libraries = digest(RUN_LOCK, DEVELOPER_LOCK, sys.version, sys.base_prefix, str(VENV))
     project = digest(libraries, ROOT / "pyproject.toml", ROOT / "src/ktui/__init__.py")
-    needed = {VENV / "libraries.sha256": libraries, VENV / "project.sha256": project}
-    return {**needed, VENV / "tools.sha256": libraries} if is_developer else needed
+    stamps = {VENV / "libraries.sha256": libraries, VENV / "project.sha256": project}
+    return {**stamps, VENV / "tools.sha256": libraries} if is_developer else stamps
 
 
 def is_current(stamp: Path, expected: str) -> bool:
@@ -155,8 +155,8 @@ def refresh(is_developer: bool) -> None:
     """Rebuild the parts of .venv whose stamp files are out of date."""
     make_links()
     make_tools = partial(install_locked, DEVELOPER_LOCK, "development dependencies")
-    makers: tuple[Callable[[], None], ...] = (make_libraries, make_project, make_tools)
-    for (stamp, expected), make in zip(wanted(is_developer).items(), makers):  # noqa: B905 - tools come last
+    builders: tuple[Callable[[], None], ...] = (make_libraries, make_project, make_tools)
+    for (stamp, expected), make in zip(wanted(is_developer).items(), builders):  # noqa: B905 - tools come last
         if not is_current(stamp, expected):
             make()
             stamp.write_text(expected)
@@ -214,16 +214,18 @@ def try_installed(elsewhere: Path, what: str) -> None:
     version = quiet([PYTHON, "-c", "import ktui; print(ktui.__version__)"], "reading the version").strip()
     script, python = elsewhere / "venv/bin/ktui", elsewhere / "venv/bin/python"
     quiet([python, "-m", "pip", "check"], "checking the dependencies", elsewhere)
-    trials: list[tuple[list[object], str]] = [
+    cases: list[tuple[list[object], str]] = [
         ([script, "--version"], version),
         ([python, "-m", "ktui", "--version"], version),
         ([script, "--help"], "Usage"),
     ]
-    for command, expected in trials:
-        words = " ".join(str(part) for part in command[1:])
-        answer = quiet(command, f"running the {what}'s ktui {words}", elsewhere)
-        if expected not in answer:
-            raise Failure(f"the {what}'s ktui {words} printed {answer!r} instead of {expected!r}", code=1)
+    for command, expected in cases:
+        argument_text = " ".join(str(part) for part in command[1:])
+        output = quiet(command, f"running the {what}'s ktui {argument_text}", elsewhere)
+        if expected not in output:
+            raise Failure(
+                f"the {what}'s ktui {argument_text} printed {output!r} instead of {expected!r}", code=1
+            )
     step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
 
 
@@ -238,8 +240,8 @@ def word_run(arguments: list[str]) -> None:
 
 def word_test(arguments: list[str]) -> None:
     """Run the tests, including those on a KRaft and a ZooKeeper cluster"""
-    chosen = "not thorough and not matrix and not bench"
-    become_module("pytest", *TWO_AT_A_TIME, "--durations=40", "-m", chosen, *arguments)
+    markers = "not thorough and not matrix and not bench"
+    become_module("pytest", *TWO_AT_A_TIME, "--durations=40", "-m", markers, *arguments)
 
 
 def word_unit(arguments: list[str]) -> None:
@@ -319,7 +321,7 @@ def word_man(arguments: list[str]) -> None:
 def word_dist(arguments: list[str]) -> None:
     """Build and verify the wheel, sdist and single file in dist/"""
     with environment(), tempfile.TemporaryDirectory(prefix="ktui-dist-") as temporary:
-        elsewhere = Path(temporary)
+        temp_dir = Path(temporary)
         step("building wheel and sdist into dist/")
         check(
             "the distributions failed verification",
@@ -329,25 +331,25 @@ def word_dist(arguments: list[str]) -> None:
         )
         (wheel,), (sdist,) = DIST.glob("*.whl"), DIST.glob("*.tar.gz")
         step("installing the distributions in a temporary environment")
-        python = elsewhere / "venv" / "bin" / "python"
-        quiet([sys.executable, "-m", "venv", elsewhere / "venv"], "creating a temporary environment")
+        python = temp_dir / "venv" / "bin" / "python"
+        quiet([sys.executable, "-m", "venv", temp_dir / "venv"], "creating a temporary environment")
         install(
             python, ["--no-deps", "--require-hashes", "-r", PROGRAM_LOCK], f"installing {PROGRAM_LOCK.name}"
         )
         install(python, ["--no-deps", wheel], "installing the wheel")
-        try_installed(elsewhere, "wheel")
+        try_installed(temp_dir, "wheel")
         step("building the single file")
         check(
             "the single file failed verification",
             PYTHON,
             ROOT / "tests" / "tools" / "single_file.py",
-            elsewhere,
+            temp_dir,
             DIST / "ktui.pyz",
         )
-        from_sdist = ["--no-deps", "--no-build-isolation", "--wheel-dir", elsewhere, sdist]
-        quiet([PYTHON, "-m", "pip", "wheel", *from_sdist], "building from the sdist", elsewhere)
-        install(python, ["--no-deps", "--force-reinstall", elsewhere / wheel.name], "installing the sdist")
-        try_installed(elsewhere, "sdist")
+        from_sdist = ["--no-deps", "--no-build-isolation", "--wheel-dir", temp_dir, sdist]
+        quiet([PYTHON, "-m", "pip", "wheel", *from_sdist], "building from the sdist", temp_dir)
+        install(python, ["--no-deps", "--force-reinstall", temp_dir / wheel.name], "installing the sdist")
+        try_installed(temp_dir, "sdist")
         step(f"done: {wheel.relative_to(ROOT)}, {sdist.relative_to(ROOT)}")
 
 
@@ -394,23 +396,27 @@ def word_clean(arguments: list[str]) -> None:
 def word_help(arguments: list[str]) -> None:
     """Show this help"""
     print("usage: python3 dev.py COMMAND [arguments for the underlying tool]\n")
-    for word, act in WORDS.items():
-        print(f"  {word:11} {act.__doc__}")
+    for word, handler in WORDS.items():
+        print(f"  {word:11} {handler.__doc__}")
 
 
-WORDS = {name[5:].replace("_", "-"): act for name, act in list(globals().items()) if name.startswith("word_")}
+WORDS = {
+    name[5:].replace("_", "-"): handler
+    for name, handler in list(globals().items())
+    if name.startswith("word_")
+}
 
 
 def main(arguments: list[str]) -> None:
     """Run the command named by the first argument, and turn its failures into exit codes."""
     word, rest = (arguments[0], arguments[1:]) if arguments else ("help", [])
-    act = word_help if word in ("-h", "--help") else WORDS.get(word)
+    handler = word_help if word in ("-h", "--help") else WORDS.get(word)
     for name in LEFT_OUT:
         os.environ.pop(name, None)
     try:
-        if act is None:
+        if handler is None:
             raise Failure(f"unknown command {word!r}. Available commands: {', '.join(WORDS)}")
-        act(rest[1:] if rest[:1] == ["--"] else rest)
+        handler(rest[1:] if rest[:1] == ["--"] else rest)
     except Failure as failure:
         step(str(failure))
         sys.exit(failure.code)

@@ -53,16 +53,18 @@ class ConnectApp(ThemedApp[Choice]):
     ) -> None:
         super().__init__(look or ConsoleLook())
         self._entries = tuple(entries)
-        self._stays = next((each.choice for each in entries if isinstance(each.choice, KeepCluster)), None)
+        self._keep_choice = next(
+            (entry.choice for entry in entries if isinstance(entry.choice, KeepCluster)), None
+        )
         self._file = file
-        self._taken = taken
+        self._profile_names = taken
         self._via = via
-        self._list = OptionList(*(Option(_text(entry)) for entry in entries), compact=True)
+        self._list = OptionList(*(Option(_format_entry(entry)) for entry in entries), compact=True)
 
     def compose(self) -> ComposeResult:
         yield LinesPanel((line(Run("ktui", Tone.TITLE), Run("  Choose a cluster")),), id="heading")
         yield self._list
-        back = "esc back, " if self._stays else ""
+        back = "esc back, " if self._keep_choice else ""
         hint = f"enter select, {back}q quit, ? help. Profiles are stored in {self._file}"
         yield LinesPanel((line(Run(hint, Tone.MUTED)),), wrap=True, id="hint")
 
@@ -71,13 +73,13 @@ class ConnectApp(ThemedApp[Choice]):
         self._list.focus()
 
     @on(OptionList.OptionSelected)
-    def _chosen(self, event: OptionList.OptionSelected) -> None:
+    def _handle_selection(self, event: OptionList.OptionSelected) -> None:
         """Exit with the selected choice, or open the form for a new cluster."""
         choice = self._entries[event.option_index].choice
         if choice is not None:
             self.exit(choice)
             return
-        form = ConnectForm(self._file, self._taken, self._via)
+        form = ConnectForm(self._file, self._profile_names, self._via)
 
         def use(values: dict[str, str] | None) -> None:
             if values is not None and form.choice is not None:
@@ -97,8 +99,8 @@ class ConnectApp(ThemedApp[Choice]):
         """Return to the previous cluster, if there is one. As in the console, an extra escape does not quit the
         program.
         """
-        if self._stays is not None:
-            self.exit(self._stays)
+        if self._keep_choice is not None:
+            self.exit(self._keep_choice)
 
     def action_interrupt(self) -> None:
         self.exit(None, return_code=terminal.INTERRUPTED_CODE)
@@ -110,7 +112,7 @@ class ConnectApp(ThemedApp[Choice]):
         self._list.action_cursor_up()
 
 
-def _text(entry: ChoiceLine) -> Text:
+def _format_entry(entry: ChoiceLine) -> Text:
     """Format a list entry as a bold, fixed-width title followed by its dimmed detail."""
     title = entry.title if len(entry.title) < TITLE_WIDTH else entry.title[: TITLE_WIDTH - 2] + "…"
     return Text.assemble(

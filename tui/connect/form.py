@@ -38,7 +38,7 @@ from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.text.cells import Run, Tone, line
 
 PATIENCE_S: Final = 5.0
-_ABOUT_FILES: Final = (
+_TLS_FAILURE_FIELDS: Final = (
     ("has expired", None),
     ("not yet valid", None),
     ("is not valid for", None),
@@ -48,7 +48,7 @@ _ABOUT_FILES: Final = (
 """Fragments of TLS failure reasons, each with the field that fixes the failure. The first match wins."""
 
 
-_SETTING_OF: Final = {
+_FIELD_SETTINGS: Final = {
     "address": "address",
     "ca": "ssl.truststore.location",
     "certificate": "ssl.keystore.location",
@@ -72,11 +72,11 @@ class ConnectForm(FormScreen):
         """
         self._via = via
         self._file = file
-        self._login_asked: tuple[tuple[Address, ...], bool] | None = None
+        self._credentials_target: tuple[tuple[Address, ...], bool] | None = None
         """The brokers, and whether they use TLS, for which credentials were requested. The password is sent
         nowhere else.
         """
-        self._login_came_with = ""
+        self._pasted_address = ""
         """The address that was pasted together with the credentials."""
         self.choice: UseTarget | None = None
         saving = f"The profile is saved to {safe(str(file))}." if is_profile else "ctrl+n: save as a profile."
@@ -85,14 +85,14 @@ class ConnectForm(FormScreen):
             "New cluster" if is_profile else "Connect to a cluster",
             (ADDRESS, replace(NAME, required=True), PRODUCTION) if is_profile else (ADDRESS,),
             check=lambda values: check(values, taken),
-            submit=self._try,
+            submit=self._test_connection,
             action="Test and save" if is_profile else "Connect",
             intro=(line(Run(intro, Tone.MUTED)),),
         )
 
     def on_mount(self) -> None:
         for entry in self.query(LineInput):
-            entry.takes_pasted = self._take_pasted
+            entry.takes_pasted = self._handle_paste
 
     def action_help(self) -> None:
         self.app.push_screen(connect_help())
@@ -102,7 +102,7 @@ class ConnectForm(FormScreen):
         for field in (NAME, PRODUCTION, NAME):
             await self.ask_for(field)
 
-    def _take_pasted(self, text: str) -> bool:
+    def _handle_paste(self, text: str) -> bool:
         """Fill the form from pasted settings or a command, and return whether the paste was handled.
 
         The raw text is not inserted, so that a password in it is never visible.
@@ -110,18 +110,18 @@ class ConnectForm(FormScreen):
         if is_plain(text):
             return False
         try:
-            self.call_later(self._take, understood(text))
+            self.call_later(self._fill_fields, understood(text))
         except ConfigError as error:
             self.notify(safe(str(error)), severity="error", markup=False)
         return True
 
-    async def _take(self, found: Mapping[str, str]) -> None:
+    async def _fill_fields(self, found: Mapping[str, str]) -> None:
         """Fill the form with values that were extracted from pasted text or a file."""
         if "user" in found:
-            self._login_came_with = found.get("address", "")
+            self._pasted_address = found.get("address", "")
         await self.fill(filled(found))
 
-    async def _try(self, values: Mapping[str, str]) -> FormOutcome:
+    async def _test_connection(self, values: Mapping[str, str]) -> FormOutcome:
         """Detect the cluster's security settings, test the connection, and save the profile if it has a name.
 
         Returns success, an error, or further fields that the user must fill in.
@@ -129,70 +129,74 @@ class ConnectForm(FormScreen):
         try:
             found = understood(values["address"])
             if found != {"address": values["address"]}:
-                await self._take(found)
+                await self._fill_fields(found)
                 values = {**values, **found}
-            entrance = await find_entrance(values["address"], tls_of(values), self._via, timeout_s=PATIENCE_S)
-            if entrance.mechanisms and (missing := self._login_missing(values, entrance)):
+            detected = await find_entrance(values["address"], tls_of(values), self._via, timeout_s=PATIENCE_S)
+            if detected.mechanisms and (missing := self._request_credentials(values, detected)):
                 return missing
-            cluster = typed(values, entrance, self._via)
-            refused = await _refused(replace(cluster.target, bootstrap_servers=entrance.brokers))
-            if refused is not None:
-                return refused
+            cluster = typed(values, detected, self._via)
+            failed_outcome = await _check_connection(
+                replace(cluster.target, bootstrap_servers=detected.brokers)
+            )
+            if failed_outcome is not None:
+                return failed_outcome
             if cluster.target.name is not None:
                 add_profile(self._file, cluster.target.name, cluster.settings)
         except ConnectFailed as failure:
-            return _about_files(failure, values) or FormOutcome(False, safe(with_advice(failure)))
+            return _request_tls_file(failure, values) or FormOutcome(False, safe(with_advice(failure)))
         except ConfigError as error:
-            return _at_its_field(safe(str(error)))
+            return _field_error_outcome(safe(str(error)))
         except AdapterError as error:
             return FormOutcome(False, safe(str(error)))
         self.choice = UseTarget(cluster.target)
         return FormOutcome(True)
 
-    def _login_missing(self, values: Mapping[str, str], entrance: DetectedSecurity) -> FormOutcome | None:
+    def _request_credentials(
+        self, values: Mapping[str, str], detected: DetectedSecurity
+    ) -> FormOutcome | None:
         """Return an outcome that asks for credentials, or None if they were already entered for these brokers."""
-        fields = login_fields(entrance.mechanisms)
+        fields = login_fields(detected.mechanisms)
         if not fields:
-            offered = safe(", ".join(entrance.mechanisms))
+            offered = safe(", ".join(detected.mechanisms))
             return FormOutcome(
                 False, f"This cluster requires {offered} authentication. Use ktui -b … -c FILE."
             )
-        here = (entrance.brokers, entrance.has_tls)
+        target = (detected.brokers, detected.has_tls)
         # Accept pasted credentials only over TLS. Otherwise the user confirms before they are sent unencrypted.
-        if entrance.has_tls and "user" in values and values["address"] == self._login_came_with:
-            self._login_asked = here
-        if self._login_asked != here or values["mechanism"] not in entrance.mechanisms:
-            self._login_asked = here
-            warning = "" if entrance.has_tls else " The connection is not encrypted."
+        if detected.has_tls and "user" in values and values["address"] == self._pasted_address:
+            self._credentials_target = target
+        if self._credentials_target != target or values["mechanism"] not in detected.mechanisms:
+            self._credentials_target = target
+            warning = "" if detected.has_tls else " The connection is not encrypted."
             return FormOutcome(False, f"This cluster requires authentication.{warning}", fields=fields)
         empty = {key: "is required" for key in ("user", "password") if not values[key]}
         return FormOutcome(False, errors=empty) if empty else None
 
 
-def _at_its_field(sentence: str) -> FormOutcome:
+def _field_error_outcome(message: str) -> FormOutcome:
     """Return a failed outcome that shows the message at the field it names, or for the whole form if it names none."""
-    for key, setting in _SETTING_OF.items():
-        _, found, reason = sentence.partition(f"{setting}: ")
+    for key, setting in _FIELD_SETTINGS.items():
+        _, found, reason = message.partition(f"{setting}: ")
         if found:
             return FormOutcome(False, errors={key: reason})
-    return FormOutcome(False, sentence)
+    return FormOutcome(False, message)
 
 
-def _about_files(failure: ConnectFailed, values: Mapping[str, str]) -> FormOutcome | None:
+def _request_tls_file(failure: ConnectFailed, values: Mapping[str, str]) -> FormOutcome | None:
     """Return an outcome that asks for a CA or client certificate, or None if no empty field would fix the failure."""
     if failure.step is not ConnectStep.TLS:
         return None
-    field = next((field for words, field in _ABOUT_FILES if words in failure.reason), None)
+    field = next((field for fragment, field in _TLS_FAILURE_FIELDS if fragment in failure.reason), None)
     if field is None or values.get(field.key, "").strip():
         return None
     if field is AUTHORITY:
-        sentence = "This cluster's TLS certificate is signed by an unknown CA. Provide the CA certificate."
+        message = "This cluster's TLS certificate is signed by an unknown CA. Provide the CA certificate."
     else:
-        sentence = "This cluster requires a client certificate (mTLS)."
-    return FormOutcome(False, sentence, fields=(field,))
+        message = "This cluster requires a client certificate (mTLS)."
+    return FormOutcome(False, message, fields=(field,))
 
 
-async def _refused(target: ConnectionConfig) -> FormOutcome | None:
+async def _check_connection(target: ConnectionConfig) -> FormOutcome | None:
     """Run the connection checks, and return a failed outcome, or None once the cluster has described itself."""
     failed: Reached | None = None
     async for finding in check_up(target):
@@ -208,6 +212,6 @@ async def _refused(target: ConnectionConfig) -> FormOutcome | None:
     if failed.failed is ConnectStep.SASL:
         return FormOutcome(False, errors={"password": reason})
     done = ", ".join(f"{step} ok" for step in failed.steps)
-    how_far = f"{done}, then " if done else ""
-    sentence = f"{failed.address}: {how_far}{failed.failed} failed: {reason}"
-    return FormOutcome(False, f"{safe(sentence)}; {advice(failed.failed, reason)}.")
+    progress = f"{done}, then " if done else ""
+    message = f"{failed.address}: {progress}{failed.failed} failed: {reason}"
+    return FormOutcome(False, f"{safe(message)}; {advice(failed.failed, reason)}.")

@@ -8,17 +8,17 @@ from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
 
-def _about(name: str, words: str) -> Line:
+def _help_line(name: str, description: str) -> Line:
     """Format a help line as a padded title followed by its description."""
-    return line(Run(f"{name:<12}", Tone.TITLE), words)
+    return line(Run(f"{name:<12}", Tone.TITLE), description)
 
 
 _LINES: Final[tuple[Line, ...]] = (
     (),
-    _about("Profile", "open a saved cluster"),
-    _about("Connect", "enter an address, then TLS or SASL details if needed"),
-    _about("Sandbox", "run a local Kafka cluster to experiment with"),
-    _about("Demo", "replay a recorded incident (no cluster needed)"),
+    _help_line("Profile", "open a saved cluster"),
+    _help_line("Connect", "enter an address, then TLS or SASL details if needed"),
+    _help_line("Sandbox", "run a local Kafka cluster to experiment with"),
+    _help_line("Demo", "replay a recorded incident (no cluster needed)"),
     (),
     line(Run("What you can type or paste as the address", Tone.TITLE)),
     line("b1:9092                    one broker; ktui discovers the others"),

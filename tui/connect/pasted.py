@@ -17,25 +17,25 @@ from ktui.adapters.common.text_files import read_text
 
 LARGEST: Final = 1 << 20
 """The maximum size of a properties file."""
-_AROUND: Final = " \t\r\n\"'`“”[](){}<>,;"
+_SURROUNDING_CHARACTERS: Final = " \t\r\n\"'`“”[](){}<>,;"
 _SETTING: Final = re.compile(
     r"""^[\s\-{,]*(?:export\s+|set\s+)?["']?(?P<name>[A-Za-z][\w.\-]*)["']?\s*(?:=|:(?=[\s"'\[]|$))\s*(?P<value>.*?),?\s*$"""
 )
 _ITEM: Final = re.compile(r"^\s*-\s+(?P<value>\S.*)$")
 _COMMENT: Final = re.compile(r"(?:^|\s)#")
 _OPTION: Final = re.compile(r"(?:^|\s)(?:--bootstrap-servers?|--broker-list|-b)[= ]\s*(?P<value>\S+)")
-_OF_BROKERS: Final = ("bootstrapservers", "bootstrapserver", "brokerlist", "brokers")
+_BOOTSTRAP_SUFFIXES: Final = ("bootstrapservers", "bootstrapserver", "brokerlist", "brokers")
 """The endings of setting names that hold broker addresses, such as `spring.kafka.bootstrap-servers`, without
 punctuation.
 """
-_OF_CLIENTS: Final = re.compile(r"(?:^|\.)(?P<name>(?:security\.protocol|(?:sasl|ssl)\.[\w.]+))$")
+_SECURITY_SETTING: Final = re.compile(r"(?:^|\.)(?P<name>(?:security\.protocol|(?:sasl|ssl)\.[\w.]+))$")
 _MODULE: Final = re.compile(r"\b(?P<name>Plain|Scram)LoginModule\b")
-_CONTINUED: Final = re.compile(r"(?<!\\)((?:\\\\)*)\\(?:\r\n?|\n)")
+_LINE_CONTINUATION: Final = re.compile(r"(?<!\\)((?:\\\\)*)\\(?:\r\n?|\n)")
 """A backslash that continues a line, in a properties file or in a shell."""
-_WEB: Final = re.compile(r"^https?://(?P<place>[^/]+)/.*$")
-_LOGIN: Final = re.compile(r"(?:^\W*+(?P<web>https?://)?+|(?<=@)(?P<place>[^\s,;@]++))[^@]*@")
+_HTTP_URL: Final = re.compile(r"^https?://(?P<place>[^/]+)/.*$")
+_URL_CREDENTIALS: Final = re.compile(r"(?:^\W*+(?P<web>https?://)?+|(?<=@)(?P<place>[^\s,;@]++))[^@]*@")
 """The credentials before an `@`, with any address that precedes them. A password may contain any address separator."""
-_PEM: Final = {
+_PEM_SETTINGS: Final = {
     "ca": ("ssl.ca.location", "ssl.truststore.location"),
     "certificate": ("ssl.keystore.location",),
 }
@@ -44,13 +44,13 @@ _PEM: Final = {
 def is_plain(text: str) -> bool:
     """Return whether the text is just an address or path, or part of one, and so cannot contain a secret."""
     is_one_line = len(text.splitlines()) <= 1
-    says_more = "=" in text or "@" in text or _SETTING.match(text) or _OPTION.search(text)
-    return is_one_line and not says_more
+    has_settings = "=" in text or "@" in text or _SETTING.match(text) or _OPTION.search(text)
+    return is_one_line and not has_settings
 
 
 def file_of(text: str) -> Path | None:
     """Return the path of the existing file that the text names, or None if there is no such file."""
-    name = text.strip(_AROUND).removeprefix("file://")
+    name = text.strip(_SURROUNDING_CHARACTERS).removeprefix("file://")
     if "/" not in name and "." not in name:
         return None
     try:
@@ -66,60 +66,60 @@ def understood(text: str) -> Mapping[str, str]:
     Raises ConfigError if a file cannot be read, the settings are invalid, or no broker address is found.
     """
     if (file := file_of(text)) is not None:
-        found = _settings(read_text(file, largest=LARGEST, otherwise="latin-1"))
-        if "address" not in found:
+        values = _parse_settings(read_text(file, largest=LARGEST, otherwise="latin-1"))
+        if "address" not in values:
             raise ConfigError(f"address: {file} has no bootstrap.servers. Use ktui -b HOST:PORT -c {file}")
-        return found
+        return values
     if (option := _OPTION.search(text)) is not None:
-        return {"address": _address(option["value"])}
-    found = _settings(text)
-    if found:
-        return found
-    address = _address(text)
+        return {"address": _normalize_addresses(option["value"])}
+    values = _parse_settings(text)
+    if values:
+        return values
+    address = _normalize_addresses(text)
     if "=" in address or any(map(_SETTING.match, text.splitlines())):
         # The text may contain a password, which the address field would show.
         raise ConfigError("the pasted text has no broker addresses. Include the bootstrap.servers line")
     return {"address": address}
 
 
-def _settings(text: str) -> dict[str, str]:
+def _parse_settings(text: str) -> dict[str, str]:
     """Extract form values from properties, YAML or environment lines. The result is empty if none describes a
     cluster.
     """
     client: dict[str, str] = {}
     lists: list[list[str]] = []
     is_list = False
-    for line in _CONTINUED.sub(r"\1", text).splitlines():
+    for line in _LINE_CONTINUATION.sub(r"\1", text).splitlines():
         setting = _SETTING.match(line)
         if setting is None:
             item = _ITEM.match(line) if is_list else None
             is_list = item is not None
             if item is not None:
-                lists[-1] += _brokers(item["value"])
+                lists[-1] += _parse_brokers(item["value"])
             continue
         name, value = setting["name"], setting["value"].strip()
         is_list = False
-        if re.sub(r"[^a-z]", "", name.lower()).endswith(_OF_BROKERS):
-            lists.append(_brokers(value))
+        if re.sub(r"[^a-z]", "", name.lower()).endswith(_BOOTSTRAP_SUFFIXES):
+            lists.append(_parse_brokers(value))
             is_list = not lists[-1]
-        elif (known := _OF_CLIENTS.search(name.lower())) is not None:
-            client[known["name"]] = _unquoted(value)
+        elif (security_match := _SECURITY_SETTING.search(name.lower())) is not None:
+            client[security_match["name"]] = _strip_quotes(value)
     clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
     if len(clusters) > 1:  # If the lists were merged, one cluster would get the other's password.
         raise ConfigError(
             f"address: found two clusters, {clusters[0]} and {clusters[1]}. Paste the settings for only one"
         )
-    return ({"address": clusters[0]} if clusters else {}) | dict(_fields(client))
+    return ({"address": clusters[0]} if clusters else {}) | dict(_security_fields(client))
 
 
-def _brokers(value: str) -> list[str]:
+def _parse_brokers(value: str) -> list[str]:
     """Return the broker addresses in a setting's value, ignoring a trailing YAML or shell comment."""
-    return list(filter(None, _address(_COMMENT.split(value)[0]).split(",")))
+    return list(filter(None, _normalize_addresses(_COMMENT.split(value)[0]).split(",")))
 
 
-def _fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+def _security_fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     """Yield the (field key, value) pairs for the certificates and credentials in the client settings."""
-    for field, names in _PEM.items():
+    for field, names in _PEM_SETTINGS.items():
         file = next((client[name] for name in names if client.get(name)), "")
         if file and not file.lower().endswith((".jks", ".p12", ".pfx")):
             yield field, file
@@ -131,27 +131,31 @@ def _fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
         login["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
     lines = "\n".join(f"{name}={value.replace(chr(92), chr(92) * 2)}" for name, value in login.items())
     try:
-        held = security_of(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
+        credentials = security_of(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
     except ConfigError as error:  # Its line numbers refer to the generated text, not the pasted one.
         raise ConfigError(re.sub(r"line \d+: ", "", str(error), count=1)) from None
-    if isinstance(held, PasswordLogin):
-        yield "user", held.username
-        yield "password", held.password.reveal()
-        yield "mechanism", held.mechanism.value
+    if isinstance(credentials, PasswordLogin):
+        yield "user", credentials.username
+        yield "password", credentials.password.reveal()
+        yield "mechanism", credentials.mechanism.value
 
 
-def _unquoted(text: str) -> str:
+def _strip_quotes(text: str) -> str:
     return text[1:-1] if len(text) > 1 and text[0] == text[-1] and text[0] in "\"'" else text
 
 
-def _address(text: str) -> str:
+def _normalize_addresses(text: str) -> str:
     """Reduce text to comma-separated addresses for `parse_addresses`: `ops:secret@b1:9092` becomes `b1:9092`."""
-    bare = _LOGIN.sub(lambda login: f"{login['place']}," if login["place"] else login["web"] or "", text)
-    parts = re.split(r"[\s,;]+", bare.replace("\\:", ":"))
-    return ",".join(_WEB.sub(r"\g<place>", place) for part in parts if (place := _bare(part)))
+    without_credentials = _URL_CREDENTIALS.sub(
+        lambda login: f"{login['place']}," if login["place"] else login["web"] or "", text
+    )
+    parts = re.split(r"[\s,;]+", without_credentials.replace("\\:", ":"))
+    return ",".join(
+        _HTTP_URL.sub(r"\g<place>", address) for part in parts if (address := _strip_punctuation(part))
+    )
 
 
-def _bare(address: str) -> str:
+def _strip_punctuation(address: str) -> str:
     """Strip quotes and list brackets from an address, but keep the brackets of an IPv6 address such as `[::1]:9092`."""
-    bare = address.strip(_AROUND)
-    return f"[{bare}" if "]:" in bare and "[" not in bare else bare
+    stripped = address.strip(_SURROUNDING_CHARACTERS)
+    return f"[{stripped}" if "]:" in stripped and "[" not in stripped else stripped

@@ -34,7 +34,7 @@ PRODUCTION: Final = FieldSpec(
 )  # fmt: skip
 
 PASSWORD_MECHANISMS: Final = tuple(
-    each.value for each in (Mechanism.SCRAM_SHA_512, Mechanism.SCRAM_SHA_256, Mechanism.PLAIN)
+    mechanism.value for mechanism in (Mechanism.SCRAM_SHA_512, Mechanism.SCRAM_SHA_256, Mechanism.PLAIN)
 )
 """The SASL mechanisms that use a username and password, most secure first."""
 _PROMPT: Final = {"prompt": True}
@@ -42,7 +42,7 @@ _PROMPT: Final = {"prompt": True}
 
 def login_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
     """Return the user, password and mechanism fields, or an empty tuple if no offered mechanism uses a password."""
-    usable = tuple(each for each in PASSWORD_MECHANISMS if each in offered)
+    usable = tuple(mechanism for mechanism in PASSWORD_MECHANISMS if mechanism in offered)
     if not usable:
         return ()
     return (
@@ -76,7 +76,7 @@ def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
     name = values.get("name", "").strip()
     if name in taken:
         errors["name"] = "is already in use"
-    elif name and not all(letter.isalnum() or letter in "-_" for letter in name):
+    elif name and not all(character.isalnum() or character in "-_" for character in name):
         errors["name"] = "use only letters, digits, - and _"
     return errors
 
@@ -94,7 +94,7 @@ class Typed:
 def tls_of(values: Mapping[str, str]) -> TlsSettings:
     """Build TLS settings from the form's certificate fields. Raises ConfigError if a file cannot be used."""
     return client_security(
-        _table({"security.protocol": "SSL", **_tls(values)}), takes_inline_secrets=True
+        _as_config_table({"security.protocol": "SSL", **_tls_properties(values)}), takes_inline_secrets=True
     ).tls
 
 
@@ -103,7 +103,9 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
 
     Values that the cluster does not need are omitted. Raises ConfigError if a value is unusable.
     """
-    client = {"security.protocol": entrance.protocol.value} | (_tls(values) if entrance.has_tls else {})
+    client = {"security.protocol": entrance.protocol.value} | (
+        _tls_properties(values) if entrance.has_tls else {}
+    )
     secrets: dict[str, str] = {}
     if entrance.mechanisms:
         client |= {"sasl.mechanism": values["mechanism"], "sasl.username": values["user"]}
@@ -123,7 +125,7 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
     target = ConnectionConfig(
         bootstrap_servers=() if entrance.zookeeper else entrance.brokers,
         zookeeper=entrance.zookeeper,
-        security=client_security(_table({**client, **secrets}), takes_inline_secrets=True),
+        security=client_security(_as_config_table({**client, **secrets}), takes_inline_secrets=True),
         name=name,
         environment=settings.get("environment"),
         via=via,
@@ -131,18 +133,18 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
     return Typed(target, settings)
 
 
-def _tls(values: Mapping[str, str]) -> dict[str, str]:
+def _tls_properties(values: Mapping[str, str]) -> dict[str, str]:
     """Return the `ssl.*` client properties for the form's certificate fields, with absolute paths."""
     settings = {}
     for key, setting in (("ca", "ssl.ca.location"), ("certificate", "ssl.keystore.location")):
         if file := values.get(key, "").strip():
             # In a profile, a relative path would be resolved against the configuration file's directory.
-            settings[setting] = str(_table({}).place_of(file).absolute())
+            settings[setting] = str(_as_config_table({}).place_of(file).absolute())
     if "ssl.keystore.location" in settings:
         settings["ssl.keystore.type"] = "PEM"
     return settings
 
 
-def _table(settings: Mapping[str, str]) -> Table:
+def _as_config_table(settings: Mapping[str, str]) -> Table:
     """Wrap settings in a table whose errors refer to the connection form."""
     return Table(settings, (), "connection form", "")

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.tui.profiles.values import Table
 
-_BETWEEN: Final = re.compile(r"[\s,;]+")
+_SEPARATORS: Final = re.compile(r"[\s,;]+")
 """The separators between patterns. A topic name cannot contain any of them."""
 _PATTERN: Final = re.compile(r"[A-Za-z0-9._*?-]+")
 
@@ -17,15 +17,15 @@ def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
 
     Raises ConfigError if there is no pattern, or if a pattern cannot match any topic.
     """
-    found = tuple(part for part in _BETWEEN.split(text) if part)
-    for pattern in found:
+    patterns = tuple(part for part in _SEPARATORS.split(text) if part)
+    for pattern in patterns:
         if not _PATTERN.fullmatch(pattern):
             raise table.bad(
                 name, f"{pattern!r} cannot match any topic. The only wildcards are * and ?, as in payments*"
             )
-    if not found:
+    if not patterns:
         raise table.bad(name, "the topic pattern is empty")
-    return found
+    return patterns
 
 
 def hint_of(pattern: str) -> str | None:

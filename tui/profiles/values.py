@@ -34,8 +34,12 @@ class Table:
         """Raise ConfigError, with a suggestion, for the first setting whose name is not in `known`."""
         for name in self.values:
             if name not in known:
-                near = difflib.get_close_matches(name, known, n=1)
-                hint = f"did you mean {near[0]}?" if near else f"valid settings: {', '.join(sorted(known))}"
+                suggestions = difflib.get_close_matches(name, known, n=1)
+                hint = (
+                    f"did you mean {suggestions[0]}?"
+                    if suggestions
+                    else f"valid settings: {', '.join(sorted(known))}"
+                )
                 raise self.bad(name, f"unknown setting; {hint}")
 
     def text_of(self, name: str) -> str | None:
@@ -80,10 +84,10 @@ class Table:
         other type.
         """
         value = self.values.get(name, [])
-        listed = [value] if isinstance(value, str) else value
-        if not isinstance(listed, list) or not all(isinstance(one, str) and one.strip() for one in listed):
+        items = [value] if isinstance(value, str) else value
+        if not isinstance(items, list) or not all(isinstance(item, str) and item.strip() for item in items):
             raise self.bad(name, "must be a list of strings")
-        return tuple(one.strip() for one in listed)
+        return tuple(item.strip() for item in items)
 
     def table_of(self, name: str) -> Table | None:
         """Return a nested table, or None if it is absent. Raises ConfigError if the setting is not a table."""

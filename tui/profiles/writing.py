@@ -14,7 +14,7 @@ from typing import Any, Final
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import is_utf_16, read_data, text_of
 
-_BARE: Final = re.compile(r"[A-Za-z0-9_-]+")
+_BARE_KEY: Final = re.compile(r"[A-Za-z0-9_-]+")
 
 
 def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
@@ -28,22 +28,22 @@ def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
         before = read_data(file) if file.exists() else b""
         if is_utf_16(before):
             before = text_of(before, str(file)).encode()
-        end = "\r\n" if b"\r\n" in before else "\n"
-        new = ("\n" if before and not before.endswith(b"\n") else "") + _text(name, settings)
-        after = before + new.replace("\n", end).encode()
+        newline = "\r\n" if b"\r\n" in before else "\n"
+        new = ("\n" if before and not before.endswith(b"\n") else "") + _format_profile(name, settings)
+        after = before + new.replace("\n", newline).encode()
         tomllib.loads(text_of(after, str(file)))
-        _replace(file, after)
+        _write_atomically(file, after)
     except (OSError, ValueError, RecursionError) as error:
         reason = getattr(error, "strerror", None) or str(error)
         raise ConfigError(f"{file}: cannot save profile {name}: {reason}") from None
 
 
-def _text(name: str, settings: Mapping[str, Any]) -> str:
+def _format_profile(name: str, settings: Mapping[str, Any]) -> str:
     """Return the TOML text of a profile, starting with a blank line."""
-    return "\n" + "\n".join(_lines(f"profiles.{_key(name)}", settings)) + "\n"
+    return "\n" + "\n".join(_section_lines(f"profiles.{_format_key(name)}", settings)) + "\n"
 
 
-def _lines(section: str, settings: Mapping[str, Any]) -> Iterator[str]:
+def _section_lines(section: str, settings: Mapping[str, Any]) -> Iterator[str]:
     """Yield the TOML lines of a section. A profile's own tables become subsections, and deeper ones are inline."""
     yield f"[{section}]"
     tables = {}
@@ -51,36 +51,36 @@ def _lines(section: str, settings: Mapping[str, Any]) -> Iterator[str]:
         if isinstance(value, dict) and section.count(".") == 1:
             tables[name] = value
         else:
-            yield f"{_key(name)} = {_value(value)}"
+            yield f"{_format_key(name)} = {_format_value(value)}"
     for name, table in tables.items():
-        yield from _lines(f"{section}.{_key(name)}", table)
+        yield from _section_lines(f"{section}.{_format_key(name)}", table)
 
 
-def _value(value: Any) -> str:
+def _format_value(value: Any) -> str:
     """Format a value as TOML. Strings, lists and booleans have the same syntax as in JSON."""
     if isinstance(value, dict):
-        inner = ", ".join(f"{_key(name)} = {_value(each)}" for name, each in value.items())
+        inner = ", ".join(f"{_format_key(name)} = {_format_value(item)}" for name, item in value.items())
         return f"{{ {inner} }}"
     return json.dumps(value, ensure_ascii=False)
 
 
-def _key(name: str) -> str:
+def _format_key(name: str) -> str:
     """Format a TOML key, quoting it if necessary."""
-    return name if _BARE.fullmatch(name) else json.dumps(name, ensure_ascii=False)
+    return name if _BARE_KEY.fullmatch(name) else json.dumps(name, ensure_ascii=False)
 
 
-def _replace(file: Path, data: bytes) -> None:
+def _write_atomically(file: Path, data: bytes) -> None:
     """Replace a file's content atomically, following symbolic links and preserving its permissions."""
-    real = file.resolve()
-    handle, beside = tempfile.mkstemp(dir=real.parent, prefix=".config-")
+    resolved = file.resolve()
+    descriptor, temp_path = tempfile.mkstemp(dir=resolved.parent, prefix=".config-")
     try:
-        with os.fdopen(handle, "wb") as stream:
+        with os.fdopen(descriptor, "wb") as stream:
             stream.write(data)
             stream.flush()
             os.fsync(stream.fileno())
-        if real.exists():
-            Path(beside).chmod(real.stat().st_mode & 0o777)
-        Path(beside).replace(real)
+        if resolved.exists():
+            Path(temp_path).chmod(resolved.stat().st_mode & 0o777)
+        Path(temp_path).replace(resolved)
     except BaseException:
-        Path(beside).unlink(missing_ok=True)
+        Path(temp_path).unlink(missing_ok=True)
         raise
