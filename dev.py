@@ -115,7 +115,7 @@ def install(python: Path, arguments: list[object], what: str) -> None:
 
 
 def make_libraries() -> None:
-    """Recreate .venv and install the runtime dependencies. Raises DevError if dev.py did not create the existing one."""
+    """Recreate .venv and install the runtime dependencies. Raises DevError if dev.py did not create it."""
     if VENV.exists() and not MADE_HERE.exists():
         raise Failure(f"{VENV} was not created by dev.py. Move or delete it, then try again")
     shutil.rmtree(VENV, ignore_errors=True)

@@ -28,7 +28,7 @@ def start(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
         outcome: T | Exception
         try:
             outcome = work()
-        except Exception as error:  # noqa: BLE001 - it is carried to the loop, where the caller looks at it
+        except Exception as error:  # noqa: BLE001 - the caller gets it as the future's result
             outcome = error
         with contextlib.suppress(RuntimeError):  # the loop may be closed by now
             loop.call_soon_threadsafe(deliver, outcome)

@@ -152,7 +152,7 @@ def _mask_path(content: Any, steps: Sequence[PathStep]) -> bool:
 
 
 def _is_embedded_json(value: Any) -> bool:
-    """Return whether a value is a string that looks like JSON, as outboxes write it. It may contain the masked field."""
+    """Return whether a value is a string of JSON, as outboxes write it, which may contain the masked field."""
     return isinstance(value, str) and value.lstrip().startswith(("{", "["))
 
 

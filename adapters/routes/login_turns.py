@@ -83,7 +83,7 @@ _gates: Final[dict[WebAddress, LoginTurns]] = {}
 
 
 def turns_at(address: WebAddress) -> LoginTurns:
-    """Return the gate shared by all callers with this URL and these credentials, since the server counts them as one."""
+    """Return the gate shared by all callers with this URL and credentials, which the server counts as one."""
     return _gates.setdefault(address, LoginTurns())
 
 

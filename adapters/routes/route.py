@@ -72,7 +72,7 @@ class Route(ABC):
         """
         return 0.0
 
-    def wish(self) -> None:  # noqa: B027 - most have no login
+    def wish(self) -> None:  # noqa: B027 - most tunnels need no credentials
         """End the tunnel's authentication backoff, so that the next attempt is made immediately."""
 
     @property
@@ -80,10 +80,10 @@ class Route(ABC):
         """Return whether authentication failed for lack of input from the user, which `log_in` can prompt for."""
         return False
 
-    def ask_nobody(self) -> None:  # noqa: B027 - most never ask
+    def ask_nobody(self) -> None:  # noqa: B027 - most tunnels never prompt
         """Suppress all password prompts, including graphical ones, until `log_in` is called."""
 
-    def log_in(self) -> None:  # noqa: B027 - most have nothing to do
+    def log_in(self) -> None:  # noqa: B027 - most tunnels have nothing to do
         """Authenticate to the tunnel, prompting on the terminal if needed.
 
         Call this before the UI is drawn. It never raises.

@@ -146,7 +146,7 @@ class SshRoute(Route):
             raise HopFailed(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
     def why_ended(self, address: Address) -> str | None:
-        """Return whether the SSH connection was lost or the address is unreachable, as a message, or None if neither."""
+        """Return a message if the SSH connection was lost or the address is unreachable, or else None."""
         master = self._master
         refusal = master.refusal(address) if master is not None and master.serves() else None
         if master is None or not master.serves():

@@ -1,9 +1,9 @@
-r"""How fields of JSON values are written, and what they are compared with.
+r"""Parses the field paths and literals of conditions on JSON values.
 
-path:  .name  ."any name"  ["any name"]  [0]  [-1]  [] or [*] (every element)  ..name (however deep)
-       A $ before it is taken, as JSONPath writes it; `.` alone is the whole value.
+path:  .name  ."any name"  ["any name"]  [0]  [-1]  [] or [*] (every element)  ..name (at any depth)
+       A leading $ is accepted, as in JSONPath. `.` alone is the whole value.
        names: letters, digits, _ - @ $
-literal: as in JSON, texts also in single quotes, and a plain word without quotes
+literal: a JSON scalar, a string in single quotes, or an unquoted word
 """
 
 from __future__ import annotations

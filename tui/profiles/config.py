@@ -141,7 +141,7 @@ def _typographic_quote_hint(text: str, error: str) -> str:
 
 
 def _parse_keys(table: Table, name: str) -> str:
-    """Return a command's configured keys as comma-separated Textual key names. Raises ConfigError for an invalid key."""
+    """Return a command's configured keys as comma-separated Textual key names. Raises ConfigError if invalid."""
     configured = str(table.text_of(name))
     key_names = {
         text.strip(): key_name(text) for text in ([","] if configured == "," else configured.split(","))

@@ -1,4 +1,4 @@
-"""Validates the topic patterns in a profile, so that a pattern which can never match is not mistaken for a safeguard."""
+"""Validates the topic patterns in a profile, so that one which can never match is not mistaken for a safeguard."""
 
 from __future__ import annotations
 

@@ -53,7 +53,7 @@ class Table:
 
     def place_of(self, path: str) -> Path:
         """Resolve a path against the configuration file's directory, expanding `~`."""
-        return Path(self.file).parent / os.path.expanduser(path)  # noqa: PTH111 - pathlib raises where nobody has that home
+        return Path(self.file).parent / os.path.expanduser(path)  # noqa: PTH111 - pathlib raises for an unknown user
 
     def flag_of(self, name: str) -> bool | None:
         """Return a boolean setting, or None if it is absent. Raises ConfigError for any other type."""
