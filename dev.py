@@ -14,8 +14,8 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
-OLDEST = (3, 11)
-if sys.version_info < OLDEST:
+MIN_PYTHON = (3, 11)
+if sys.version_info < MIN_PYTHON:
     newer = [name for name in ("python3.14", "python3.13", "python3.12", "python3.11") if shutil.which(name)]
     hint = "try: " + newer[0] + " dev.py" if newer else "install a newer Python and run dev.py with it"
     this = ".".join(str(number) for number in sys.version_info[:2])
@@ -35,31 +35,31 @@ except ImportError as missing:
 ROOT = Path(__file__).resolve().parent
 VENV = ROOT / ".venv"
 PYTHON = VENV / "bin" / "python"
-MADE_HERE = VENV / "made-by-dev.py"
+VENV_MARKER = VENV / "made-by-dev.py"
 PROGRAM_LOCK = ROOT / "locks/requirements.lock"
 RUN_LOCK = ROOT / "locks/requirements-run.lock"
 DEVELOPER_LOCK = ROOT / "locks/requirements-dev.lock"
 DIST = ROOT / "dist"
 LINKS = [f"src/ktui/{folder}" for folder in ("adapters", "tui", "widgets")]
-TWO_AT_A_TIME = ("-n", "2", "--dist", "loadscope", "--no-loadscope-reorder")
-PYTHONS = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
-LEFT_OUT = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHONS)
+PARALLEL_OPTIONS = ("-n", "2", "--dist", "loadscope", "--no-loadscope-reorder")
+PYTHON_VARIABLES = ("PYTHONHOME", "PYTHONPATH", "PYTHONSTARTUP")
+IGNORED_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "UV_FIND_LINKS", *PYTHON_VARIABLES)
 
 
-class Failure(Exception):
+class DevError(Exception):
     """An error with a message for the user. The process exits with `code`, which defaults to 2."""
 
-    def __init__(self, sentence: str, code: int = 2) -> None:
-        super().__init__(sentence)
+    def __init__(self, message: str, code: int = 2) -> None:
+        super().__init__(message)
         self.code = code
 
 
-def step(text: str) -> None:
+def log_step(text: str) -> None:
     """Print a progress message to standard error."""
     print(f"dev.py: {text}", file=sys.stderr, flush=True)
 
 
-def quiet(command: list[object], what: str, cwd: Path = ROOT) -> str:
+def run_captured(command: list[object], what: str, cwd: Path = ROOT) -> str:
     """Run a command and return its captured output. If it fails, print the output and raise DevError naming `what`."""
     env = {**os.environ, "PIP_USER": "0", "PIP_NO_INPUT": "1", "PIP_DISABLE_PIP_VERSION_CHECK": "1"}
     result = subprocess.run(
@@ -75,7 +75,7 @@ def quiet(command: list[object], what: str, cwd: Path = ROOT) -> str:
     )
     if result.returncode != 0:
         print(result.stdout.rstrip(), file=sys.stderr)
-        raise Failure(f"{what} failed with exit code {result.returncode}; its output is above")
+        raise DevError(f"{what} failed with exit code {result.returncode}; its output is above")
     return result.stdout
 
 
@@ -91,7 +91,7 @@ def digest(*parts: object) -> str:
     return content.hexdigest()
 
 
-def wanted(is_developer: bool) -> dict[Path, str]:
+def expected_stamps(is_developer: bool) -> dict[Path, str]:
     """Return the digest that each stamp file in .venv must contain for the environment to be up to date."""
     libraries = digest(RUN_LOCK, DEVELOPER_LOCK, sys.version, sys.base_prefix, str(VENV))
     project = digest(libraries, ROOT / "pyproject.toml", ROOT / "src/ktui/__init__.py")
@@ -104,116 +104,120 @@ def is_current(stamp: Path, expected: str) -> bool:
     return stamp.is_file() and stamp.read_text() == expected and PYTHON.exists()
 
 
-def packages_in(lock_file: Path) -> int:
+def count_packages(lock_file: Path) -> int:
     """Return the number of packages pinned in a lock file."""
     return len(re.findall(r"^[a-z0-9][^ ]*==", lock_file.read_text(), re.MULTILINE))
 
 
-def install(python: Path, arguments: list[object], what: str) -> None:
+def pip_install(python: Path, arguments: list[object], what: str) -> None:
     """Run `pip install` with the given interpreter and arguments."""
-    quiet([python, "-m", "pip", "install", *arguments], what)
+    run_captured([python, "-m", "pip", "install", *arguments], what)
 
 
-def make_libraries() -> None:
+def create_venv() -> None:
     """Recreate .venv and install the runtime dependencies. Raises DevError if dev.py did not create it."""
-    if VENV.exists() and not MADE_HERE.exists():
-        raise Failure(f"{VENV} was not created by dev.py. Move or delete it, then try again")
+    if VENV.exists() and not VENV_MARKER.exists():
+        raise DevError(f"{VENV} was not created by dev.py. Move or delete it, then try again")
     shutil.rmtree(VENV, ignore_errors=True)
     VENV.mkdir()
-    MADE_HERE.touch()
-    step("creating .venv with Python " + sys.version.split()[0])
-    quiet([sys.executable, "-m", "venv", VENV], "creating .venv")
+    VENV_MARKER.touch()
+    log_step("creating .venv with Python " + sys.version.split()[0])
+    run_captured([sys.executable, "-m", "venv", VENV], "creating .venv")
     install_locked(RUN_LOCK, "runtime dependencies")
 
 
 def install_locked(lock_file: Path, what: str) -> None:
     """Install a lock file into .venv without resolving dependencies. Modules are compiled when first imported."""
-    step(f"installing {what} into .venv: {packages_in(lock_file)} locked packages (first run only)")
-    install(PYTHON, ["--no-deps", "--no-compile", "--require-hashes", "-r", lock_file], f"installing {what}")
+    log_step(f"installing {what} into .venv: {count_packages(lock_file)} locked packages (first run only)")
+    pip_install(
+        PYTHON, ["--no-deps", "--no-compile", "--require-hashes", "-r", lock_file], f"installing {what}"
+    )
 
 
-def make_project() -> None:
+def install_project() -> None:
     """Install ktui into .venv in editable mode."""
-    step("installing ktui into .venv in editable mode")
-    install(PYTHON, ["--no-deps", "--no-build-isolation", "-e", ROOT], "installing ktui")
+    log_step("installing ktui into .venv in editable mode")
+    pip_install(PYTHON, ["--no-deps", "--no-build-isolation", "-e", ROOT], "installing ktui")
 
 
-def make_links() -> None:
+def create_symlinks() -> None:
     """Create the package symlinks in src/ktui, which a checkout has but a source distribution lacks."""
     for name in LINKS:
         link = ROOT / name
         if not link.exists():
             if link.is_file() or link.is_symlink():
-                raise Failure(
+                raise DevError(
                     f"{name} must be a symbolic link to a directory. Check out the repository with "
                     "symbolic links enabled"
                 )
             link.symlink_to(Path("../..") / link.name)
 
 
-def refresh(is_developer: bool) -> None:
+def update_venv(is_developer: bool) -> None:
     """Rebuild the parts of .venv whose stamp files are out of date."""
-    make_links()
-    make_tools = partial(install_locked, DEVELOPER_LOCK, "development dependencies")
-    builders: tuple[Callable[[], None], ...] = (make_libraries, make_project, make_tools)
-    for (stamp, expected), make in zip(wanted(is_developer).items(), builders):  # noqa: B905 - tools come last
+    create_symlinks()
+    install_tools = partial(install_locked, DEVELOPER_LOCK, "development dependencies")
+    builders: tuple[Callable[[], None], ...] = (create_venv, install_project, install_tools)
+    for (stamp, expected), build in zip(expected_stamps(is_developer).items(), builders):  # noqa: B905 - tools come last
         if not is_current(stamp, expected):
-            make()
+            build()
             stamp.write_text(expected)
 
 
 @contextlib.contextmanager
-def environment(*, is_developer: bool = True) -> Iterator[None]:
+def locked_venv(*, is_developer: bool = True) -> Iterator[None]:
     """Bring .venv up to date, and hold a shared lock so that no other dev.py rebuilds it.
 
     The lock lasts until the block ends, or until a process that the block executes exits.
     """
     with (ROOT / ".venv.lock").open("a") as lock:
         while True:
-            take(lock.fileno(), fcntl.LOCK_SH)
-            if all(is_current(stamp, expected) for stamp, expected in wanted(is_developer).items()):
+            acquire_lock(lock.fileno(), fcntl.LOCK_SH)
+            if all(is_current(stamp, expected) for stamp, expected in expected_stamps(is_developer).items()):
                 os.set_inheritable(lock.fileno(), True)
                 yield
                 return
-            take(lock.fileno(), fcntl.LOCK_EX)
-            refresh(is_developer)
+            acquire_lock(lock.fileno(), fcntl.LOCK_EX)
+            update_venv(is_developer)
 
 
-def take(lock: int, mode: int) -> None:
+def acquire_lock(lock: int, mode: int) -> None:
     """Acquire the lock on .venv in the given mode, printing a message if that requires waiting."""
     try:
         fcntl.flock(lock, mode | fcntl.LOCK_NB)
     except BlockingIOError:
         doing = "using" if mode == fcntl.LOCK_EX else "creating"
-        step(f"waiting for another dev.py, which is {doing} .venv")
+        log_step(f"waiting for another dev.py, which is {doing} .venv")
         fcntl.flock(lock, mode)
 
 
-def become(command: list[object]) -> None:
+def exec_command(command: list[object]) -> None:
     """Replace this process with a command, so that it gets the signals and the terminal and sets the exit code."""
     sys.stdout.flush()
     os.execv(str(command[0]), [str(part) for part in command])
 
 
-def become_module(module: str, *arguments: str) -> None:
+def exec_module(module: str, *arguments: str) -> None:
     """Update .venv, then replace this process with `python -m module` in the repository's root."""
-    with environment():
+    with locked_venv():
         os.chdir(ROOT)
-        become([PYTHON, "-m", module, *arguments])
+        exec_command([PYTHON, "-m", module, *arguments])
 
 
-def check(what: str, *command: object) -> None:
+def run_check(what: str, *command: object) -> None:
     """Run a check with its output visible. Raises DevError with the message `what` if it fails."""
     code = subprocess.run([str(part) for part in command], cwd=ROOT, check=False).returncode
     if code != 0:
-        raise Failure(f"{what}: see above", code=1)
+        raise DevError(f"{what}: see above", code=1)
 
 
-def try_installed(elsewhere: Path, what: str) -> None:
+def smoke_test(temp_dir: Path, what: str) -> None:
     """Smoke-test an installed distribution from another directory, both as a script and with `python -m`."""
-    version = quiet([PYTHON, "-c", "import ktui; print(ktui.__version__)"], "reading the version").strip()
-    script, python = elsewhere / "venv/bin/ktui", elsewhere / "venv/bin/python"
-    quiet([python, "-m", "pip", "check"], "checking the dependencies", elsewhere)
+    version = run_captured(
+        [PYTHON, "-c", "import ktui; print(ktui.__version__)"], "reading the version"
+    ).strip()
+    script, python = temp_dir / "venv/bin/ktui", temp_dir / "venv/bin/python"
+    run_captured([python, "-m", "pip", "check"], "checking the dependencies", temp_dir)
     cases: list[tuple[list[object], str]] = [
         ([script, "--version"], version),
         ([python, "-m", "ktui", "--version"], version),
@@ -221,54 +225,54 @@ def try_installed(elsewhere: Path, what: str) -> None:
     ]
     for command, expected in cases:
         argument_text = " ".join(str(part) for part in command[1:])
-        output = quiet(command, f"running the {what}'s ktui {argument_text}", elsewhere)
+        output = run_captured(command, f"running the {what}'s ktui {argument_text}", temp_dir)
         if expected not in output:
-            raise Failure(
+            raise DevError(
                 f"the {what}'s ktui {argument_text} printed {output!r} instead of {expected!r}", code=1
             )
-    step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
+    log_step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
 
 
 # --- the commands ---
 
 
-def word_run(arguments: list[str]) -> None:
+def command_run(arguments: list[str]) -> None:
     """Start a local Kafka cluster and open the console"""
-    with environment(is_developer=False):
-        become([VENV / "bin" / "ktui", "sandbox", *arguments])
+    with locked_venv(is_developer=False):
+        exec_command([VENV / "bin" / "ktui", "sandbox", *arguments])
 
 
-def word_test(arguments: list[str]) -> None:
+def command_test(arguments: list[str]) -> None:
     """Run the tests, including those on a KRaft and a ZooKeeper cluster"""
     markers = "not thorough and not matrix and not bench"
-    become_module("pytest", *TWO_AT_A_TIME, "--durations=40", "-m", markers, *arguments)
+    exec_module("pytest", *PARALLEL_OPTIONS, "--durations=40", "-m", markers, *arguments)
 
 
-def word_unit(arguments: list[str]) -> None:
+def command_unit(arguments: list[str]) -> None:
     """Run the tests that need no servers"""
-    become_module("pytest", *TWO_AT_A_TIME, *arguments)
+    exec_module("pytest", *PARALLEL_OPTIONS, *arguments)
 
 
-def word_test_all(arguments: list[str]) -> None:
+def command_test_all(arguments: list[str]) -> None:
     """Run all tests on all Kafka versions and setups (--shard NAME runs one part)"""
-    become_module("pytest", *TWO_AT_A_TIME, "-m", "not bench", *arguments)
+    exec_module("pytest", *PARALLEL_OPTIONS, "-m", "not bench", *arguments)
 
 
-def word_bench(arguments: list[str]) -> None:
+def command_bench(arguments: list[str]) -> None:
     """Run the benchmarks"""
-    become_module("pytest", "-m", "bench", "tests/benchmarks", *arguments)
+    exec_module("pytest", "-m", "bench", "tests/benchmarks", *arguments)
 
 
-def word_bench_peers(arguments: list[str]) -> None:
+def command_bench_peers(arguments: list[str]) -> None:
     """Benchmark ktui against other tools (takes half an hour)"""
-    become_module("tests.benchmarks.peers", *arguments)
+    exec_module("tests.benchmarks.peers", *arguments)
 
 
-def word_lint(arguments: list[str]) -> None:
+def command_lint(arguments: list[str]) -> None:
     """Check lint rules and formatting with ruff"""
-    with environment():
-        check("ruff found problems", VENV / "bin" / "ruff", "check", *arguments)
-        check(
+    with locked_venv():
+        run_check("ruff found problems", VENV / "bin" / "ruff", "check", *arguments)
+        run_check(
             "some files are not formatted (run dev.py format)",
             VENV / "bin" / "ruff",
             "format",
@@ -277,69 +281,69 @@ def word_lint(arguments: list[str]) -> None:
         )
 
 
-def word_format(arguments: list[str]) -> None:
+def command_format(arguments: list[str]) -> None:
     """Format the code and apply ruff's automatic fixes"""
-    with environment():
-        check("ruff could not fix all problems", VENV / "bin" / "ruff", "check", "--fix", *arguments)
-        check("ruff could not format the code", VENV / "bin" / "ruff", "format", *arguments)
+    with locked_venv():
+        run_check("ruff could not fix all problems", VENV / "bin" / "ruff", "check", "--fix", *arguments)
+        run_check("ruff could not format the code", VENV / "bin" / "ruff", "format", *arguments)
 
 
-def word_types(arguments: list[str]) -> None:
+def command_types(arguments: list[str]) -> None:
     """Check types with mypy in strict mode"""
-    with environment():
-        for what in ([], ["dev.py"]):
-            check("mypy found type errors", VENV / "bin" / "mypy", *what, *arguments)
+    with locked_venv():
+        for targets in ([], ["dev.py"]):
+            run_check("mypy found type errors", VENV / "bin" / "mypy", *targets, *arguments)
 
 
-def word_layers(arguments: list[str]) -> None:
+def command_layers(arguments: list[str]) -> None:
     """Check the import contracts between packages"""
-    with environment():
+    with locked_venv():
         os.chdir(ROOT)
-        become([VENV / "bin" / "lint-imports", *arguments])
+        exec_command([VENV / "bin" / "lint-imports", *arguments])
 
 
-def word_shots(arguments: list[str]) -> None:
+def command_shots(arguments: list[str]) -> None:
     """Regenerate screenshots/ from a real cluster"""
-    become_module("tests.tools.shots", *arguments)
+    exec_module("tests.tools.shots", *arguments)
 
 
-def word_snapshots(arguments: list[str]) -> None:
+def command_snapshots(arguments: list[str]) -> None:
     """Regenerate tests/tui/snapshots/ (review the diff afterwards)"""
-    become_module("pytest", "-q", "--renew-snapshots", "tests/tui/test_snapshots.py", *arguments)
+    exec_module("pytest", "-q", "--renew-snapshots", "tests/tui/test_snapshots.py", *arguments)
 
 
-def word_demo(arguments: list[str]) -> None:
+def command_demo(arguments: list[str]) -> None:
     """Record the incident for ktui demo on a real cluster"""
-    become_module("tests.tools.demo_recording", *arguments)
+    exec_module("tests.tools.demo_recording", *arguments)
 
 
-def word_man(arguments: list[str]) -> None:
+def command_man(arguments: list[str]) -> None:
     """Regenerate docs/ktui.1 and docs/permissions.md"""
-    become_module("tests.tools.manual", *arguments)
+    exec_module("tests.tools.manual", *arguments)
 
 
-def word_dist(arguments: list[str]) -> None:
+def command_dist(arguments: list[str]) -> None:
     """Build and verify the wheel, sdist and single file in dist/"""
-    with environment(), tempfile.TemporaryDirectory(prefix="ktui-dist-") as temporary:
+    with locked_venv(), tempfile.TemporaryDirectory(prefix="ktui-dist-") as temporary:
         temp_dir = Path(temporary)
-        step("building wheel and sdist into dist/")
-        check(
+        log_step("building wheel and sdist into dist/")
+        run_check(
             "the distributions failed verification",
             PYTHON,
             ROOT / "tests" / "tools" / "distributions.py",
             DIST,
         )
         (wheel,), (sdist,) = DIST.glob("*.whl"), DIST.glob("*.tar.gz")
-        step("installing the distributions in a temporary environment")
+        log_step("installing the distributions in a temporary environment")
         python = temp_dir / "venv" / "bin" / "python"
-        quiet([sys.executable, "-m", "venv", temp_dir / "venv"], "creating a temporary environment")
-        install(
+        run_captured([sys.executable, "-m", "venv", temp_dir / "venv"], "creating a temporary environment")
+        pip_install(
             python, ["--no-deps", "--require-hashes", "-r", PROGRAM_LOCK], f"installing {PROGRAM_LOCK.name}"
         )
-        install(python, ["--no-deps", wheel], "installing the wheel")
-        try_installed(temp_dir, "wheel")
-        step("building the single file")
-        check(
+        pip_install(python, ["--no-deps", wheel], "installing the wheel")
+        smoke_test(temp_dir, "wheel")
+        log_step("building the single file")
+        run_check(
             "the single file failed verification",
             PYTHON,
             ROOT / "tests" / "tools" / "single_file.py",
@@ -347,20 +351,20 @@ def word_dist(arguments: list[str]) -> None:
             DIST / "ktui.pyz",
         )
         from_sdist = ["--no-deps", "--no-build-isolation", "--wheel-dir", temp_dir, sdist]
-        quiet([PYTHON, "-m", "pip", "wheel", *from_sdist], "building from the sdist", temp_dir)
-        install(python, ["--no-deps", "--force-reinstall", temp_dir / wheel.name], "installing the sdist")
-        try_installed(temp_dir, "sdist")
-        step(f"done: {wheel.relative_to(ROOT)}, {sdist.relative_to(ROOT)}")
+        run_captured([PYTHON, "-m", "pip", "wheel", *from_sdist], "building from the sdist", temp_dir)
+        pip_install(python, ["--no-deps", "--force-reinstall", temp_dir / wheel.name], "installing the sdist")
+        smoke_test(temp_dir, "sdist")
+        log_step(f"done: {wheel.relative_to(ROOT)}, {sdist.relative_to(ROOT)}")
 
 
-def word_lock(arguments: list[str]) -> None:
+def command_lock(arguments: list[str]) -> None:
     """Regenerate the lock files from pyproject.toml (--upgrade for the newest versions)"""
     with tempfile.TemporaryDirectory(prefix="ktui-lock-") as temporary:
         uv = shutil.which("uv") or str(Path(temporary) / "bin" / "uv")
         if not Path(uv).exists():
-            step("installing uv")
-            quiet([sys.executable, "-m", "venv", temporary], "creating an environment for uv")
-            install(Path(temporary) / "bin" / "python", ["uv"], "installing uv")
+            log_step("installing uv")
+            run_captured([sys.executable, "-m", "venv", temporary], "creating an environment for uv")
+            pip_install(Path(temporary) / "bin" / "python", ["uv"], "installing uv")
         options = "--universal --python-version 3.11 --quiet --generate-hashes --no-config"
         common = [uv, "pip", "compile", "pyproject.toml", *options.split()]
         common += ["--custom-compile-command", "python3 dev.py lock"]
@@ -373,55 +377,55 @@ def word_lock(arguments: list[str]) -> None:
             (DEVELOPER_LOCK, [*extras, "--group", "dev", *run]),
         ):
             into = ["--output-file", str(path.relative_to(ROOT))]
-            quiet([*common, *choice, *arguments, *into], f"locking {path.name}")
-            step(f"{path.name}: {packages_in(path)} packages")
+            run_captured([*common, *choice, *arguments, *into], f"locking {path.name}")
+            log_step(f"{path.name}: {count_packages(path)} packages")
 
 
-def word_setup(arguments: list[str]) -> None:
+def command_setup(arguments: list[str]) -> None:
     """Create or update .venv"""
-    with environment():
-        step(f"{VENV} is up to date")
+    with locked_venv():
+        log_step(f"{VENV} is up to date")
 
 
-def word_clean(arguments: list[str]) -> None:
+def command_clean(arguments: list[str]) -> None:
     """Remove .venv, dist/ and all caches"""
     with (ROOT / ".venv.lock").open("a") as lock:
-        take(lock.fileno(), fcntl.LOCK_EX)
+        acquire_lock(lock.fileno(), fcntl.LOCK_EX)
         caches = [ROOT / f".{tool}_cache" for tool in ("mypy", "ruff", "pytest", "import_linter")]
         caches += [path for path in ROOT.rglob("__pycache__") if VENV not in path.parents]
-        for path in [DIST, ROOT / ".peers", *caches, *([VENV] if MADE_HERE.exists() else [])]:
+        for path in [DIST, ROOT / ".peers", *caches, *([VENV] if VENV_MARKER.exists() else [])]:
             shutil.rmtree(path, ignore_errors=True)
 
 
-def word_help(arguments: list[str]) -> None:
+def command_help(arguments: list[str]) -> None:
     """Show this help"""
     print("usage: python3 dev.py COMMAND [arguments for the underlying tool]\n")
-    for word, handler in WORDS.items():
-        print(f"  {word:11} {handler.__doc__}")
+    for command, handler in COMMANDS.items():
+        print(f"  {command:11} {handler.__doc__}")
 
 
-WORDS = {
-    name[5:].replace("_", "-"): handler
+COMMANDS = {
+    name[len("command_") :].replace("_", "-"): handler
     for name, handler in list(globals().items())
-    if name.startswith("word_")
+    if name.startswith("command_")
 }
 
 
 def main(arguments: list[str]) -> None:
     """Run the command named by the first argument, and turn its failures into exit codes."""
-    word, rest = (arguments[0], arguments[1:]) if arguments else ("help", [])
-    handler = word_help if word in ("-h", "--help") else WORDS.get(word)
-    for name in LEFT_OUT:
+    command, rest = (arguments[0], arguments[1:]) if arguments else ("help", [])
+    handler = command_help if command in ("-h", "--help") else COMMANDS.get(command)
+    for name in IGNORED_VARIABLES:
         os.environ.pop(name, None)
     try:
         if handler is None:
-            raise Failure(f"unknown command {word!r}. Available commands: {', '.join(WORDS)}")
+            raise DevError(f"unknown command {command!r}. Available commands: {', '.join(COMMANDS)}")
         handler(rest[1:] if rest[:1] == ["--"] else rest)
-    except Failure as failure:
-        step(str(failure))
+    except DevError as failure:
+        log_step(str(failure))
         sys.exit(failure.code)
     except OSError as error:
-        step(f"{word}: {error}")
+        log_step(f"{command}: {error}")
         sys.exit(2)
     except KeyboardInterrupt:
         sys.exit(130)

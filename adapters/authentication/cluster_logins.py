@@ -17,7 +17,7 @@ from ktui.adapters.common.login_tries import MOST_TRIES, Clock, LoginTries
 
 PATIENCE_S: Final = 2.0
 """The longest time that a broker which hangs during authentication delays the others."""
-_OTHERS_FIRST_S: Final = 60.0
+_UNPROVEN_BACKOFF_S: Final = 60.0
 """The extra backoff for a broker that rejects credentials which no broker has accepted yet. Another broker may
 know the user.
 """
@@ -156,7 +156,7 @@ class ClusterLogins:
         self._refused_by.add(address)
         self._cluster_backoff.refused()
         broker_backoff = self._broker_backoffs.setdefault(address, LoginTries(self._clock))
-        broker_backoff.refused(0.0 if self._accepted_by else _OTHERS_FIRST_S)
+        broker_backoff.refused(0.0 if self._accepted_by else _UNPROVEN_BACKOFF_S)
 
     @property
     def _is_isolated_rejection(self) -> bool:

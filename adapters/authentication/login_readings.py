@@ -32,7 +32,7 @@ class LoginReadings:
 
     def __init__(self, holder: HasSecurity) -> None:
         self._holder = holder
-        self._one_at_a_time = asyncio.Lock()
+        self._attempt_lock = asyncio.Lock()
         self._has_tried_both = False
 
     async def accepted(self, attempt: Callable[[], Awaitable[T]]) -> T:
@@ -42,7 +42,7 @@ class LoginReadings:
         """
         if self._ambiguous_login() is None:
             return await attempt()
-        async with self._one_at_a_time:
+        async with self._attempt_lock:
             while (login := self._ambiguous_login()) is not None:
                 try:
                     result = await attempt()
