@@ -225,10 +225,10 @@ def smoke_test(temp_dir: Path, what: str) -> None:
     ]
     for command, expected in cases:
         argument_text = " ".join(str(part) for part in command[1:])
-        output = run_captured(command, f"running the {what}'s ktui {argument_text}", temp_dir)
+        output = run_captured(command, f"running ktui {argument_text} from the {what}", temp_dir)
         if expected not in output:
             raise DevError(
-                f"the {what}'s ktui {argument_text} printed {output!r} instead of {expected!r}", code=1
+                f"ktui {argument_text} from the {what} printed {output!r} instead of {expected!r}", code=1
             )
     log_step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
 

@@ -153,7 +153,7 @@ def _parse_aws_login(properties: PropertyValues, key: str, options: Mapping[str,
     if "awsRoleExternalId" in options or "awsRoleAccessKeyId" in options:
         raise properties.bad(
             _JAAS,
-            "roles with an external ID or their own access keys are not supported; use an AWS profile instead",
+            "awsRoleExternalId and awsRoleAccessKeyId are not supported; use an AWS profile instead",
         )
     return AwsLogin(
         options.get("awsProfileName"), options.get("awsRoleArn"), options.get("awsRoleSessionName")

@@ -40,7 +40,7 @@ class LoginRereading:
                 return None
             self._is_requested = False
             self._next_at = self._clock() + LOOK_S
-            self._pending_reload = daemon_thread.start(before.reread, "read the login again")
+            self._pending_reload = daemon_thread.start(before.reread, "reload the credentials")
         reload = self._pending_reload
         reloaded = await asyncio.shield(reload)
         if self._pending_reload is reload:

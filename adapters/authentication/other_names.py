@@ -60,7 +60,8 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     )
     if misnamed_key is not None and _PROTOCOL not in normalized:
         raise bad(
-            misnamed_key, f"property names must have no prefix, with one property per line: {_PROTOCOL}=…"
+            misnamed_key,
+            f"property names must have no prefix. Write each property on its own line, as in {_PROTOCOL}=…",
         )
     java = dict(normalized)
     for name, entry in normalized.items():

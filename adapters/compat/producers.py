@@ -176,4 +176,4 @@ async def produce(
 def refusal_of(code: int, topic: str, *, within: str = "") -> AdapterError:
     """Return the error for a code in a Produce response. `within` is a phrase such as "within 30 s"."""
     error = requests.producer_error(code, None, topic)
-    return refusal(code, f"{error} (no success {within})") if within else error
+    return refusal(code, f"{error} (did not succeed {within})") if within else error

@@ -38,7 +38,7 @@ def carry(words: Sequence[str], on_end: OnEnd) -> socket.socket:
         parent_socket.close()
         child_socket.close()
         raise
-    threading.Thread(target=program.attend, name=f"attend {words[0]}", daemon=True).start()
+    threading.Thread(target=program.attend, name=f"supervise {words[0]}", daemon=True).start()
     return parent_socket
 
 

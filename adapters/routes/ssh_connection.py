@@ -83,7 +83,7 @@ class SshConnection:
             env=os.environ if may_ask or not askpass else {**os.environ, "SSH_ASKPASS_REQUIRE": "force"},
         )
         ProgramGuard.here().keep(self._process.pid)
-        threading.Thread(target=self._supervise, name="attend ssh", daemon=True).start()
+        threading.Thread(target=self._supervise, name="supervise ssh", daemon=True).start()
 
     @property
     def last_words(self) -> str:

@@ -107,7 +107,7 @@ def _parse_settings(text: str) -> dict[str, str]:
     clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
     if len(clusters) > 1:  # If the lists were merged, one cluster would get the other's password.
         raise ConfigError(
-            f"address: found two clusters, {clusters[0]} and {clusters[1]}. Paste the settings for only one"
+            f"address: found two clusters, {clusters[0]} and {clusters[1]}. Paste only one cluster's settings"
         )
     return ({"address": clusters[0]} if clusters else {}) | dict(_security_fields(client))
 

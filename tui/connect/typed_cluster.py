@@ -30,7 +30,7 @@ CERTIFICATE: Final = FieldSpec(
 NAME: Final = FieldSpec("name", "Save as", hint="name for `ktui -p NAME`; passwords are never saved")
 PRODUCTION: Final = FieldSpec(
     "production", "Production", value="yes", kind=FieldKind.CHOICE, choices=("yes", "no"),
-    hint="yes locks changes; press space to toggle",
+    hint="production clusters are locked; press space to toggle",
 )  # fmt: skip
 
 PASSWORD_MECHANISMS: Final = tuple(
