@@ -34,7 +34,10 @@ def _create_replay_app(live: KtuiApp, past: Past) -> KtuiApp:
 
     state, screen = live.state, _root_screen(live)
     state.feed.look_at_groups(NOTHING)
-    keys = f"Press {state.key('pause')} to play or {state.key('quit')} to go back to live. :seek jumps to a time."
+    keys = (
+        f"Press {state.key('pause')} to play or {state.key('quit')} to return to the live console. Use :seek to "
+        "jump to a time."
+    )
     feed = ReplayFeed(
         past.player, is_running=False, greeting=f"{past.remark or 'This is a recording.'} {keys}"
     )

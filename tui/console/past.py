@@ -61,7 +61,7 @@ def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: floa
     recorded = player.snapshot.cluster_id  # One directory can hold several clusters in succession.
     if None not in (recorded, cluster_id) and recorded != cluster_id:
         raise ConfigError(
-            f"At that time, the recording is of cluster {recorded}, not of this cluster ({cluster_id}). "
-            f"To view it anyway, run: ktui replay {shlex.quote(str(folder))}"
+            f"At that time, the recording contains cluster {recorded}, not this cluster ({cluster_id}). To "
+            f"view the recording anyway, run: ktui replay {shlex.quote(str(folder))}"
         )
     return Past(player, beyond(at, playing, times))

@@ -31,7 +31,7 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
         app.refuse("Not connected to the cluster yet.")
         return
     if command.is_for_one and len(chosen.topics) > 1:
-        unmark_hint = f"Press {app.state.key('unmark')} to unmark all"
+        unmark_hint = f"Press {app.state.key('unmark')} to clear the marks"
         app.refuse(
             f"{len(chosen.topics)} topics are marked, but this command accepts only one. {unmark_hint}."
         )

@@ -132,10 +132,13 @@ def _unclean_explanation(problem: Problem) -> str:
     named = f"{', '.join(map(str, partitions))}{', …' if count > len(partitions) else ''}"
     where = f" of partition{'s' if count > 1 else ''} {named}" if partitions else ""
     if problem.severity is Severity.RED:
-        return f"An out-of-sync replica became leader{where}. The other replicas discard the records that it lacks."
+        return (
+            f"An out-of-sync replica became leader{where}. The other replicas discard any records that the new "
+            "leader lacks."
+        )
     return (
-        f"The new leader{where} may lack records: it was not in the last ISR that ktui saw, or it had crashed. "
-        "Search the controller log for UNCLEAN, and the broker logs for truncations."
+        f"The new leader{where} may be missing records. That replica had crashed or was not in the last ISR "
+        "that ktui saw. Search the controller log for UNCLEAN, and the broker logs for truncations."
     )
 
 

@@ -25,7 +25,7 @@ _BLOCKED_WITHOUT_CONTROLLER: Final = (
     "topic and config changes, reassignments and leader failover",
 )
 _NO_ZOOKEEPER: Final = "ZooKeeper is not responding."
-_DO_NOT_STOP_BROKERS: Final = "Do not stop any broker: it could not rejoin."
+_DO_NOT_STOP_BROKERS: Final = "Do not stop any broker: it would not rejoin."
 
 
 @frozen

@@ -236,7 +236,7 @@ def next_step(problem: Problem) -> NextStep:
         case Act.CLEAR_THROTTLE:
             return NextStep("remove throttle", "clear-throttle")
         case Act.ADD_BROKERS:
-            return NextStep("add brokers or lower its RF")
+            return NextStep("add brokers or lower the RF")
         case Act.CHECK_LISTENERS:
             return NextStep("check advertised.listeners")
         case _:

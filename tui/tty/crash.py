@@ -34,7 +34,7 @@ def crashed(error: BaseException, *, folder: Path | None = None) -> str:
     log.error("crashed with an internal error", exc_info=error)
     path = _write_report(error, folder or _state_directory())
     report = (
-        f"Please attach {path} to a bug report. It contains no names, addresses or secrets from your "
+        f"Please attach {path} to a bug report. The file contains no names, addresses or secrets from your "
         "cluster. The log in the same directory has more context, but does include names."
         if path is not None
         else "The crash report could not be written. Check the log for details."

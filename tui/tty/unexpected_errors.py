@@ -33,7 +33,7 @@ def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:
         if isinstance(error, BaseException):
             tell(note(error, "a background task"))
         else:
-            log.error("loop: %s", context.get("message"))
+            log.error("error in the event loop: %s", context.get("message"))
 
     def handle_thread_error(arguments: threading.ExceptHookArgs) -> None:
         """Log an uncaught error from a thread, unless a lost terminal caused it."""

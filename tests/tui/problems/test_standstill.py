@@ -39,7 +39,7 @@ def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
     start = "   Next       start controller 101 or 102 (either is enough)"
     assert (
         following
-        == f"{start}. Controller 101 has the newest log. Do not stop any broker: it could not rejoin."
+        == f"{start}. Controller 101 has the newest log. Do not stop any broker: it would not rejoin."
     )
     assert told(no_quorum().snapshot, 80)[3] == start
     assert all(len(line) <= 80 for line in told(no_quorum().snapshot, 80))
@@ -68,7 +68,7 @@ def test_a_silent_zookeeper() -> None:
     headline, goes_on, _, following = told(zookeeper_lost().snapshot, 80)
     assert headline == "ZooKeeper is not responding."
     assert goes_on.endswith("with the leaders as of 13:59:27Z")
-    assert following == "   Next       start ZooKeeper. Do not stop any broker: it could not rejoin."
+    assert following == "   Next       start ZooKeeper. Do not stop any broker: it would not rejoin."
 
 
 def test_a_zookeeper_that_is_silent_from_the_start_leaves_the_brokers_unknown() -> None:

@@ -67,5 +67,5 @@ def test_the_past_of_another_cluster_at_the_same_address_is_not_shown_as_ours(tm
         cluster.second()
         cluster.close()
     assert past_at(tmp_path, "ours", BEGAN + 601, BEGAN + 700, Times()).player.at == BEGAN + 601
-    with pytest.raises(ConfigError, match="the recording is of cluster theirs, not of this cluster"):
+    with pytest.raises(ConfigError, match="the recording contains cluster theirs, not this cluster"):
         past_at(tmp_path, "ours", BEGAN + 1, BEGAN + 700, Times())
