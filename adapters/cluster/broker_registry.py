@@ -1,4 +1,4 @@
-"""The roll of brokers: those that are registered, and those that ought to be and are missing."""
+"""Tracks which brokers are registered, and which are expected but missing."""
 
 from __future__ import annotations
 
@@ -13,8 +13,10 @@ _AWAY: Final = {BrokerState.MISSING, BrokerState.FENCED}
 
 
 def as_seen_by_us(logged: Sequence[Broker], polled: Sequence[Broker] | None) -> tuple[Broker, ...]:
-    """The brokers of the metadata log, with what only asking tells: the address of the listener that we talk to,
-    and whether a fenced one still answers."""
+    """Merge the polled brokers into those from the metadata log.
+
+    Only polling reveals the address of the listener that ktui uses, and whether a fenced broker still responds.
+    """
     if polled is None:
         return tuple(logged)
     by_id = {broker.id: broker for broker in polled}
@@ -22,6 +24,7 @@ def as_seen_by_us(logged: Sequence[Broker], polled: Sequence[Broker] | None) -> 
 
 
 def _seen(broker: Broker, polled: Broker | None) -> Broker:
+    """Return the broker with its polled address, marked as missing if it is fenced and does not respond."""
     is_fenced = broker.state is BrokerState.FENCED
     if polled is None:
         return replace(broker, state=BrokerState.MISSING) if is_fenced else broker
@@ -34,18 +37,21 @@ def _seen(broker: Broker, polled: Broker | None) -> Broker:
 
 @dataclass(slots=True)
 class BrokerRegistry:
-    """Remembers every broker that was seen; `call` gives the present state of each."""
+    """A registry of every broker seen so far, which reports expected brokers as missing when they disappear."""
 
     versions: dict[int, str] = field(default_factory=dict)
     _seen: dict[int, Broker] = field(default_factory=dict)
     _members: set[int] = field(default_factory=set)
-    """Those that were registered and, as far as is known, still ought to be."""
+    """The IDs of brokers that were registered and are still expected to be."""
     _has_called: bool = False
 
     def call(
         self, registered: Sequence[Broker] | None, shares: Mapping[int, BrokerShare], now: float
     ) -> tuple[Broker, ...]:
-        """All brokers by id. `registered` is None while no source has told of them."""
+        """Record the registered brokers, and return them with the missing ones, sorted by ID.
+
+        `registered` is None until a source has reported the brokers. The result is then empty.
+        """
         if registered is None:
             return ()
         present = {broker.id: broker for broker in registered}
@@ -59,40 +65,42 @@ class BrokerRegistry:
         return roll
 
     def keep_only(self, brokers: Collection[int]) -> None:
-        """Only these are still registered; any other broker is missed only if it holds a replica."""
+        """Stop expecting all brokers but these. Any other broker counts as missing only if it holds a replica."""
         self._members.intersection_update(brokers)
 
     def forget(self, broker: int) -> None:
-        """It was unregistered."""
+        """Stop expecting a broker that was unregistered."""
         self._members.discard(broker)
 
     @property
     def seen(self) -> tuple[Broker, ...]:
-        """Every broker as it was when it was called last."""
+        """Return all brokers as of the last update."""
         return tuple(self._seen.values())
 
     def recall(self, seen: Sequence[Broker]) -> None:
-        """Begin with what another roll has seen."""
+        """Restore the registry from the brokers that another registry has seen."""
         self._seen = {broker.id: broker for broker in seen}
         self._members = {broker.id for broker in seen if broker.host is not None}
         self._has_called = bool(seen)
 
     def _missing(self, broker_id: int) -> Broker:
+        """Return the broker marked as missing, with its last known details."""
         seen = self._seen.get(broker_id)
         if seen is None:
             return Broker(broker_id, None, None, None, BrokerState.MISSING)
         return replace(seen, state=BrokerState.MISSING)
 
     def _dated(self, broker: Broker, now: float) -> Broker:
+        """Return the broker with its version, its last known address and the time when it entered its current state."""
         seen = self._seen.get(broker.id)
         version = broker.version or self.versions.get(broker.id)
         if seen is None:
-            # One that only replica lists name was missing before they were read.
+            # A broker that only appears in replica lists was already missing before they were read.
             is_news = self._has_called and broker.state is not BrokerState.MISSING
             return replace(broker, version=version, since=now if is_news else broker.since)
         if broker.host is None:
             broker = replace(broker, host=seen.host, port=seen.port, rack=seen.rack)
-        # One that was fenced at the first look is called missing until it was asked itself.
+        # A broker that was fenced at startup is reported as missing until it has been queried directly.
         was_away = seen.since is None and {seen.state, broker.state} == _AWAY
         since = (seen.since or broker.since) if was_away or seen.state is broker.state else now
         return replace(broker, version=version, since=since)

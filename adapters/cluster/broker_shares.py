@@ -1,4 +1,4 @@
-"""What lies on each broker, counted over the tables of many topics, and counted on where some of them change."""
+"""Counts the leaders, replicas and in-sync replicas on each broker, and updates the counts as partitions change."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.frozen import frozen
 
 @frozen
 class BrokerShare:
-    """How many partitions of a set of topics one broker has."""
+    """The number of leaders, replicas and in-sync replicas that one broker holds for a set of topics."""
 
     leaders: int = 0
     replicas: int = 0
@@ -26,14 +26,15 @@ class BrokerShare:
 
 
 Shares: TypeAlias = Mapping[int, BrokerShare]
-"""By broker id, for every broker named as leader, replica or in-sync replica."""
+"""The counts by broker ID, for every broker that is a leader, a replica or an in-sync replica."""
 NOTHING = BrokerShare()
 
 
 def shares_of(groups: Iterable[tuple[Sequence[bytes], bool]]) -> Shares:
-    """Over tables in groups of some hundreds, each of which is counted in one call.
+    """Count the leaders, replicas and in-sync replicas on each broker.
 
-    With each group: whether all replicas are in sync there, and the preferred leaders lead.
+    Each group holds a few hundred partition tables, which are counted in one call. Its flag is True if all
+    replicas in the group are in sync and all leaders are the preferred ones.
     """
     counts = _Counts()
     for tables, is_well in groups:
@@ -42,7 +43,7 @@ def shares_of(groups: Iterable[tuple[Sequence[bytes], bool]]) -> Shares:
 
 
 def in_sync_counts(groups: Iterable[Sequence[bytes]]) -> Mapping[int, int]:
-    """Count the in-sync replicas of each broker, over tables in groups of some hundreds."""
+    """Count the in-sync replicas on each broker, given partition tables in groups of a few hundred."""
     isrs: Counter[int] = Counter()
     for tables in groups:
         isrs.update(joined_columns(tables, Column.ISR).tolist())
@@ -50,7 +51,10 @@ def in_sync_counts(groups: Iterable[Sequence[bytes]]) -> Mapping[int, int]:
 
 
 def shares_after(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | None]]) -> Shares:
-    """From the shares before some tables changed. A step: a table before and after, and where they differ."""
+    """Return the per-broker counts after applying changes to partition tables.
+
+    Each step holds the old table, the new table and the packed rows that differ, or None if those are unknown.
+    """
     counts = _Counts()
     for old, new, rows in steps:
         counts.step(old, new, rows)
@@ -58,7 +62,7 @@ def shares_after(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | Non
 
 
 class _Counts:
-    """How often each leader and each set came, less how often it went."""
+    """An accumulator for the net change in how often each leader, replica set and ISR occurs."""
 
     def __init__(self) -> None:
         self._leaders: Counter[int] = Counter()
@@ -66,13 +70,15 @@ class _Counts:
         self._isrs: Counter[int] = Counter()
         self._rows: list[bytes] = []
         self._well: Counter[int] = Counter()
-        """Replica sets that are in sync as a whole, with their first one leading."""
+        """The counts of replica sets that are fully in sync and led by their preferred leader."""
 
     def add(self, tables: Sequence[bytes], *, is_well: bool) -> None:
+        """Count all partitions in the tables. If `is_well` is set, only the replicas column needs to be read."""
         for which, counted in ((Column.REPLICAS, self._well),) if is_well else self._columns():
             counted.update(joined_columns(tables, which).tolist())
 
     def step(self, old: bytes, new: bytes, rows: bytes | None) -> None:
+        """Count the difference between two versions of a table, using only the changed rows if they are known."""
         if rows is None:
             for which, counted in self._columns():
                 counted.subtract(column(old, which))
@@ -82,7 +88,7 @@ class _Counts:
             self._rows.append(rows)
 
     def put_on(self, before: Shares) -> Shares:
-        """The shares with what was counted; a broker with nothing on it is left out."""
+        """Return `before` with the accumulated changes applied. Brokers that hold nothing are omitted."""
         for number, times in self._well.items():
             self._leaders[preferred_of(number)] += times
         self._replicas.update(self._well)
@@ -109,7 +115,7 @@ class _Counts:
 
 
 def _members(sets: Mapping[int, int]) -> Counter[int]:
-    """How often each broker is in replica sets that occur this many times."""
+    """Convert occurrence counts of replica sets to occurrence counts of the brokers in them."""
     members: Counter[int] = Counter()
     for number, times in sets.items():
         if times:

@@ -1,4 +1,7 @@
-"""Which kind of cluster the sources say this is: brokers see one side of a migration, ZooKeeper sees both."""
+"""Determines whether a cluster uses KRaft or ZooKeeper, or is migrating.
+
+Brokers see only one side of a migration, whereas ZooKeeper sees both.
+"""
 
 from __future__ import annotations
 
@@ -11,14 +14,17 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Migration, Mode
 
 @dataclass(slots=True)
 class KindsTold:
-    """What each source said last."""
+    """A tracker of the cluster ID, mode and migration state that each source last reported."""
 
     _modes: dict[SourceName, Mode] = field(default_factory=dict)
     _migration: Migration | None = None
     _cluster_ids: dict[SourceName, str] = field(default_factory=dict)
 
     def is_another_cluster(self, event: ClusterIdentified) -> bool:
-        """Whether the source told of another cluster before: one was made anew at its address."""
+        """Record the event's cluster ID, and return whether its source reported a different one before.
+
+        That means that a new cluster was created at the same address.
+        """
         if event.cluster_id is None:
             return False
         source = event.stamp.source
@@ -26,12 +32,12 @@ class KindsTold:
         return before not in (None, event.cluster_id)
 
     def take(self, snapshot: ClusterSnapshot, event: ClusterIdentified) -> ClusterSnapshot:
-        """The snapshot with what the event says of the cluster's identity."""
+        """Record the event, and return the snapshot with its cluster ID, mode, metadata version and migration state."""
         source = event.stamp.source
         if event.mode is not None:
             self._modes[source] = event.mode
         elif source is SourceName.ZOOKEEPER:
-            self._modes.pop(source, None)  # it is not an authority any more
+            self._modes.pop(source, None)  # ZooKeeper is no longer authoritative
         if source is SourceName.ZOOKEEPER:
             self._migration = event.migration
         return replace(
@@ -43,7 +49,9 @@ class KindsTold:
         )
 
     def told(self, held: ClusterSnapshot) -> Iterator[ClusterIdentified]:
-        """Events that bring another one to the same, the source that was believed last at the end."""
+        """Yield the events that restore this state in another tracker, ending with the source whose mode is in
+        effect.
+        """
         modes = self._modes or {SourceName.POLL: held.mode}
         for source, mode in sorted(modes.items(), key=lambda told: told[1] is held.mode):
             migration = self._migration if source is SourceName.ZOOKEEPER else None
@@ -51,6 +59,7 @@ class KindsTold:
             yield ClusterIdentified(stamp, held.cluster_id, mode, held.metadata_version, migration)
 
     def _mode(self, event: ClusterIdentified) -> Mode | None:
+        """Return MIGRATING if ZooKeeper reports a migration, otherwise the event's mode or the last one reported."""
         if self._modes.get(SourceName.ZOOKEEPER) is Mode.MIGRATING:
             return Mode.MIGRATING
         told = (SourceName.METADATA_LOG, SourceName.POLL)

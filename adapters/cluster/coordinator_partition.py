@@ -1,15 +1,18 @@
-"""Map a group or transactional ID to its partition of the coordinators' internal topic."""
+"""Maps a group ID or transactional ID to its partition of the coordinators' internal topic."""
 
 from __future__ import annotations
 
 from typing import Final
 
 _LEAST: Final = 1 << 31
-"""Java's lowest int has no absolute value; Kafka takes 0."""
+"""The bit pattern of Java's `Integer.MIN_VALUE`, which has no absolute value. Kafka uses 0 instead."""
 
 
 def coordinator_partition(key: str, partitions: int) -> int:
-    """Return the absolute value of Java's hashCode, as `Utils.abs` defines it, modulo the number of partitions."""
+    """Return the partition of the internal topic that stores a group ID or transactional ID.
+
+    This is the absolute value of Java's hashCode, as `Utils.abs` defines it, modulo the number of partitions.
+    """
     units = key.encode("utf-16-be", "surrogatepass")
     hashed = 0
     for at in range(0, len(units), 2):

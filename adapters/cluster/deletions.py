@@ -1,7 +1,7 @@
-"""Who holds up the deletion of a topic in ZooKeeper mode. Pure.
+"""Finds what blocks the deletion of a topic in ZooKeeper mode.
 
-Source: Kafka's `TopicDeletionManager`: a topic with a replica on a broker that is not there, or with a partition that
-is being reassigned, waits; it goes on by itself when that is over.
+In Kafka's `TopicDeletionManager`, a deletion waits while a replica is on a broker that is down or a partition
+is being reassigned. It then resumes automatically.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from ktui.frozen import frozen
 
 @frozen
 class Obstacles:
-    """What a deletion waits for; with none of it the controller is at work."""
+    """The conditions that block a topic's deletion. It is falsy if there are none and the controller can proceed."""
 
     brokers: tuple[int, ...] = ()
-    """Holders of replicas that are not up."""
+    """The brokers that hold replicas of the topic and are not up."""
     moving: tuple[int, ...] = ()
-    """Partitions that are being reassigned."""
+    """The partitions that are being reassigned."""
     has_no_controller: bool = False
 
     def __bool__(self) -> bool:
@@ -28,7 +28,7 @@ class Obstacles:
 
 
 def obstacles(topic: Topic, snapshot: ClusterSnapshot) -> Obstacles:
-    """Of a topic that is marked for deletion."""
+    """Return the conditions that block the deletion of a topic that is marked for deletion."""
     down: tuple[int, ...] = ()
     if snapshot.brokers_loaded:
         up = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP}

@@ -1,4 +1,4 @@
-"""Bytes on disk from the brokers' log directories: a store of its own."""
+"""Stores the sizes on disk that brokers report for their log directories."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 
 @dataclass(slots=True)
 class SizeStore:
-    """The newest answer of each broker; sums by topic count the leader's replica of every partition."""
+    """A store of each broker's latest log directory sizes. A topic's size is the sum of its leader replicas."""
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     _current: Sizes = field(default_factory=Sizes)
@@ -24,15 +24,15 @@ class SizeStore:
     _by_broker: dict[int, int] = field(default_factory=dict)
     _directories: dict[int, tuple[DirectoryUse, ...]] = field(default_factory=dict)
     _told_at: dict[int, float] = field(default_factory=dict)
-    """When each broker told that, in seconds since the epoch."""
+    """The time of each broker's last report, in seconds since the epoch."""
     _growth: DiskGrowth = field(default_factory=DiskGrowth)
     _moves: MoveProgress = field(default_factory=MoveProgress)
     _is_dirty: bool = False
     _topics: TopicMap = field(default_factory=TopicMap)
-    """The topics that have sums, as far as the brokers reported enough."""
+    """The topics for which totals were last computed, where the brokers reported enough to do so."""
 
     def take(self, event: LogDirsObserved) -> None:
-        """Hold what a broker told."""
+        """Store a broker's log directories and replica sizes."""
         self._replicas[event.broker] = event.replica_bytes
         self._by_broker[event.broker] = sum(sum(sizes.values()) for sizes in event.replica_bytes.values())
         self._told_at[event.broker] = event.stamp.seen_at
@@ -42,11 +42,13 @@ class SizeStore:
         self._is_dirty = True
 
     def told(self) -> dict[int, tuple[tuple[DirectoryUse, ...], Mapping[str, Mapping[int, int]]]]:
-        """The newest answer of each broker: its directories and the bytes of its replicas."""
+        """Return the latest log directories and replica sizes of each broker."""
         return {broker: (self._directories[broker], sizes) for broker, sizes in self._replicas.items()}
 
     def follow(self, topics: TopicMap) -> Sizes:
-        """The sums; the same object until a broker told something new, or other topics are there."""
+        """Return the current sizes. The same object is returned until a broker reports new sizes or the topics
+        change.
+        """
         directories: Mapping[int, tuple[DirectoryUse, ...]]
         by_topic: Mapping[str, int]
         stuck_moves = self._current.stuck_moves
@@ -72,7 +74,7 @@ class SizeStore:
         return self._current
 
     def _with_changed(self, topics: TopicMap) -> Mapping[str, int]:
-        """The sums where only those of other topics than before are made."""
+        """Return the size of each topic, recomputing only the topics that have changed."""
         by_topic = dict(self._current.by_topic)
         for old, new in self.screen.before_each(changed_topics(self._topics, topics)):
             size = None if new is None else self._topic_bytes(new)
@@ -83,6 +85,7 @@ class SizeStore:
         return by_topic
 
     def _topic_bytes(self, topic: Topic) -> int | None:
+        """Return the total size of the topic's leader replicas, or None if any of their sizes is unknown."""
         total = 0
         for index, leader in enumerate(column(topic.table, Column.LEADER)):
             size = self._replicas.get(leader, {}).get(topic.name, {}).get(index)

@@ -1,4 +1,4 @@
-"""Leader candidates of offline partitions, and elections that may have lost records."""
+"""Models the leader candidates of offline partitions, and elections that may have lost records."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ class LeaderCandidates:
     leader_epoch: int
     """The candidates are valid only for this leader epoch."""
     eligible: tuple[int, ...]
-    """Eligible leader replicas (ELR): they hold every committed record."""
+    """The eligible leader replicas (ELR), which hold every committed record."""
     last_known: tuple[int, ...] = ()
     """The last leader, which is elected when it returns if no eligible replica is left."""
 
 
 @frozen
 class UncleanElection:
-    """The latest election of one partition that may have lost records."""
+    """The latest leader election of a partition that may have lost records."""
 
     seen_at: float
     is_certain: bool = True
-    """False if the new leader may have rejoined the ISR unseen, or is the last leader, back from a crash."""
+    """False if the new leader may have rejoined the ISR unnoticed, or is the last leader returning from a crash."""
 
 
 CandidatesByTopic: TypeAlias = Mapping[str, Mapping[int, LeaderCandidates]]

@@ -1,4 +1,7 @@
-"""The closed union of what a source can tell. Events are bulk: never one object for each partition of a cluster."""
+"""Defines every event that a metadata source can emit.
+
+Events carry data in bulk, so there is never one object for each partition of a cluster.
+"""
 
 from __future__ import annotations
 
@@ -22,11 +25,11 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.frozen import frozen
 
 SENSITIVE: Final = "***"
-"""Stands for a value that must not be shown."""
+"""The placeholder for a config value that must not be shown."""
 
 
 class SourceName(StrEnum):
-    """The ways of learning about a cluster."""
+    """The sources from which ktui reads cluster metadata."""
 
     POLL = "poll"
     ZOOKEEPER = "zookeeper"
@@ -35,19 +38,19 @@ class SourceName(StrEnum):
 
 @frozen
 class Stamp:
-    """Where and when an event was learned. Instants are seconds since the epoch."""
+    """The source and timing of an event. Times are in seconds since the epoch."""
 
     source: SourceName
     seen_at: float
     happened_at: float | None = None
     position: int | None = None
-    """Offset in the metadata log or zxid, where the source has one."""
+    """The metadata log offset or ZooKeeper zxid, if the source has one."""
     batch: int | None = None
     """Events with the same batch happened together."""
 
 
 class Standing(Enum):
-    """What a source sees of a topic while it reads it, so that nobody need look again."""
+    """A hint about a topic's health that a source notes while parsing, so that the partitions need no second scan."""
 
     WELL = "every partition has all replicas in sync and its preferred leader"
     SHORT = "a partition has a short ISR or no leader"
@@ -55,52 +58,51 @@ class Standing(Enum):
 
 @frozen
 class TopicState:
-    """A topic as a source of partitions knows it (its settings come from elsewhere)."""
+    """A topic and its partitions as one source reports them. Its configs are reported separately."""
 
     name: str
     id: bytes | None
     is_internal: bool
     table: bytes
     moving: tuple[int, ...] | None = None
-    """None: this source does not know; the value held stays."""
+    """The partitions being reassigned, or None if this source does not know, which keeps the previous value."""
     is_deleting: bool = False
     standing: Standing | None = field(default=None, compare=False)
-    """None: neither, or not looked at."""
+    """The health hint, or None if neither hint applies or the source did not check."""
 
 
 @frozen
 class ClusterIdentified:
-    """What kind of cluster this is; None leaves what was known."""
+    """An event that reports the cluster's ID, mode and metadata version. A None field keeps its previous value."""
 
     stamp: Stamp
     cluster_id: str | None
     mode: Mode | None
     metadata_version: str | None = None
     migration: Migration | None = None
-    """As ZooKeeper shows it; None there: there is none."""
+    """The migration state according to ZooKeeper. None from that source means that no migration is in progress."""
 
 
 @frozen
 class TopicsReplaced:
-    """Topics that are new or changed, whole, and the names of those that are gone."""
+    """An event with the full state of new or changed topics, and the names of removed topics."""
 
     stamp: Stamp
     topics: Sequence[TopicState]
     removed: Sequence[str] = ()
     is_complete: bool = False
-    """Whether the source has by now told of every topic of the cluster."""
+    """Whether the source has now reported every topic in the cluster."""
     unclean: Sequence[tuple[str, int]] = ()
-    """Partitions that got a leader which may lack records, where the source says so itself."""
+    """The partitions that had an unclean leader election, if the source reports this explicitly."""
     steps: Sequence[TableStep | None] = field(default=(), compare=False)
-    """How the table of each topic came of the one that was told before, where the source knows it; not recorded."""
+    """The difference between each topic's table and the one reported before, if known. It is not recorded."""
     by_rights: Collection[str] = ()
-    """Names among the topics that are not new, and among the removed that are still there: the right to describe
-    them was given or taken away."""
+    """The topics that only appeared or disappeared because the Describe permission was granted or revoked."""
 
 
 @frozen
 class PartitionsChanged:
-    """Partitions of one topic, whole."""
+    """An event with the full state of the changed partitions of one topic."""
 
     stamp: Stamp
     topic: str
@@ -109,7 +111,7 @@ class PartitionsChanged:
 
 @frozen
 class MovingChanged:
-    """All partitions of the cluster that are being reassigned, by topic."""
+    """An event that lists all partitions currently being reassigned, by topic."""
 
     stamp: Stamp
     moving: Mapping[str, tuple[int, ...]]
@@ -117,7 +119,7 @@ class MovingChanged:
 
 @frozen
 class EligibleLeadersObserved:
-    """The leader candidates outside the ISR, by topic and partition. Replaces those observed before."""
+    """An event with the leader candidates outside the ISR, by topic and partition. It replaces earlier ones."""
 
     stamp: Stamp
     candidates: CandidatesByTopic
@@ -125,7 +127,7 @@ class EligibleLeadersObserved:
 
 @frozen
 class SettingsChanged:
-    """Configuration of topics by name."""
+    """An event with the current settings of some topics, by topic name."""
 
     stamp: Stamp
     settings: Mapping[str, TopicSettings]
@@ -133,20 +135,20 @@ class SettingsChanged:
 
 @frozen
 class ConfigsChanged:
-    """Configuration set on or taken off one resource; sensitive values are not told."""
+    """An event that reports configs set on or removed from one resource. Sensitive values are masked."""
 
     stamp: Stamp
     resource_type: str
-    """"topic", "broker", "group", "client-metrics", "user" or "client-id" (quotas)."""
+    """One of "topic", "broker", "group" and "client-metrics", or "user" and "client-id" for quotas."""
     resource_name: str
-    """Empty: the default of all resources of this type."""
+    """The name of the resource, or an empty string for the default of all resources of this type."""
     changes: Mapping[str, str | None]
-    """The value by name; None: taken off; SENSITIVE: set to what must not be shown."""
+    """The new values by config name. None means removed, and SENSITIVE replaces a value that must not be shown."""
 
 
 @frozen
 class AclsChanged:
-    """Access rules as sentences: "User:a ALLOW READ on TOPIC LITERAL orders from *"."""
+    """An event that lists added and removed ACLs as text, such as "User:a ALLOW READ on TOPIC LITERAL orders from *"."""
 
     stamp: Stamp
     added: Sequence[str] = ()
@@ -155,7 +157,7 @@ class AclsChanged:
 
 @frozen
 class FeaturesChanged:
-    """Finalized levels of features by name, those that changed; 0: taken off."""
+    """An event with the finalized feature levels that changed, by feature name. Level 0 means removed."""
 
     stamp: Stamp
     levels: Mapping[str, int]
@@ -163,17 +165,18 @@ class FeaturesChanged:
 
 @frozen
 class BrokersChanged:
-    """All brokers that are registered now (the feed adds those that are missing)."""
+    """An event that lists all currently registered brokers. The reducer adds the missing ones."""
 
     stamp: Stamp
     brokers: Sequence[Broker]
     is_whole: bool = False
-    """Whether the list includes brokers that are down: then a broker that it lacks is not registered or expected."""
+    """Whether the list includes brokers that are down. If so, an unlisted broker is neither registered nor expected.
+    """
 
 
 @frozen
 class VersionsInferred:
-    """Kafka releases by broker id."""
+    """An event with the inferred Kafka release of each broker, by broker ID."""
 
     stamp: Stamp
     versions: Mapping[int, str]
@@ -181,18 +184,18 @@ class VersionsInferred:
 
 @frozen
 class ControllerChanged:
-    """The active controller, or None with the reason why it is not known."""
+    """An event that reports the active controller, or the reason why it is unknown."""
 
     stamp: Stamp
     controller: Controller | None
     reason: str | None = None
     is_absent: bool = False
-    """Whether there is none, as far as those who should know can tell."""
+    """Whether the cluster has no controller, according to the nodes that should know."""
 
 
 @frozen
 class QuorumObserved:
-    """The quorum as its leader sees it; None when there is none or nobody answers."""
+    """An event with the KRaft quorum as its leader sees it, or None if there is no quorum or no node responds."""
 
     stamp: Stamp
     quorum: Quorum | None
@@ -200,7 +203,7 @@ class QuorumObserved:
 
 @frozen
 class ControllersAsked:
-    """All controllers that are known, each asked by itself, while the quorum is not well."""
+    """An event with the result of querying each known controller directly, sent while the quorum is unhealthy."""
 
     stamp: Stamp
     controllers: tuple[AskedController, ...]
@@ -208,7 +211,7 @@ class ControllersAsked:
 
 @frozen
 class LogDirsObserved:
-    """Log directories of one broker, and the bytes of its replicas by topic and partition index."""
+    """An event with one broker's log directories, and its replica sizes in bytes by topic and partition."""
 
     stamp: Stamp
     broker: int
@@ -218,7 +221,10 @@ class LogDirsObserved:
 
 @frozen
 class SourceState:
-    """A part of a source failed (reason) or works (None). `what` and `where` identify the part."""
+    """An event that reports that part of a source has failed, or works again if `reason` is None.
+
+    `what` and `where` identify the part.
+    """
 
     stamp: Stamp
     what: str
@@ -231,7 +237,9 @@ class SourceState:
 
 @frozen
 class Gap:
-    """Changes were missed between two moments; what is shown is right again, the history is not whole."""
+    """An event that reports that some changes were missed. The current state is correct, but the history is
+    incomplete.
+    """
 
     stamp: Stamp
     reason: str

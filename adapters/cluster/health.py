@@ -1,4 +1,4 @@
-"""The class of a partition and the counts of a topic: pure functions over the columns of a table."""
+"""Classifies partitions by health and counts them per topic, using pure functions over partition tables."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from ktui.frozen import frozen
 
 
 class PartitionClass(StrEnum):
-    """Exactly one for each partition, the worst that applies; the order is from worst to best."""
+    """The health class of a partition, ordered from worst to best. A partition has the worst class that applies."""
 
     OFFLINE = "offline"
     UNDER_MIN_ISR = "under-min-isr"
@@ -41,26 +41,29 @@ SEVERITY = tuple(PartitionClass)
 
 @frozen
 class Health:
-    """Counts of partitions. All but `under_replicated` and those after it are exclusive."""
+    """The number of partitions in each health state.
+
+    `offline`, `under_min_isr` and `at_min_isr` are mutually exclusive. The other counts can overlap with them.
+    """
 
     offline: int = 0
     under_min_isr: int = 0
     at_min_isr: int = 0
     under_replicated: int = 0
-    """Every partition with ISR < replicas, whatever its class."""
+    """The number of partitions whose ISR is smaller than their replica set, whatever their class."""
     unjudged: int = 0
-    """ISR < replicas while min.insync.replicas is not known: one of three classes, which is not known either."""
+    """The number of under-replicated partitions that cannot be classified because min.insync.replicas is unknown."""
     not_preferred_leader: int = 0
     moving: int = 0
     not_loaded: int = 0
     troubled: int = 0
-    """Partitions of any class but OK, each once."""
+    """The number of partitions in any class other than OK, each counted once."""
     without_replicas: int = 0
-    """Partitions for which the server returns no replica list, so that their ISR is unknown."""
+    """The number of partitions for which the server returns no replica list, so that their ISR is unknown."""
 
     @property
     def worst(self) -> PartitionClass:
-        """The worst class that occurs; short ISRs that cannot be judged read as under-replicated."""
+        """Return the worst class of any partition. Those with an unknown min ISR count as under-replicated."""
         if self.offline:
             return PartitionClass.OFFLINE
         if self.under_min_isr:
@@ -70,7 +73,7 @@ class Health:
         return PartitionClass.UNDER_REPLICATED if self.under_replicated else PartitionClass.OK
 
     def of_class(self, which: PartitionClass) -> int:
-        """How many partitions are in this class or, for UNDER_REPLICATED, have a short ISR."""
+        """Return the number of partitions in a class. UNDER_REPLICATED counts every partition with an incomplete ISR."""
         return {
             PartitionClass.OFFLINE: self.offline,
             PartitionClass.UNDER_MIN_ISR: self.under_min_isr,
@@ -83,7 +86,7 @@ ALL_WELL = Health()
 _COUNTS = attrgetter(*(field.name for field in fields(Health)))
 _REMEMBERED_KINDS = 65_536
 _JUDGED_AT_ONCE = 5_000
-"""How many partitions are judged in one step; other threads wait meanwhile."""
+"""The number of partitions classified in one batch, during which other threads have to wait."""
 _COUNT_BITS = 32
 _COUNT = (1 << _COUNT_BITS) - 1
 _FIELDS = len(fields(Health))
@@ -91,22 +94,22 @@ _FIELDS = len(fields(Health))
 
 @lru_cache(maxsize=4096)
 def _number(health: Health) -> int:
-    """All counts in one whole number, so that they are added and taken away at once."""
+    """Pack all health counts into one integer, so that they can be added and subtracted in one operation."""
     return sum(count << _COUNT_BITS * place for place, count in enumerate(_COUNTS(health)))
 
 
 @lru_cache(maxsize=4096)
 def _health(number: int) -> Health:
-    """Many topics have the same few troubles, and share the object."""
+    """Unpack an integer into health counts. The result is cached, because many topics have the same counts."""
     if not number:
         return ALL_WELL
     return Health(*(number >> _COUNT_BITS * place & _COUNT for place in range(_FIELDS)))
 
 
 def classify(partition: Partition, min_isr: int | None, is_strict: bool = False) -> PartitionClass:
-    """The class of one partition under min.insync.replicas (None: not known); `Topic.class_of` knows both.
+    """Return the health class of a partition. `min_isr` is None if it is unknown.
 
-    `is_strict`: as in `TopicSettings`.
+    See `TopicSettings` for `is_strict`. `Topic.class_of` supplies both arguments.
     """
     if partition.leader == NO_LEADER:
         return PartitionClass.OFFLINE
@@ -114,6 +117,7 @@ def classify(partition: Partition, min_isr: int | None, is_strict: bool = False)
 
 
 def _class_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict: bool) -> PartitionClass:
+    """Return the health class of a partition that has a leader, from its ISR size and replica count."""
     effective = min_isr if min_isr is None or is_strict else min(min_isr, replicas)
     if effective is not None and in_sync < effective:
         return PartitionClass.UNDER_MIN_ISR
@@ -123,13 +127,13 @@ def _class_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict: b
 
 
 Kind: TypeAlias = tuple[int, int, int]
-"""What decides a partition's class: its leader, and the numbers of its replicas and ISR."""
+"""The values that determine a partition's class: its leader, and the interned numbers of its replicas and ISR."""
 
 
 class _Judge(dict[Kind, int]):
-    """The contribution of one partition as such a number, by its leader and the numbers of its replicas and ISR.
+    """A cache of the packed health counts of a single partition, keyed by its leader, replicas and ISR.
 
-    A cluster has few distinct ones.
+    A cluster has few distinct keys.
     """
 
     def __init__(self, min_isr: int | None, is_strict: bool) -> None:
@@ -145,10 +149,11 @@ class _Judge(dict[Kind, int]):
 
 
 _judge: Callable[[int | None, bool], _Judge] = lru_cache(maxsize=64)(_Judge)
-"""By min.insync.replicas, and whether it is strict."""
+"""Returns the cache for a min.insync.replicas value and strictness."""
 
 
 def _judged(leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool) -> int:
+    """Return the packed health counts that a single partition contributes."""
     if leader < NO_LEADER:
         return _number(Health(not_loaded=1))
     replicas, isr = replicas_of(replicas_number), replicas_of(isr_number)
@@ -171,7 +176,7 @@ def _judged(leader: int, replicas_number: int, isr_number: int, min_isr: int | N
 
 
 def _kinds(table: bytes) -> Iterator[Kind]:
-    """The kinds of all partitions in the table."""
+    """Return the leader, replica set number and ISR number of each partition in the table."""
     rows, values = count(table), memoryview(table).cast("i").tolist()
     leaders, replicas, isr = (Column.LEADER * rows, Column.REPLICAS * rows, Column.ISR * rows)
     return zip(
@@ -183,7 +188,7 @@ def _kinds(table: bytes) -> Iterator[Kind]:
 
 
 def health_of(table: bytes, min_isr: int | None, moving: int = 0, is_strict: bool = False) -> Health:
-    """The counts of a topic; the shared ALL_WELL object when there is nothing to count."""
+    """Return the health counts of a partition table, or the shared `ALL_WELL` object if all counts are zero."""
     total = _number(Health(moving=moving)) if moving else 0
     if is_strict or not _is_plainly_well(table):
         total += sum(map(_judge(min_isr, is_strict).__getitem__, _kinds(table)))
@@ -191,7 +196,10 @@ def health_of(table: bytes, min_isr: int | None, moving: int = 0, is_strict: boo
 
 
 def healths_of(tables: Sequence[bytes], min_isr: int | None, is_strict: bool = False) -> Iterator[Health]:
-    """The counts of many topics under the same minimum, some thousand partitions at once."""
+    """Yield the health counts of each table, for tables with the same min ISR.
+
+    A few thousand partitions are classified at a time.
+    """
     group: list[bytes] = []
     rows = 0
     for table in tables:
@@ -204,6 +212,7 @@ def healths_of(tables: Sequence[bytes], min_isr: int | None, is_strict: bool = F
 
 
 def _healths(tables: Sequence[bytes], min_isr: int | None, is_strict: bool) -> Iterable[Health]:
+    """Return the health counts of each table, classifying all their partitions in one pass."""
     marks, kinds = kinds_to_judge(tables, is_strict=is_strict)
     if not any(marks):
         return repeat(ALL_WELL, len(tables))
@@ -214,9 +223,10 @@ def _healths(tables: Sequence[bytes], min_isr: int | None, is_strict: bool) -> I
 
 
 def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, Iterator[Kind]]:
-    """A byte for each partition, 0 where it is plainly well: by far the most are. And the others.
+    """Return a mask of the partitions that need classifying, and the leader, replicas and ISR of each of them.
 
-    Plainly well is who has its whole replica set in sync, in its own order, and is led by the first of them.
+    The mask has one byte per partition. It is 0 if the ISR equals the replica list, in the same order, and the
+    first replica leads. That is true for the vast majority of partitions.
     """
     leaders, replicas, isr = (
         joined_columns(tables, which) for which in (Column.LEADER, Column.REPLICAS, Column.ISR)
@@ -232,7 +242,7 @@ def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, 
 
 
 def health_after(before: Health, rows: bytes, min_isr: int | None, is_strict: bool = False) -> Health:
-    """The counts of a topic from those it had before these rows changed."""
+    """Return a topic's health counts after applying the changed partition rows to `before`."""
     step, judge = 0, _judge(min_isr, is_strict)
     for _, leader, _, isr, leader_now, _, isr_now, replicas in rows_in(rows):
         step += judge[leader_now, replicas, isr_now] - judge[leader, replicas, isr]
@@ -242,23 +252,24 @@ def health_after(before: Health, rows: bytes, min_isr: int | None, is_strict: bo
 
 
 def _is_plainly_well(table: bytes) -> bool:
-    """Every ISR is the whole replica set in its own order, and the preferred leaders lead."""
+    """Return whether every ISR equals its replica list, in the same order, and every leader is the preferred one."""
     if raw_column(table, Column.REPLICAS) != raw_column(table, Column.ISR):
         return False
     return all_preferred(column(table, Column.REPLICAS)) == raw_column(table, Column.LEADER)
 
 
 def health_in_all(parts: Iterable[Health]) -> Health:
-    """The sum; ALL_WELL when there is nothing to count."""
+    """Return the sum of the health counts, or `ALL_WELL` if all are zero."""
     return _health(_sum(parts))
 
 
 def health_with(before: Health, gone: Iterable[Health], come: Iterable[Health]) -> Health:
-    """A sum in which some parts took the place of others."""
+    """Return `before` minus the counts in `gone`, plus the counts in `come`."""
     return _health(_number(before) - _sum(gone) + _sum(come))
 
 
 def _sum(parts: Iterable[Health]) -> int:
+    """Return the sum of the health counts as a packed integer."""
     troubled = [part for part in parts if part is not ALL_WELL]
     kinds = {id(part): part for part in troubled}
     return sum(_number(kinds[key]) * times for key, times in Counter(map(id, troubled)).items())
@@ -268,7 +279,7 @@ def _sum(parts: Iterable[Health]) -> int:
 def class_by_numbers(
     leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
 ) -> PartitionClass:
-    """From the values of its columns."""
+    """Return a partition's health class from its raw column values. A partition that is not loaded counts as OK."""
     if leader < NO_LEADER:
         return PartitionClass.OK
     if leader == NO_LEADER:
@@ -279,7 +290,7 @@ def class_by_numbers(
 def troubles(
     table: bytes, min_isr: int | None, is_strict: bool = False
 ) -> Iterator[tuple[int, PartitionClass]]:
-    """The indexes of the partitions that are loaded and not OK, with their class; `Topic.troubles` knows the rest."""
+    """Yield the index and class of each loaded partition that is not OK. `Topic.troubles` supplies the settings."""
     for index, kind in enumerate(_kinds(table)):
         which = class_by_numbers(*kind, min_isr, is_strict)
         if which is not PartitionClass.OK:

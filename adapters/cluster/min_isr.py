@@ -1,7 +1,7 @@
-"""What min.insync.replicas means where a partition has fewer replicas than it asks for. Pure.
+"""Determines how brokers treat a min.insync.replicas that exceeds a partition's replica count.
 
-Kafka 3.7 began to ask for no more than there are (KAFKA-15583, kafka.cluster.Partition, effectiveMinIsr); brokers
-before refuse every write with acks=all there.
+Since Kafka 3.7, brokers cap it at the replica count (KAFKA-15583, `effectiveMinIsr` in
+kafka.cluster.Partition). Older brokers reject every acks=all write to such a partition.
 """
 
 from __future__ import annotations
@@ -15,7 +15,10 @@ _NUMBERS: Final = re.compile(r"(\d+)\.(\d+)")
 
 
 def is_strict(release: str | None) -> bool:
-    """Whether a broker of this release, as `Broker.version` has it, refuses such writes; not where it is not known."""
+    """Return whether brokers of this release reject acks=all writes if min.insync.replicas exceeds the replica count.
+
+    `release` has the format of `Broker.version`. An unknown release is not strict.
+    """
     if release is None or release.startswith("newer"):
         return False
     numbers = _NUMBERS.findall(release)
@@ -23,5 +26,8 @@ def is_strict(release: str | None) -> bool:
 
 
 def any_strict(releases: Iterable[str | None]) -> bool:
-    """While a cluster is upgraded any broker may lead: the oldest counts."""
+    """Return whether any of these releases enforces a min.insync.replicas above the replica count.
+
+    During an upgrade any broker may be the leader, so the oldest release decides.
+    """
     return any(map(is_strict, releases))

@@ -1,7 +1,7 @@
-"""What is known of a cluster at one moment: frozen values, standard library only.
+"""Defines the immutable model of a cluster's metadata, using only the standard library.
 
-Times called `…_at` and `since` are seconds since the epoch by this machine's clock.
-Unknown is None, and a `Fault` says why; nothing unknown is ever 0.
+Fields named `…_at` or `since` are in seconds since the epoch, by this machine's clock. An unknown value is
+None, never 0, and a `Fault` gives the reason.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from ktui.frozen import frozen
 
 
 class Mode(StrEnum):
-    """Where the cluster keeps its metadata."""
+    """The cluster's metadata mode: KRaft, ZooKeeper, or migrating from one to the other."""
 
     KRAFT = "kraft"
     ZOOKEEPER = "zookeeper"
@@ -28,7 +28,11 @@ class Mode(StrEnum):
 
 
 class BrokerState(StrEnum):
-    """Up: active. Fenced: registered and answering. Missing: expected, not active, not answering."""
+    """The state of a broker.
+
+    An up broker is active. A fenced broker is registered and responds, but is not active. A missing broker is
+    expected, but is neither active nor responding.
+    """
 
     UP = "up"
     FENCED = "fenced"
@@ -38,7 +42,7 @@ class BrokerState(StrEnum):
 
 @frozen
 class Broker:
-    """A broker that is registered, or is named in a replica list, or was seen before."""
+    """A broker that is registered, appears in a replica list, or was seen earlier."""
 
     id: int
     host: str | None
@@ -46,25 +50,28 @@ class Broker:
     rack: str | None
     state: BrokerState
     since: float | None = None
-    """When this state was first seen. Where it was there at the first look only the metadata log may know."""
+    """The time when this state was first seen. For a state that predates the connection, only the metadata log
+    may know it.
+    """
     version: str | None = None
-    """Kafka release or a range of releases, inferred from its answers."""
+    """The Kafka release or range of releases, inferred from the broker's responses."""
     registered_at: float | None = None
-    """When it registered, by the cluster's clock (ZooKeeper)."""
+    """The time when the broker registered in ZooKeeper, by the cluster's clock."""
     epoch: int | None = None
-    """Another one for each registration: the offset of its record (KRaft log), the czxid of its znode (ZooKeeper)."""
+    """The broker epoch, which is unique per registration: a metadata log offset, or the czxid of the broker's znode.
+    """
 
 
 @frozen
 class Controller:
-    """The active controller and who says so."""
+    """The active controller, and the source that reported it."""
 
     id: int
     epoch: int | None
     source: str
-    """"quorum" (the Raft leader), "zookeeper" (/controller) or "metadata" (a broker's word, ZooKeeper mode only)."""
+    """One of "quorum" (the Raft leader), "zookeeper" (/controller) and "metadata" (a broker in ZooKeeper mode)."""
     endpoint: str | None = None
-    """host:port where known."""
+    """The controller's host:port, if known."""
     since: float | None = None
 
 
@@ -76,7 +83,7 @@ class QuorumReplica:
     log_end_offset: int | None
     lag_records: int | None
     caught_up_age_s: float | None
-    """Seconds since it had all of the log, against the leader's clock; None: not known."""
+    """The seconds since the replica was last caught up, by the leader's clock, or None if unknown."""
     endpoint: str | None = None
 
 
@@ -93,92 +100,98 @@ class Quorum:
 
 @frozen
 class AskedController:
-    """A controller of a KRaft cluster that was asked by itself, because the quorum is not well."""
+    """The result of querying one KRaft controller directly, which is done while the quorum is unhealthy."""
 
     id: int | None
-    """None: only its address is known."""
+    """The node ID, or None if only the address is known."""
     address: str | None
     answers: bool | None
-    """None: it cannot be reached from here, whether it runs or not."""
+    """Whether the controller responds, or None if it cannot be reached from this machine even when it is running."""
     since: float | None = None
-    """Since when it does or does not; None: it was so when it was first asked."""
+    """The time when it started or stopped responding, or None if that has not changed since the first query."""
     reason: str | None = None
-    """Why it does not."""
+    """The reason why the controller does not respond."""
     leader_id: int | None = None
-    """Whom it takes for the leader; None: nobody, or it does not tell."""
+    """The leader according to this controller, or None if it knows or reports none."""
     epoch: int | None = None
     log_end: int | None = None
-    """As the last leader knew it."""
+    """The controller's log end offset, as the last leader knew it."""
 
 
 @frozen
 class Migration:
-    """A cluster on its way from ZooKeeper to KRaft, as ZooKeeper shows it: the controllers write to both."""
+    """The state of a ZooKeeper to KRaft migration, as read from ZooKeeper. The controllers write to both."""
 
     controller_id: int
     """The KRaft controller that holds `/controller`."""
     controller_epoch: int | None
     """The epoch of the quorum."""
     copied_offset: int | None
-    """Offset in the metadata log up to which ZooKeeper has a copy; None: nothing has been copied yet."""
+    """The metadata log offset up to which ZooKeeper has a copy, or None if nothing has been copied yet."""
     copied_at: float | None
     zookeeper_brokers: tuple[int, ...] = ()
-    """Those that are registered in ZooKeeper: the others run in KRaft mode already."""
+    """The brokers that are registered in ZooKeeper. The others already run in KRaft mode."""
 
 
 NONE_TOLD: Final = ("topic list", "cluster")
-"""What and where of the fault that no topic is told, while the principal may not see everything."""
+"""The `what` and `where` of the failure reported when no topics are listed and the principal may lack permissions."""
 HIDDEN: Final = ("hidden topics", "cluster")
-"""What and where of the fault that there are more topics than may be described."""
+"""The `what` and `where` of the failure reported when the principal is not allowed to describe some topics."""
 NO_BROKER: Final = ("brokers", "cluster")
-"""What and where of the fault that no broker answers."""
+"""The `what` and `where` of the failure reported when no broker responds."""
 UNREACHABLE_LISTENERS: Final = ("advertised listeners", "cluster")
-"""Identifies the fault that the bootstrap address responds, but no broker is reachable at its advertised address."""
+"""The `what` and `where` of the failure reported when the bootstrap address responds, but no advertised address does.
+"""
 OTHER_CLUSTER: Final = ("brokers", "of another cluster")
-"""What and where of the fault that only brokers of another cluster respond."""
+"""The `what` and `where` of the failure reported when only brokers of another cluster respond."""
 CLUSTER_MISMATCH: Final = "cluster mismatch"
-"""The `what` of the fault that an address leads to another cluster. Its `where` is that address."""
+"""The `what` of the failure reported when an address leads to another cluster. Its `where` is that address."""
 NO_ZOOKEEPER: Final = ("connection", "zookeeper")
-"""What and where of the fault that ZooKeeper does not answer."""
+"""The `what` and `where` of the failure reported when ZooKeeper does not respond."""
 ZOOKEEPER_IS_SILENT: Final = "ZooKeeper is not responding; "
-"""How the reason of that fault begins where ZooKeeper answered before."""
+"""The prefix of the `NO_ZOOKEEPER` failure's reason if ZooKeeper has responded before."""
 MIN_ISR: Final = "min.insync.replicas"
-"""The `what` of the fault that the settings of topics cannot be read."""
+"""The `what` of the failure reported when topic configs cannot be read."""
 NOT_REPORTED: Final = "the server does not report this setting"
-"""The end of that fault's reason on servers that have no min.insync.replicas."""
+"""The suffix of the `MIN_ISR` failure's reason on servers that have no min.insync.replicas."""
 REASSIGNMENTS: Final = "reassignments"
-"""The `what` of the fault that reassignments cannot be listed."""
+"""The `what` of the failure reported when reassignments cannot be listed."""
 VERSIONS: Final = "broker versions"
-"""The `what` of the fault that a broker does not answer us, whatever others say of it."""
+"""The `what` of the failure reported when a broker does not respond to ktui, whatever other nodes report about it."""
 THROTTLE: Final = "throttle"
-"""The `what` of the fault that a move left a throttle behind; its `where` is the broker."""
+"""The `what` of the warning that a reassignment left a throttle behind. Its `where` is the broker."""
 INTERNAL_TOPIC: Final = "internal topic"
-"""The `what` of the fault that an internal topic is missing and cannot be created; its `where` is the topic."""
+"""The `what` of the failure reported when a missing internal topic cannot be created. Its `where` is the topic."""
 CERTIFICATE: Final = "certificate"
 """The `what` of the warning that a certificate expires soon."""
 OWN_CERTIFICATE: Final = "of this client"
-"""The `where` for our own certificate; the others have their broker's address."""
+"""The `where` of a warning about the client certificate. Other certificate warnings use the broker's address."""
 
 
 @frozen
 class Fault:
-    """One thing that could not be read (or will not be for long), where, and why; `what` and `where` identify it."""
+    """A failure to read part of the cluster's state, or a warning about an upcoming one.
+
+    `what` names the data and `where` names the node or scope. Together they identify the failure.
+    """
 
     what: str
     where: str
     reason: str
     since: float
     blocks: bool = False
-    """Whether nothing at all can be read because of it."""
+    """Whether the failure prevents reading anything at all."""
     until: float | None = None
-    """For a warning: when the trouble will begin."""
+    """For a warning, the time when the failure will begin."""
     is_urgent: bool = False
-    """Whether that is soon."""
+    """Whether `until` is near."""
 
 
 @frozen
 class DirectoryUse:
-    """A log directory of a broker; volume sizes in bytes, None where the broker does not tell."""
+    """The disk usage of a broker's log directory. Volume sizes are in bytes, or None if the broker does not
+    report them.
+    """
 
     path: str
     error: str | None
@@ -186,32 +199,33 @@ class DirectoryUse:
     usable_bytes: int | None
     is_cordoned: bool = False
     full_in_s: float | None = None
-    """When it is full if it goes on to grow as it does; None: not within a day, or not known."""
+    """The seconds until the volume is full at its current growth rate, or None if unknown or more than a day."""
 
 
 @frozen(eq=False)
 class Sizes:
-    """Bytes on disk, a store of its own: it changes without the topics changing."""
+    """The sizes on disk of topics, replicas and brokers, kept separately because they change while the topics do not."""
 
     revision: int = 0
     by_topic: Mapping[str, int] = field(default_factory=dict)
-    """Bytes of the leaders' replicas; a topic is absent while any of its leaders' sizes is not known."""
+    """The total bytes of each topic's leader replicas. A topic is absent while any of their sizes is unknown."""
     directories: Mapping[int, tuple[DirectoryUse, ...]] = field(default_factory=dict)
-    """By broker id; a broker that could not be asked is absent."""
+    """The log directories by broker ID. A broker that could not be queried is absent."""
     stuck_moves: Mapping[str, float] = field(default_factory=dict)
-    """Topics that are being moved and do not get on, with when they last did."""
+    """The topics whose reassignment has stalled, with the time of their last progress."""
     replicas: Mapping[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
-    """Bytes by broker, topic and partition, as each broker told them last."""
+    """The last reported size in bytes, by broker, topic and partition."""
     by_broker: Mapping[int, int] = field(default_factory=dict)
-    """The sums of `replicas`; a broker that told of no replica is absent."""
+    """The total of `replicas` for each broker. A broker that reported no replicas is absent."""
 
     def of_replica(self, broker: int, topic: str, partition: int) -> int | None:
+        """Return the size of a replica in bytes, or None if it is unknown."""
         return self.replicas.get(broker, {}).get(topic, {}).get(partition)
 
 
 @frozen(eq=False)
 class ClusterSnapshot:
-    """One picture of the cluster; compared by identity."""
+    """An immutable snapshot of the cluster's metadata. Snapshots are compared by identity."""
 
     revision: int = 0
     taken_at: float = 0.0
@@ -219,29 +233,32 @@ class ClusterSnapshot:
     mode: Mode = Mode.UNKNOWN
     metadata_version: str | None = None
     sources: tuple[str, ...] = ()
-    """Which of "poll", "metadata-log" and "zookeeper" have contributed."""
+    """The sources that have contributed: any of "poll", "metadata-log" and "zookeeper"."""
     controller: Controller | None = None
     controller_reason: str | None = None
-    """Why the controller is not known, when it is not."""
+    """The reason why the controller is unknown, if it is."""
     has_no_controller: bool = False
-    """Whether those who should know say that there is none, rather than that it is not known."""
+    """Whether the cluster is known to have no controller, as opposed to the controller being unknown."""
     quorum: Quorum | None = None
     controllers: tuple[AskedController, ...] = ()
-    """What each said itself, by id, when the quorum was not well last; while it is well its leader tells of all."""
+    """Each controller's own response from when the quorum was last unhealthy, sorted by ID.
+
+    While the quorum is healthy, its leader reports on all controllers.
+    """
     migration: Migration | None = None
-    """While the cluster is migrating, and ZooKeeper can be read."""
+    """The migration state, while the cluster is migrating and ZooKeeper can be read."""
     brokers: tuple[Broker, ...] = ()
-    """By id; the missing ones included."""
+    """All brokers, including missing ones, sorted by ID."""
     topics: TopicMap = field(default_factory=TopicMap)
     is_loaded: bool = False
     """Whether the topics have been read at least once."""
     brokers_loaded: bool = False
     is_partial: bool = False
-    """Whether a command's time was over before all had been read: faults name what is missing."""
+    """Whether a command timed out before everything was read. `faults` names the missing parts."""
     sizes: Sizes = field(default_factory=Sizes)
     faults: tuple[Fault, ...] = ()
     problem_since: Mapping[tuple[str, int], float] = field(default_factory=dict)
-    """When a partition's class was first seen as it is now, for partitions that are not OK."""
+    """The time when each unhealthy partition was first seen in its current class."""
     leader_candidates: CandidatesByTopic = field(default_factory=dict)
     """The eligible leader replicas and the last known leader of each offline partition."""
     unclean_elections: UncleanByTopic = field(default_factory=dict)
@@ -252,33 +269,33 @@ class ClusterSnapshot:
 
     @property
     def sees_no_topic(self) -> bool:
-        """Whether no topic is told, and rights that are missing may be why."""
+        """Return whether no topics are visible, possibly because of missing permissions."""
         return not len(self.topics) and any((fault.what, fault.where) == NONE_TOLD for fault in self.faults)
 
     @property
     def hides_topics(self) -> bool:
-        """Whether there are more topics than are told: what is counted of them is not all."""
+        """Return whether some topics are hidden from the principal, which makes all topic counts incomplete."""
         return any((fault.what, fault.where) == HIDDEN for fault in self.faults)
 
     @property
     def is_unanswered(self) -> bool:
-        """Whether no broker answers now, whatever controllers or ZooKeeper still say."""
+        """Return whether no broker is responding, regardless of what the controllers or ZooKeeper report."""
         return any((fault.what, fault.where) == NO_BROKER and fault.blocks for fault in self.faults)
 
     @property
     def listener_fault(self) -> Fault | None:
-        """Return the fault that only the bootstrap address responds, if there is one."""
+        """Return the failure that says that only the bootstrap address responds, or None if there is none."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == UNREACHABLE_LISTENERS)
         return None if self.is_unanswered else next(found, None)
 
     @property
     def reaches_other_cluster(self) -> bool:
-        """Whether only brokers of another cluster respond."""
+        """Return whether only brokers of another cluster respond."""
         return any((fault.what, fault.where) == OTHER_CLUSTER for fault in self.faults)
 
     @property
     def knows_topics(self) -> bool:
-        """Whether what is counted of topics is more than what may not be seen."""
+        """Return whether the topics are loaded, and the list is not empty merely because of missing permissions."""
         return self.is_loaded and not self.sees_no_topic
 
     @property
@@ -294,11 +311,12 @@ class ClusterSnapshot:
 
     @property
     def knows_replicas(self) -> bool:
-        """Whether the replica counts in `shares` are complete. Some servers return only leaders."""
+        """Return whether the replica counts in `shares` are complete. Some servers return only leaders."""
         return self.knows_topics and not self.topics.health.without_replicas
 
     @property
     def shares(self) -> Mapping[int, BrokerShare]:
+        """Return the number of leaders, replicas and in-sync replicas on each broker."""
         return self.topics.shares
 
 
@@ -311,12 +329,12 @@ _BY_IDENTITY: Final = ("topics", "sizes", "problem_since")
 
 
 def is_same(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
-    """Whether both say the same."""
+    """Return whether two snapshots describe the same cluster state."""
     return one.quorum == other.quorum and is_same_but_quorum(one, other)
 
 
 def is_same_but_quorum(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
-    """Whether nothing differs but how far the controllers are with their log, which grows all the time."""
+    """Return whether two snapshots are the same apart from the quorum, whose log offsets grow constantly."""
     return all(getattr(one, name) is getattr(other, name) for name in _BY_IDENTITY) and all(
         getattr(one, name) == getattr(other, name) for name in _COMPARED
     )

@@ -1,4 +1,7 @@
-"""A topic's partitions as one immutable bytes: column after column of native int32, row i is partition i."""
+"""Stores a topic's partitions as a table in one immutable `bytes` object.
+
+The table consists of consecutive columns of native int32 values. Row i describes partition i.
+"""
 
 from __future__ import annotations
 
@@ -16,11 +19,13 @@ from ktui.frozen import frozen
 
 NO_LEADER: Final = -1
 NOT_LOADED: Final = -2
-"""Leader and epoch of a partition whose state has not been read (ZooKeeper: the znode is not there yet)."""
+"""The leader and epoch of a partition whose state has not been read, as when its znode does not exist yet."""
 
 
 class Column(IntEnum):
-    """The columns in their order; REPLICAS, ISR and OFFLINE hold numbers of `replica_sets`."""
+    """The columns of a partition table, in order. REPLICAS, ISR and OFFLINE hold interned numbers from
+    `replica_sets`.
+    """
 
     LEADER = 0
     LEADER_EPOCH = 1
@@ -28,16 +33,16 @@ class Column(IntEnum):
     ISR = 3
     OFFLINE = 4
     VERSION = 5
-    """Partition epoch, or the version of the state znode; -1 where the source does not tell."""
+    """The partition epoch or the version of the state znode, or -1 if the source does not report it."""
 
 
 _WIDTH: Final = len(Column)
 _INT: Final = array("i").itemsize
 _INT_BITS: Final = 8 * _INT
 _BLOCK: Final = 64 * _INT
-"""Bytes of a column that are compared at once, as one whole number: value i is in its bits from 32 * i on."""
+"""The number of column bytes compared at once as a single integer, in which value i starts at bit 32 * i."""
 _SMALL: Final = 32 * _INT
-"""Bytes of a column of a small topic."""
+"""The maximum column size of a topic that counts as small."""
 _NUMBER: Final = int.from_bytes
 _STEPPED: Final = (Column.LEADER, Column.LEADER_EPOCH, Column.REPLICAS, Column.ISR)
 _REPLICAS: Final = int(Column.REPLICAS)
@@ -46,16 +51,19 @@ _ISR: Final = int(Column.ISR)
 
 @frozen
 class Partition:
-    """One partition, made on demand for a row on screen, for JSON and for tests."""
+    """The state of one partition, unpacked from a table on demand for display, JSON output and tests."""
 
     index: int
     leader: int
-    """Broker id, NO_LEADER or NOT_LOADED."""
+    """The leader's broker ID, NO_LEADER or NOT_LOADED."""
     leader_epoch: int
     replicas: tuple[int, ...]
     isr: tuple[int, ...]
     offline: tuple[int, ...] | None
-    """None: the source does not tell (by the metadata log they are the replicas on brokers that are not up)."""
+    """The offline replicas, or None if the source does not report them.
+
+    With the metadata log, they are the replicas on brokers that are not up.
+    """
     version: int
 
     @property
@@ -64,12 +72,12 @@ class Partition:
 
 
 def pack(columns: Sequence[array[int]]) -> bytes:
-    """Join six columns (array('i') of equal length, in the order of `Column`) to a table."""
+    """Join six columns into a partition table. They must be equally long `array('i')` objects, in `Column` order."""
     return b"".join(column.tobytes() for column in columns)
 
 
 def table_of(partitions: Iterable[Partition]) -> bytes:
-    """A table from partitions in any order; indexes that are missing below the highest are marked as not loaded."""
+    """Build a partition table from partitions in any order. Gaps in the indexes are marked as not loaded."""
     rows = {partition.index: partition for partition in partitions}
     columns = [array("i") for _ in Column]
     for index in range(max(rows, default=-1) + 1):
@@ -79,6 +87,7 @@ def table_of(partitions: Iterable[Partition]) -> bytes:
 
 
 def _row_values(partition: Partition | None) -> tuple[int, ...]:
+    """Return the column values for a partition, or those of a not loaded partition for None."""
     if partition is None:
         return (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, EMPTY, -1)
     return (
@@ -92,37 +101,37 @@ def _row_values(partition: Partition | None) -> tuple[int, ...]:
 
 
 def count(table: bytes) -> int:
-    """How many partitions a table holds."""
+    """Return the number of partitions in a table."""
     return len(table) // (_WIDTH * _INT)
 
 
 def column(table: bytes, which: Column) -> memoryview[int]:
-    """One column of a table as a view of int32, without a copy."""
+    """Return one column of a partition table as a zero-copy view of int32 values."""
     size = len(table) // _WIDTH
     return memoryview(table)[which * size : (which + 1) * size].cast("i")
 
 
 def raw_column(table: bytes, which: Column) -> bytes:
-    """The same as bytes, to compare and to join: quicker for small tables."""
+    """Return one column of a partition table as bytes, which is faster to compare and join for small tables."""
     size = len(table) // _WIDTH
     return table[which * size : (which + 1) * size]
 
 
 def with_leaders_and_isr(table: bytes, leaders: bytes, isr: bytes) -> bytes:
-    """The same table with other raw columns in the place of these two."""
+    """Return a copy of the table with its leader and ISR columns replaced by the given raw columns."""
     size = len(table) // _WIDTH
     return b"".join((leaders, table[size : _ISR * size], isr, table[(_ISR + 1) * size :]))
 
 
 def joined_columns(tables: Iterable[bytes], which: Column) -> memoryview[int]:
-    """The same column of many tables, one after another."""
+    """Return one column of several partition tables, concatenated."""
     start, end = int(which), int(which) + 1
     parts = [table[start * (size := len(table) // _WIDTH) : end * size] for table in tables]
     return memoryview(b"".join(parts)).cast("i")
 
 
 def marked_where_differing(rows: int, *pairs: tuple[memoryview[int], memoryview[int] | bytes]) -> bytes:
-    """A byte for each row, 0 where the columns of all these pairs are equal."""
+    """Return one byte per row, which is 0 if the two columns of every pair are equal in that row."""
     bits, marks = 0, 0
     for one, other in pairs:
         bits |= _NUMBER(one, "little") ^ _NUMBER(other, "little")
@@ -133,12 +142,13 @@ def marked_where_differing(rows: int, *pairs: tuple[memoryview[int], memoryview[
 
 
 def led_by(table: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
-    """Leaders, each with the indexes of the partitions that it leads; those without a leader are left out."""
+    """Return each leader with the indexes of the partitions it leads. Partitions without a leader are omitted."""
     leaders = raw_column(table, Column.LEADER)
     return _small_led_by(leaders) if len(leaders) <= _SMALL else _led_by(leaders)
 
 
 def _led_by(leaders: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
+    """Group partition indexes by leader, given a raw leader column."""
     indexes: dict[int, list[int]] = {}
     for index, leader in enumerate(memoryview(leaders).cast("i")):
         if leader >= 0:
@@ -147,37 +157,44 @@ def _led_by(leaders: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
 
 
 _small_led_by = lru_cache(maxsize=1024)(_led_by)
-"""Small topics are often led alike."""
+"""A cached variant for small topics, which often have identical leader columns."""
 
 
 ChangedRow: TypeAlias = tuple[int, int, int, int, int, int, int, int]
-"""Index; leader, epoch and number of the ISR before; the same three now; number of the replicas, which stay."""
+"""A changed partition: its index, old leader, epoch and ISR number, new leader, epoch and ISR number, and
+replicas number.
+
+The replicas are unchanged.
+"""
 _ROW_WIDTH: Final = len(get_args(ChangedRow))
 _ROW: Final = struct.Struct(f"={_ROW_WIDTH}i")
 ROW_BYTES: Final = _ROW.size
 
 
 def rows_in(rows: bytes) -> Iterator[ChangedRow]:
-    """A storm has a hundred thousand of them: they are kept as one bytes, each made when it is looked at."""
+    """Unpack changed partition rows one at a time.
+
+    A burst of changes can have a hundred thousand rows, so they are stored packed.
+    """
     return _ROW.iter_unpack(rows)
 
 
 def row_columns(rows: Iterable[bytes]) -> list[array[int]]:
-    """Many of them, column by column."""
+    """Unpack several runs of changed partition rows into one array for each `ChangedRow` field."""
     values = array("i", b"".join(rows))
     return [values[place::_ROW_WIDTH] for place in range(_ROW_WIDTH)]
 
 
 class TableStep(NamedTuple):
-    """How a table came of the one before it, where a source knows that only leaders and ISRs of these rows changed."""
+    """The difference between a partition table and its predecessor, when only leaders and ISRs have changed."""
 
     before: bytes
-    """That very object."""
+    """The previous table, which is matched by identity."""
     rows: bytes
 
 
 def changed_rows(one: bytes, other: bytes) -> bytes | None:
-    """The rows that differ in two tables of the same partitions with the same replicas; None: they are not."""
+    """Return the packed rows that differ between two tables, or None if their partitions or replicas differ."""
     size = len(one) // _WIDTH
     start, end = _REPLICAS * size, _ISR * size
     if len(one) != len(other) or one[start:end] != other[start:end]:
@@ -186,9 +203,10 @@ def changed_rows(one: bytes, other: bytes) -> bytes | None:
 
 
 def changed_rows_of_many(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | None]:
-    """The same for many pairs of tables, each as long as the other; None: look at each of them by itself.
+    """Return the packed rows that differ in each pair of equally long tables.
 
-    So it is where the replicas of one changed, or a leader epoch went back.
+    All results are None if any replicas changed or any leader epoch decreased. The caller must then compare
+    each pair separately.
     """
     before, now = zip(*pairs, strict=True)
     leader, epoch, replicas, isr = (joined_columns(before, which) for which in _STEPPED)
@@ -211,7 +229,10 @@ def changed_rows_of_many(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | N
 
 
 def differing_rows(one: bytes, other: bytes) -> bytes:
-    """Where leaders or ISRs differ in the partitions that both tables have. Epochs and versions alone do not count."""
+    """Return the packed rows whose leader or ISR differs, among the partitions that both tables contain.
+
+    A change of only the epoch or version does not count.
+    """
     size, size_now = len(one) // _WIDTH, len(other) // _WIDTH
     isr, isr_now = _ISR * size, _ISR * size_now
     shared = size if size <= size_now else size_now
@@ -251,7 +272,7 @@ def differing_rows(one: bytes, other: bytes) -> bytes:
 
 
 def partition_at(table: bytes, index: int) -> Partition:
-    """The partition with this index; IndexError beyond the table."""
+    """Return the partition with this index. Raises IndexError if the index is out of range."""
     rows = count(table)
     if not 0 <= index < rows:
         raise IndexError(index)
@@ -261,17 +282,18 @@ def partition_at(table: bytes, index: int) -> Partition:
 
 
 def _told(number: int) -> tuple[int, ...] | None:
+    """Return the broker IDs of an interned replica set, or None if the source did not report the set."""
     return None if number == NOT_TOLD else replicas_of(number)
 
 
 def partitions(table: bytes) -> Iterator[Partition]:
-    """All partitions of a table in the order of their indexes."""
+    """Yield all partitions of a table in index order."""
     for index in range(count(table)):
         yield partition_at(table, index)
 
 
 def with_partitions(table: bytes, changed: Iterable[Partition]) -> bytes:
-    """A table in which these partitions took the place of the ones with the same index; it grows where needed."""
+    """Return a copy of the table with these partitions replaced by index, extending it if necessary."""
     rows = {partition.index: partition for partition in changed}
     size = max(count(table), max(rows, default=-1) + 1)
     columns = [array("i", column(table, which)) for which in Column]

@@ -1,4 +1,4 @@
-"""Since when each troubled partition is in its class: follows the topics from snapshot to snapshot."""
+"""Tracks, from snapshot to snapshot, when each unhealthy partition entered its current health class."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings, changed
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 
 KnownProblems = dict[int, tuple[PartitionClass, float | None]]
-"""Class and the moment it was first seen, by partition index."""
+"""The class of each unhealthy partition and the time when it was first seen, by partition index."""
 
 
 MOST_STEPS: Final = 4
-"""Of a topic that changes again and again: then what was known of it is worked out, and its older tables go."""
+"""The number of unevaluated tables kept for a topic that keeps changing. It is then evaluated and they are freed."""
 _NOTHING: Final[KnownProblems] = {}
 _NOT_SEEN: Final = (PartitionClass.OK, None)
 
 
 class _TroubledTopic:
-    """A troubled topic since a moment, and what was known of it before; worked out when asked for.
+    """A version of an unhealthy topic, linked to its earlier state so that start times can be computed lazily.
 
-    A storm changes many topics again and again, of which few are looked at before they are well again.
+    An incident changes many topics repeatedly, and few of them are viewed before they recover.
     """
 
     __slots__ = ("_before", "_is_first", "_known", "_since", "steps", "topic")
@@ -36,16 +36,17 @@ class _TroubledTopic:
         self._is_first = since is None and not before
         self._known: KnownProblems | None = None
         self.steps: int = 1 + before.steps if isinstance(before, _TroubledTopic) else 1
-        """Tables that are kept until it is worked out."""
+        """The number of tables retained until this history is evaluated."""
 
     def is_only_judged_by(self, topic: Topic) -> bool:
-        """Whether all that is new is min.insync.replicas, and nothing has been seen to begin."""
+        """Return whether `topic` only adds a previously unknown min ISR, and no problem has been seen to start."""
         was_unknown = self.topic.settings.min_isr is None
         return self._is_first and was_unknown and topic.table is self.topic.table
 
     @property
     def known(self) -> KnownProblems:
-        before, known = self._before, self._known  # in this order: another thread may just have worked it out
+        """Return the class and start time of each unhealthy partition, computing them on first use."""
+        before, known = self._before, self._known  # order matters: another thread may have just computed it
         if known is None:
             known = {}
             if isinstance(before, _TroubledTopic):
@@ -57,7 +58,10 @@ class _TroubledTopic:
         return known
 
     def judged(self, rule: TopicSettings) -> KnownProblems:
-        """What is known, told by min.insync.replicas where that was not known yet: to learn it is not a change."""
+        """Return the unhealthy partitions, reclassified with the given min ISR if it was unknown before.
+
+        Learning the setting is not a change, so the start times are kept.
+        """
         if rule.min_isr is None or self.topic.settings.min_isr is not None:
             return self.known
         told = troubles(self.topic.table, rule.min_isr, rule.is_strict)
@@ -65,12 +69,15 @@ class _TroubledTopic:
 
 
 def _is_only_another_rule(old: Topic, new: Topic) -> bool:
-    """Whether only the release of the brokers has become known, by which min.insync.replicas is read."""
+    """Return whether the topics differ only in how min ISR is enforced, because the broker releases became known."""
     return old.table is new.table and old.settings.is_strict is not new.settings.is_strict
 
 
 class ProblemsSince(Mapping[tuple[str, int], float]):
-    """By (topic, partition): when its class was first seen; absent when it was so at the first look."""
+    """A mapping from (topic, partition) to the time when an unhealthy partition entered its current class.
+
+    Partitions that were already in that class in the first snapshot are absent.
+    """
 
     def __init__(self, by_topic: Mapping[str, _TroubledTopic]) -> None:
         self._by_topic = by_topic
@@ -91,20 +98,20 @@ class ProblemsSince(Mapping[tuple[str, int], float]):
 
 @dataclass(slots=True)
 class ProblemTimes:
-    """`current` is a new object only when troubled topics changed."""
+    """A tracker of when partitions became unhealthy. `current` is replaced only when an unhealthy topic changes."""
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     current: ProblemsSince = field(default_factory=lambda: ProblemsSince({}))
     _by_topic: dict[str, _TroubledTopic] = field(default_factory=dict)
     _recalled: dict[str, KnownProblems] = field(default_factory=dict)
-    """What another one knew of topics that this one has not seen yet."""
+    """The restored start times of topics that this tracker has not seen yet."""
     _topics: TopicMap = field(default_factory=TopicMap)
 
     def follow(self, topics: TopicMap, now: float, *, is_first_look: bool) -> None:
-        """Look at the topics that are not the same objects as before."""
+        """Update the start times for the topics that have changed since the last call."""
         if topics.chunks is self._topics.chunks:
             return
-        _ = topics.health  # Many topics are judged quicker together than one by one below.
+        _ = topics.health  # Classifying all topics in bulk is faster than one by one below.
         by_topic, is_other = dict(self._by_topic), False
         since = None if is_first_look else now
         for old, new in self.screen.before_each(changed_topics(self._topics, topics)):
@@ -132,14 +139,14 @@ class ProblemTimes:
             self.current = ProblemsSince(by_topic)
 
     def troubles(self) -> dict[str, tuple[Trouble, ...]]:
-        """All that is held, by topic."""
+        """Return all tracked unhealthy partitions, by topic."""
         return {
             name: tuple(Trouble(index, which, since) for index, (which, since) in troubled.known.items())
             for name, troubled in self._by_topic.items()
         }
 
     def recall(self, troubles: Mapping[str, tuple[Trouble, ...]]) -> None:
-        """Begin with what was held elsewhere."""
+        """Restore the start times that another tracker exported with `troubles`."""
         self._recalled = {
             name: {index: (which, since) for index, which, since in known} for name, known in troubles.items()
         }

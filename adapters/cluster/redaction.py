@@ -1,4 +1,4 @@
-"""Which configuration values may be shown, for sources that read them where they are kept, passwords among them."""
+"""Masks sensitive config values, for sources that read configs directly from storage, including passwords."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ _KNOWN_BROKER_NAMES: Final = (
     "num.", "offset", "principal.", "producer.", "queued.", "quota", "remote.", "replica", "request.", "sasl.",
     "share.", "socket.", "ssl.", "transaction", "unclean.",
 )  # fmt: skip
-"""Beginnings of the names of settings that Kafka's brokers have; of others nobody knows what they hold."""
+"""The prefixes of Kafka's own broker configs. Any other config could contain a secret."""
 
 
 def is_sensitive(resource_type: str, name: str) -> bool:
-    """Whether a setting holds a secret or, on brokers, is one that Kafka does not know (a plug-in's)."""
+    """Return whether a config holds a secret, or is a broker config that Kafka does not define, such as a plugin's."""
     lower = name.lower()
     if any(word in lower for word in _SECRET_WORDS):
         return True
@@ -27,5 +27,5 @@ def is_sensitive(resource_type: str, name: str) -> bool:
 
 
 def shown_value(resource_type: str, name: str, value: str | None) -> str | None:
-    """The value, or SENSITIVE in its place; None (taken off) stays."""
+    """Return SENSITIVE if the config is sensitive, otherwise its value. None, for a removed config, is unchanged."""
     return SENSITIVE if value is not None and is_sensitive(resource_type, name) else value

@@ -1,4 +1,4 @@
-"""What a reducer knows, as values: enough for another process to go on from there."""
+"""Defines a reducer's saved state, from which another process can resume."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.frozen import frozen
 
 
 class Trouble(NamedTuple):
-    """A partition that is not OK, its class, and when that was first seen (None: it was so at the first look)."""
+    """An unhealthy partition, its class, and when that class was first seen (None if it was so from the start)."""
 
     partition: int
     which: PartitionClass
@@ -23,15 +23,15 @@ class Trouble(NamedTuple):
 
 @frozen
 class Memory:
-    """The events of a fresh start, and what cannot be learned from them."""
+    """The saved state of a reducer: the events that rebuild it, and the history that cannot be derived from them."""
 
     events: Sequence[ClusterEvent] = ()
-    """What the sources have told and still holds, as few events as it takes."""
+    """The smallest set of events that describes the current state of all sources."""
     revision: int = 0
     taken_at: float = 0.0
     brokers: Sequence[Broker] = ()
-    """Those that were ever seen, with when their state was first seen."""
+    """All brokers ever seen, each with the time when its state was first seen."""
     controller: Controller | None = None
     troubles: Mapping[str, tuple[Trouble, ...]] = field(default_factory=dict)
-    """By topic."""
+    """The unhealthy partitions by topic."""
     unclean_elections: UncleanByTopic = field(default_factory=dict)

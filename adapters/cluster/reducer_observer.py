@@ -1,4 +1,4 @@
-"""The steps that a reducer reports while it applies events."""
+"""Defines the callbacks that a reducer invokes while it applies events."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ Steps: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[Pair]]]
 
 
 class ReducerObserver:
-    """Ignores every step. The timeline's feed overrides all methods."""
+    """A base observer whose callbacks do nothing. The timeline's observer overrides them all."""
 
     @property
     def unclean_elections(self) -> UncleanByTopic:
-        """The unclean leader elections that were observed so far."""
+        """Return the unclean leader elections observed so far."""
         return {}
 
     def topics(
@@ -60,7 +60,7 @@ class ReducerObserver:
         """Observe topic configs."""
 
     def identity(self, stamp: Stamp, before: ClusterSnapshot, after: ClusterSnapshot) -> None:
-        """Observe the cluster's id, mode and metadata version."""
+        """Observe the cluster's ID, mode and metadata version."""
 
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Observe that another cluster responds at the same address."""
