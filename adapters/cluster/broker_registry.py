@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState
 
-_AWAY: Final = {BrokerState.MISSING, BrokerState.FENCED}
+_DOWN_STATES: Final = {BrokerState.MISSING, BrokerState.FENCED}
 
 
 def as_seen_by_us(logged: Sequence[Broker], polled: Sequence[Broker] | None) -> tuple[Broker, ...]:
@@ -20,16 +20,16 @@ def as_seen_by_us(logged: Sequence[Broker], polled: Sequence[Broker] | None) -> 
     if polled is None:
         return tuple(logged)
     by_id = {broker.id: broker for broker in polled}
-    return tuple(_seen(broker, by_id.get(broker.id)) for broker in logged)
+    return tuple(_merge_polled_broker(broker, by_id.get(broker.id)) for broker in logged)
 
 
-def _seen(broker: Broker, polled: Broker | None) -> Broker:
+def _merge_polled_broker(broker: Broker, polled: Broker | None) -> Broker:
     """Return the broker with its polled address, marked as missing if it is fenced and does not respond."""
     is_fenced = broker.state is BrokerState.FENCED
     if polled is None:
         return replace(broker, state=BrokerState.MISSING) if is_fenced else broker
-    is_silent = is_fenced and polled.state is BrokerState.MISSING
-    state = BrokerState.MISSING if is_silent else broker.state
+    is_unresponsive = is_fenced and polled.state is BrokerState.MISSING
+    state = BrokerState.MISSING if is_unresponsive else broker.state
     if polled.host is None:
         return replace(broker, state=state)
     return replace(broker, state=state, host=polled.host, port=polled.port)
@@ -40,10 +40,10 @@ class BrokerRegistry:
     """A registry of every broker seen so far, which reports expected brokers as missing when they disappear."""
 
     versions: dict[int, str] = field(default_factory=dict)
-    _seen: dict[int, Broker] = field(default_factory=dict)
+    _merge_polled_broker: dict[int, Broker] = field(default_factory=dict)
     _members: set[int] = field(default_factory=set)
     """The IDs of brokers that were registered and are still expected to be."""
-    _has_called: bool = False
+    _has_updated: bool = False
 
     def call(
         self, registered: Sequence[Broker] | None, shares: Mapping[int, BrokerShare], now: float
@@ -58,11 +58,11 @@ class BrokerRegistry:
         self._members.update(present)
         expected = {broker for broker in shares if broker >= 0} | self._members
         for broker in sorted(expected - present.keys()):
-            present[broker] = self._missing(broker)
-        roll = tuple(self._dated(present[broker], now) for broker in sorted(present))
-        self._seen = {broker.id: broker for broker in roll}
-        self._has_called = True
-        return roll
+            present[broker] = self._missing_broker(broker)
+        brokers = tuple(self._merge_with_previous(present[broker], now) for broker in sorted(present))
+        self._merge_polled_broker = {broker.id: broker for broker in brokers}
+        self._has_updated = True
+        return brokers
 
     def keep_only(self, brokers: Collection[int]) -> None:
         """Stop expecting all brokers but these. Any other broker counts as missing only if it holds a replica."""
@@ -75,32 +75,32 @@ class BrokerRegistry:
     @property
     def seen(self) -> tuple[Broker, ...]:
         """Return all brokers as of the last update."""
-        return tuple(self._seen.values())
+        return tuple(self._merge_polled_broker.values())
 
     def recall(self, seen: Sequence[Broker]) -> None:
         """Restore the registry from the brokers that another registry has seen."""
-        self._seen = {broker.id: broker for broker in seen}
+        self._merge_polled_broker = {broker.id: broker for broker in seen}
         self._members = {broker.id for broker in seen if broker.host is not None}
-        self._has_called = bool(seen)
+        self._has_updated = bool(seen)
 
-    def _missing(self, broker_id: int) -> Broker:
+    def _missing_broker(self, broker_id: int) -> Broker:
         """Return the broker marked as missing, with its last known details."""
-        seen = self._seen.get(broker_id)
+        seen = self._merge_polled_broker.get(broker_id)
         if seen is None:
             return Broker(broker_id, None, None, None, BrokerState.MISSING)
         return replace(seen, state=BrokerState.MISSING)
 
-    def _dated(self, broker: Broker, now: float) -> Broker:
+    def _merge_with_previous(self, broker: Broker, now: float) -> Broker:
         """Return the broker with its version, its last known address and the time when it entered its current state."""
-        seen = self._seen.get(broker.id)
+        seen = self._merge_polled_broker.get(broker.id)
         version = broker.version or self.versions.get(broker.id)
         if seen is None:
             # A broker that only appears in replica lists was already missing before they were read.
-            is_news = self._has_called and broker.state is not BrokerState.MISSING
-            return replace(broker, version=version, since=now if is_news else broker.since)
+            is_new = self._has_updated and broker.state is not BrokerState.MISSING
+            return replace(broker, version=version, since=now if is_new else broker.since)
         if broker.host is None:
             broker = replace(broker, host=seen.host, port=seen.port, rack=seen.rack)
         # A broker that was fenced at startup is reported as missing until it has been queried directly.
-        was_away = seen.since is None and {seen.state, broker.state} == _AWAY
-        since = (seen.since or broker.since) if was_away or seen.state is broker.state else now
+        was_down = seen.since is None and {seen.state, broker.state} == _DOWN_STATES
+        since = (seen.since or broker.since) if was_down or seen.state is broker.state else now
         return replace(broker, version=version, since=since)

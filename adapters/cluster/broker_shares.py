@@ -36,7 +36,7 @@ def shares_of(groups: Iterable[tuple[Sequence[bytes], bool]]) -> Shares:
     Each group holds a few hundred partition tables, which are counted in one call. Its flag is True if all
     replicas in the group are in sync and all leaders are the preferred ones.
     """
-    counts = _Counts()
+    counts = _ShareDelta()
     for tables, is_well in groups:
         counts.add(tables, is_well=is_well)
     return counts.put_on({})
@@ -47,7 +47,7 @@ def in_sync_counts(groups: Iterable[Sequence[bytes]]) -> Mapping[int, int]:
     isrs: Counter[int] = Counter()
     for tables in groups:
         isrs.update(joined_columns(tables, Column.ISR).tolist())
-    return _members(isrs)
+    return _count_by_broker(isrs)
 
 
 def shares_after(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | None]]) -> Shares:
@@ -55,13 +55,13 @@ def shares_after(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | Non
 
     Each step holds the old table, the new table and the packed rows that differ, or None if those are unknown.
     """
-    counts = _Counts()
+    counts = _ShareDelta()
     for old, new, rows in steps:
         counts.step(old, new, rows)
     return counts.put_on(before)
 
 
-class _Counts:
+class _ShareDelta:
     """An accumulator for the net change in how often each leader, replica set and ISR occurs."""
 
     def __init__(self) -> None:
@@ -69,37 +69,39 @@ class _Counts:
         self._replicas: Counter[int] = Counter()
         self._isrs: Counter[int] = Counter()
         self._rows: list[bytes] = []
-        self._well: Counter[int] = Counter()
+        self._healthy: Counter[int] = Counter()
         """The counts of replica sets that are fully in sync and led by their preferred leader."""
 
     def add(self, tables: Sequence[bytes], *, is_well: bool) -> None:
         """Count all partitions in the tables. If `is_well` is set, only the replicas column needs to be read."""
-        for which, counted in ((Column.REPLICAS, self._well),) if is_well else self._columns():
-            counted.update(joined_columns(tables, which).tolist())
+        for column_id, counter in (
+            ((Column.REPLICAS, self._healthy),) if is_well else self._counters_by_column()
+        ):
+            counter.update(joined_columns(tables, column_id).tolist())
 
     def step(self, old: bytes, new: bytes, rows: bytes | None) -> None:
         """Count the difference between two versions of a table, using only the changed rows if they are known."""
         if rows is None:
-            for which, counted in self._columns():
-                counted.subtract(column(old, which))
-                counted.update(column(new, which))
+            for column_id, counter in self._counters_by_column():
+                counter.subtract(column(old, column_id))
+                counter.update(column(new, column_id))
             return
         if rows:
             self._rows.append(rows)
 
     def put_on(self, before: Shares) -> Shares:
         """Return `before` with the accumulated changes applied. Brokers that hold nothing are omitted."""
-        for number, times in self._well.items():
-            self._leaders[preferred_of(number)] += times
-        self._replicas.update(self._well)
-        self._isrs.update(self._well)
+        for number, occurrences in self._healthy.items():
+            self._leaders[preferred_of(number)] += occurrences
+        self._replicas.update(self._healthy)
+        self._isrs.update(self._healthy)
         if not (self._rows or self._leaders or self._isrs):
             return before
         _, leader, _, isr, leader_now, _, isr_now, _ = row_columns(self._rows)
-        for counted, was, now in ((self._leaders, leader, leader_now), (self._isrs, isr, isr_now)):
-            counted.subtract(Counter(was))
-            counted.update(now)
-        replicas, in_sync = _members(self._replicas), _members(self._isrs)
+        for counter, was, now in ((self._leaders, leader, leader_now), (self._isrs, isr, isr_now)):
+            counter.subtract(Counter(was))
+            counter.update(now)
+        replicas, in_sync = _count_by_broker(self._replicas), _count_by_broker(self._isrs)
         after = dict(before)
         for broker in {b for b in self._leaders if b >= 0} | replicas.keys() | in_sync.keys():
             step = BrokerShare(self._leaders[broker], replicas[broker], in_sync[broker])
@@ -110,15 +112,15 @@ class _Counts:
                 after[broker] = share
         return after
 
-    def _columns(self) -> tuple[tuple[Column, Counter[int]], ...]:
+    def _counters_by_column(self) -> tuple[tuple[Column, Counter[int]], ...]:
         return (Column.LEADER, self._leaders), (Column.REPLICAS, self._replicas), (Column.ISR, self._isrs)
 
 
-def _members(sets: Mapping[int, int]) -> Counter[int]:
+def _count_by_broker(sets: Mapping[int, int]) -> Counter[int]:
     """Convert occurrence counts of replica sets to occurrence counts of the brokers in them."""
     members: Counter[int] = Counter()
-    for number, times in sets.items():
-        if times:
+    for number, occurrences in sets.items():
+        if occurrences:
             for broker in replicas_of(number):
-                members[broker] += times
+                members[broker] += occurrences
     return members

@@ -43,7 +43,7 @@ class KindsTold:
         return replace(
             snapshot,
             cluster_id=event.cluster_id or snapshot.cluster_id,
-            mode=self._mode(event) or snapshot.mode,
+            mode=self._effective_mode(event) or snapshot.mode,
             metadata_version=event.metadata_version or snapshot.metadata_version,
             migration=self._migration,
         )
@@ -53,14 +53,14 @@ class KindsTold:
         effect.
         """
         modes = self._modes or {SourceName.POLL: held.mode}
-        for source, mode in sorted(modes.items(), key=lambda told: told[1] is held.mode):
+        for source, mode in sorted(modes.items(), key=lambda item: item[1] is held.mode):
             migration = self._migration if source is SourceName.ZOOKEEPER else None
             stamp = Stamp(source, held.taken_at)
             yield ClusterIdentified(stamp, held.cluster_id, mode, held.metadata_version, migration)
 
-    def _mode(self, event: ClusterIdentified) -> Mode | None:
+    def _effective_mode(self, event: ClusterIdentified) -> Mode | None:
         """Return MIGRATING if ZooKeeper reports a migration, otherwise the event's mode or the last one reported."""
         if self._modes.get(SourceName.ZOOKEEPER) is Mode.MIGRATING:
             return Mode.MIGRATING
-        told = (SourceName.METADATA_LOG, SourceName.POLL)
-        return event.mode or next((self._modes[source] for source in told if source in self._modes), None)
+        sources = (SourceName.METADATA_LOG, SourceName.POLL)
+        return event.mode or next((self._modes[source] for source in sources if source in self._modes), None)

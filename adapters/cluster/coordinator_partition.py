@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-_LEAST: Final = 1 << 31
+_MIN_INT_BITS: Final = 1 << 31
 """The bit pattern of Java's `Integer.MIN_VALUE`, which has no absolute value. Kafka uses 0 instead."""
 
 
@@ -15,8 +15,8 @@ def coordinator_partition(key: str, partitions: int) -> int:
     """
     units = key.encode("utf-16-be", "surrogatepass")
     hashed = 0
-    for at in range(0, len(units), 2):
-        hashed = (31 * hashed + int.from_bytes(units[at : at + 2], "big")) & 0xFFFFFFFF
-    if hashed > _LEAST:
+    for offset in range(0, len(units), 2):
+        hashed = (31 * hashed + int.from_bytes(units[offset : offset + 2], "big")) & 0xFFFFFFFF
+    if hashed > _MIN_INT_BITS:
         hashed = (1 << 32) - hashed
-    return (0 if hashed == _LEAST else hashed) % partitions
+    return (0 if hashed == _MIN_INT_BITS else hashed) % partitions

@@ -23,7 +23,7 @@ class SizeStore:
     _replicas: dict[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
     _by_broker: dict[int, int] = field(default_factory=dict)
     _directories: dict[int, tuple[DirectoryUse, ...]] = field(default_factory=dict)
-    _told_at: dict[int, float] = field(default_factory=dict)
+    _reported_at: dict[int, float] = field(default_factory=dict)
     """The time of each broker's last report, in seconds since the epoch."""
     _growth: DiskGrowth = field(default_factory=DiskGrowth)
     _moves: MoveProgress = field(default_factory=MoveProgress)
@@ -35,7 +35,7 @@ class SizeStore:
         """Store a broker's log directories and replica sizes."""
         self._replicas[event.broker] = event.replica_bytes
         self._by_broker[event.broker] = sum(sum(sizes.values()) for sizes in event.replica_bytes.values())
-        self._told_at[event.broker] = event.stamp.seen_at
+        self._reported_at[event.broker] = event.stamp.seen_at
         self._directories[event.broker] = self._growth.judged(
             event.broker, event.directories, event.stamp.seen_at
         )
@@ -59,29 +59,29 @@ class SizeStore:
                 for topic in self.screen.before_each(topics if any(self._replicas.values()) else ())
                 if (size := self._topic_bytes(topic)) is not None
             }
-            stuck_moves = self._moves.stuck(topics, self._replicas, self._told_at)
+            stuck_moves = self._moves.stuck(topics, self._replicas, self._reported_at)
             self._is_dirty = False
         elif any(self._replicas.values()) and len(topics) != len(self._topics):
-            directories, by_topic = self._current.directories, self._with_changed(topics)
+            directories, by_topic = self._current.directories, self._update_topic_sizes(topics)
         else:
             return self._current
         self._topics = topics
-        held = self._current
+        previous = self._current
         found = (by_topic, directories, stuck_moves, dict(self._replicas))
-        if found != (held.by_topic, held.directories, held.stuck_moves, held.replicas):
+        if found != (previous.by_topic, previous.directories, previous.stuck_moves, previous.replicas):
             by_broker = {broker: size for broker, size in self._by_broker.items() if self._replicas[broker]}
-            self._current = Sizes(held.revision + 1, *found, by_broker)
+            self._current = Sizes(previous.revision + 1, *found, by_broker)
         return self._current
 
-    def _with_changed(self, topics: TopicMap) -> Mapping[str, int]:
+    def _update_topic_sizes(self, topics: TopicMap) -> Mapping[str, int]:
         """Return the size of each topic, recomputing only the topics that have changed."""
         by_topic = dict(self._current.by_topic)
         for old, new in self.screen.before_each(changed_topics(self._topics, topics)):
             size = None if new is None else self._topic_bytes(new)
             if new is not None and size is not None:
                 by_topic[new.name] = size
-            elif (gone := old or new) is not None:
-                by_topic.pop(gone.name, None)
+            elif (removed := old or new) is not None:
+                by_topic.pop(removed.name, None)
         return by_topic
 
     def _topic_bytes(self, topic: Topic) -> int | None:

@@ -83,19 +83,19 @@ class Health:
 
 
 ALL_WELL = Health()
-_COUNTS = attrgetter(*(field.name for field in fields(Health)))
-_REMEMBERED_KINDS = 65_536
-_JUDGED_AT_ONCE = 5_000
+_GET_COUNTS = attrgetter(*(field.name for field in fields(Health)))
+_MAX_CACHE_ENTRIES = 65_536
+_BATCH_PARTITIONS = 5_000
 """The number of partitions classified in one batch, during which other threads have to wait."""
 _COUNT_BITS = 32
-_COUNT = (1 << _COUNT_BITS) - 1
-_FIELDS = len(fields(Health))
+_COUNT_MASK = (1 << _COUNT_BITS) - 1
+_FIELD_COUNT = len(fields(Health))
 
 
 @lru_cache(maxsize=4096)
-def _number(health: Health) -> int:
+def _pack_health(health: Health) -> int:
     """Pack all health counts into one integer, so that they can be added and subtracted in one operation."""
-    return sum(count << _COUNT_BITS * place for place, count in enumerate(_COUNTS(health)))
+    return sum(count << _COUNT_BITS * position for position, count in enumerate(_GET_COUNTS(health)))
 
 
 @lru_cache(maxsize=4096)
@@ -103,7 +103,7 @@ def _health(number: int) -> Health:
     """Unpack an integer into health counts. The result is cached, because many topics have the same counts."""
     if not number:
         return ALL_WELL
-    return Health(*(number >> _COUNT_BITS * place & _COUNT for place in range(_FIELDS)))
+    return Health(*(number >> _COUNT_BITS * position & _COUNT_MASK for position in range(_FIELD_COUNT)))
 
 
 def classify(partition: Partition, min_isr: int | None, is_strict: bool = False) -> PartitionClass:
@@ -113,10 +113,10 @@ def classify(partition: Partition, min_isr: int | None, is_strict: bool = False)
     """
     if partition.leader == NO_LEADER:
         return PartitionClass.OFFLINE
-    return _class_by_isr(len(partition.isr), len(partition.replicas), min_isr, is_strict)
+    return _classify_by_isr(len(partition.isr), len(partition.replicas), min_isr, is_strict)
 
 
-def _class_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict: bool) -> PartitionClass:
+def _classify_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict: bool) -> PartitionClass:
     """Return the health class of a partition that has a leader, from its ISR size and replica count."""
     effective = min_isr if min_isr is None or is_strict else min(min_isr, replicas)
     if effective is not None and in_sync < effective:
@@ -130,7 +130,7 @@ Kind: TypeAlias = tuple[int, int, int]
 """The values that determine a partition's class: its leader, and the interned numbers of its replicas and ISR."""
 
 
-class _Judge(dict[Kind, int]):
+class _PackedHealthCache(dict[Kind, int]):
     """A cache of the packed health counts of a single partition, keyed by its leader, replicas and ISR.
 
     A cluster has few distinct keys.
@@ -141,41 +141,43 @@ class _Judge(dict[Kind, int]):
         self._min_isr = min_isr
         self._is_strict = is_strict
 
-    def __missing__(self, kind: Kind) -> int:
-        if len(self) >= _REMEMBERED_KINDS:
+    def __missing__(self, key: Kind) -> int:
+        if len(self) >= _MAX_CACHE_ENTRIES:
             self.clear()
-        judged = self[kind] = _judged(*kind, self._min_isr, self._is_strict)
-        return judged
+        counts = self[key] = _packed_partition_health(*key, self._min_isr, self._is_strict)
+        return counts
 
 
-_judge: Callable[[int | None, bool], _Judge] = lru_cache(maxsize=64)(_Judge)
+_health_cache: Callable[[int | None, bool], _PackedHealthCache] = lru_cache(maxsize=64)(_PackedHealthCache)
 """Returns the cache for a min.insync.replicas value and strictness."""
 
 
-def _judged(leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool) -> int:
+def _packed_partition_health(
+    leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
+) -> int:
     """Return the packed health counts that a single partition contributes."""
     if leader < NO_LEADER:
-        return _number(Health(not_loaded=1))
+        return _pack_health(Health(not_loaded=1))
     replicas, isr = replicas_of(replicas_number), replicas_of(isr_number)
-    short = len(isr) < len(replicas)
-    which = PartitionClass.OFFLINE
+    is_under_replicated = len(isr) < len(replicas)
+    partition_class = PartitionClass.OFFLINE
     if leader != NO_LEADER:
-        which = _class_by_isr(len(isr), len(replicas), min_isr, is_strict)
-    return _number(
+        partition_class = _classify_by_isr(len(isr), len(replicas), min_isr, is_strict)
+    return _pack_health(
         Health(
-            offline=int(which is PartitionClass.OFFLINE),
-            under_min_isr=int(which is PartitionClass.UNDER_MIN_ISR),
-            at_min_isr=int(which is PartitionClass.AT_MIN_ISR),
-            under_replicated=int(short),
-            unjudged=int(short and min_isr is None and leader != NO_LEADER),
+            offline=int(partition_class is PartitionClass.OFFLINE),
+            under_min_isr=int(partition_class is PartitionClass.UNDER_MIN_ISR),
+            at_min_isr=int(partition_class is PartitionClass.AT_MIN_ISR),
+            under_replicated=int(is_under_replicated),
+            unjudged=int(is_under_replicated and min_isr is None and leader != NO_LEADER),
             without_replicas=int(not replicas),
-            troubled=int(which is not PartitionClass.OK),
+            troubled=int(partition_class is not PartitionClass.OK),
             not_preferred_leader=int(leader != NO_LEADER and bool(replicas) and leader != replicas[0]),
         )
     )
 
 
-def _kinds(table: bytes) -> Iterator[Kind]:
+def _health_keys(table: bytes) -> Iterator[Kind]:
     """Return the leader, replica set number and ISR number of each partition in the table."""
     rows, values = count(table), memoryview(table).cast("i").tolist()
     leaders, replicas, isr = (Column.LEADER * rows, Column.REPLICAS * rows, Column.ISR * rows)
@@ -189,9 +191,9 @@ def _kinds(table: bytes) -> Iterator[Kind]:
 
 def health_of(table: bytes, min_isr: int | None, moving: int = 0, is_strict: bool = False) -> Health:
     """Return the health counts of a partition table, or the shared `ALL_WELL` object if all counts are zero."""
-    total = _number(Health(moving=moving)) if moving else 0
-    if is_strict or not _is_plainly_well(table):
-        total += sum(map(_judge(min_isr, is_strict).__getitem__, _kinds(table)))
+    total = _pack_health(Health(moving=moving)) if moving else 0
+    if is_strict or not _is_trivially_healthy(table):
+        total += sum(map(_health_cache(min_isr, is_strict).__getitem__, _health_keys(table)))
     return _health(total)
 
 
@@ -205,21 +207,21 @@ def healths_of(tables: Sequence[bytes], min_isr: int | None, is_strict: bool = F
     for table in tables:
         group.append(table)
         rows += count(table)
-        if rows >= _JUDGED_AT_ONCE:
-            yield from _healths(group, min_isr, is_strict)
+        if rows >= _BATCH_PARTITIONS:
+            yield from _classify_batch(group, min_isr, is_strict)
             group, rows = [], 0
-    yield from _healths(group, min_isr, is_strict)
+    yield from _classify_batch(group, min_isr, is_strict)
 
 
-def _healths(tables: Sequence[bytes], min_isr: int | None, is_strict: bool) -> Iterable[Health]:
+def _classify_batch(tables: Sequence[bytes], min_isr: int | None, is_strict: bool) -> Iterable[Health]:
     """Return the health counts of each table, classifying all their partitions in one pass."""
-    marks, kinds = kinds_to_judge(tables, is_strict=is_strict)
+    marks, keys = kinds_to_judge(tables, is_strict=is_strict)
     if not any(marks):
         return repeat(ALL_WELL, len(tables))
-    judged = map(_judge(min_isr, is_strict).__getitem__, kinds)
+    counts = map(_health_cache(min_isr, is_strict).__getitem__, keys)
     ends = list(accumulate(map(count, tables)))
     pieces = [marks[start:end] for start, end in zip((0, *ends), ends, strict=False)]
-    return [_health(sum(islice(judged, len(piece) - piece.count(0)))) for piece in pieces]
+    return [_health(sum(islice(counts, len(piece) - piece.count(0)))) for piece in pieces]
 
 
 def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, Iterator[Kind]]:
@@ -229,29 +231,29 @@ def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, 
     first replica leads. That is true for the vast majority of partitions.
     """
     leaders, replicas, isr = (
-        joined_columns(tables, which) for which in (Column.LEADER, Column.REPLICAS, Column.ISR)
+        joined_columns(tables, column_id) for column_id in (Column.LEADER, Column.REPLICAS, Column.ISR)
     )
     if is_strict:
         return b"\1" * len(leaders), zip(leaders, replicas, isr, strict=True)
     marks = marked_where_differing(len(leaders), (replicas, isr), (leaders, all_preferred(replicas)))
     if 2 * marks.count(0) < len(marks):
         return marks, compress(zip(leaders, replicas, isr, strict=True), marks)
-    places = list(compress(range(len(marks)), marks))
-    kinds = zip(*(map(column.__getitem__, places) for column in (leaders, replicas, isr)), strict=True)
-    return marks, kinds
+    indexes = list(compress(range(len(marks)), marks))
+    keys = zip(*(map(column.__getitem__, indexes) for column in (leaders, replicas, isr)), strict=True)
+    return marks, keys
 
 
 def health_after(before: Health, rows: bytes, min_isr: int | None, is_strict: bool = False) -> Health:
     """Return a topic's health counts after applying the changed partition rows to `before`."""
-    step, judge = 0, _judge(min_isr, is_strict)
+    step, cache = 0, _health_cache(min_isr, is_strict)
     for _, leader, _, isr, leader_now, _, isr_now, replicas in rows_in(rows):
-        step += judge[leader_now, replicas, isr_now] - judge[leader, replicas, isr]
+        step += cache[leader_now, replicas, isr_now] - cache[leader, replicas, isr]
     if not step:
         return before
-    return _health(step if before is ALL_WELL else _number(before) + step)
+    return _health(step if before is ALL_WELL else _pack_health(before) + step)
 
 
-def _is_plainly_well(table: bytes) -> bool:
+def _is_trivially_healthy(table: bytes) -> bool:
     """Return whether every ISR equals its replica list, in the same order, and every leader is the preferred one."""
     if raw_column(table, Column.REPLICAS) != raw_column(table, Column.ISR):
         return False
@@ -260,19 +262,22 @@ def _is_plainly_well(table: bytes) -> bool:
 
 def health_in_all(parts: Iterable[Health]) -> Health:
     """Return the sum of the health counts, or `ALL_WELL` if all are zero."""
-    return _health(_sum(parts))
+    return _health(_packed_sum(parts))
 
 
 def health_with(before: Health, gone: Iterable[Health], come: Iterable[Health]) -> Health:
     """Return `before` minus the counts in `gone`, plus the counts in `come`."""
-    return _health(_number(before) - _sum(gone) + _sum(come))
+    return _health(_pack_health(before) - _packed_sum(gone) + _packed_sum(come))
 
 
-def _sum(parts: Iterable[Health]) -> int:
+def _packed_sum(parts: Iterable[Health]) -> int:
     """Return the sum of the health counts as a packed integer."""
     troubled = [part for part in parts if part is not ALL_WELL]
-    kinds = {id(part): part for part in troubled}
-    return sum(_number(kinds[key]) * times for key, times in Counter(map(id, troubled)).items())
+    by_identity = {id(part): part for part in troubled}
+    return sum(
+        _pack_health(by_identity[key]) * occurrences
+        for key, occurrences in Counter(map(id, troubled)).items()
+    )
 
 
 @lru_cache(maxsize=65536)
@@ -284,14 +289,16 @@ def class_by_numbers(
         return PartitionClass.OK
     if leader == NO_LEADER:
         return PartitionClass.OFFLINE
-    return _class_by_isr(len(replicas_of(isr_number)), len(replicas_of(replicas_number)), min_isr, is_strict)
+    return _classify_by_isr(
+        len(replicas_of(isr_number)), len(replicas_of(replicas_number)), min_isr, is_strict
+    )
 
 
 def troubles(
     table: bytes, min_isr: int | None, is_strict: bool = False
 ) -> Iterator[tuple[int, PartitionClass]]:
     """Yield the index and class of each loaded partition that is not OK. `Topic.troubles` supplies the settings."""
-    for index, kind in enumerate(_kinds(table)):
-        which = class_by_numbers(*kind, min_isr, is_strict)
-        if which is not PartitionClass.OK:
-            yield index, which
+    for index, key in enumerate(_health_keys(table)):
+        partition_class = class_by_numbers(*key, min_isr, is_strict)
+        if partition_class is not PartitionClass.OK:
+            yield index, partition_class

@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-_FIRST_LENIENT: Final = (3, 7)
-_NUMBERS: Final = re.compile(r"(\d+)\.(\d+)")
+_FIRST_LENIENT_RELEASE: Final = (3, 7)
+_RELEASE_PATTERN: Final = re.compile(r"(\d+)\.(\d+)")
 
 
 def is_strict(release: str | None) -> bool:
@@ -21,8 +21,8 @@ def is_strict(release: str | None) -> bool:
     """
     if release is None or release.startswith("newer"):
         return False
-    numbers = _NUMBERS.findall(release)
-    return bool(numbers) and tuple(map(int, numbers[-1])) < _FIRST_LENIENT
+    numbers = _RELEASE_PATTERN.findall(release)
+    return bool(numbers) and tuple(map(int, numbers[-1])) < _FIRST_LENIENT_RELEASE
 
 
 def any_strict(releases: Iterable[str | None]) -> bool:

@@ -320,12 +320,12 @@ class ClusterSnapshot:
         return self.topics.shares
 
 
-_COMPARED: Final = (
+_COMPARED_BY_VALUE: Final = (
     "cluster_id", "mode", "metadata_version", "sources", "controller", "controller_reason", "has_no_controller",
     "controllers", "migration", "brokers", "is_loaded", "brokers_loaded", "faults", "leader_candidates",
     "unclean_elections",
 )  # fmt: skip
-_BY_IDENTITY: Final = ("topics", "sizes", "problem_since")
+_COMPARED_BY_IDENTITY: Final = ("topics", "sizes", "problem_since")
 
 
 def is_same(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
@@ -335,6 +335,6 @@ def is_same(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
 
 def is_same_but_quorum(one: ClusterSnapshot, other: ClusterSnapshot) -> bool:
     """Return whether two snapshots are the same apart from the quorum, whose log offsets grow constantly."""
-    return all(getattr(one, name) is getattr(other, name) for name in _BY_IDENTITY) and all(
-        getattr(one, name) == getattr(other, name) for name in _COMPARED
+    return all(getattr(one, name) is getattr(other, name) for name in _COMPARED_BY_IDENTITY) and all(
+        getattr(one, name) == getattr(other, name) for name in _COMPARED_BY_VALUE
     )

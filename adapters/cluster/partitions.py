@@ -37,14 +37,14 @@ class Column(IntEnum):
 
 
 _WIDTH: Final = len(Column)
-_INT: Final = array("i").itemsize
-_INT_BITS: Final = 8 * _INT
-_BLOCK: Final = 64 * _INT
+_INT_BYTES: Final = array("i").itemsize
+_INT_BITS: Final = 8 * _INT_BYTES
+_BLOCK_BYTES: Final = 64 * _INT_BYTES
 """The number of column bytes compared at once as a single integer, in which value i starts at bit 32 * i."""
-_SMALL: Final = 32 * _INT
+_SMALL_COLUMN_BYTES: Final = 32 * _INT_BYTES
 """The maximum column size of a topic that counts as small."""
-_NUMBER: Final = int.from_bytes
-_STEPPED: Final = (Column.LEADER, Column.LEADER_EPOCH, Column.REPLICAS, Column.ISR)
+_FROM_BYTES: Final = int.from_bytes
+_DIFFED_COLUMNS: Final = (Column.LEADER, Column.LEADER_EPOCH, Column.REPLICAS, Column.ISR)
 _REPLICAS: Final = int(Column.REPLICAS)
 _ISR: Final = int(Column.ISR)
 
@@ -102,7 +102,7 @@ def _row_values(partition: Partition | None) -> tuple[int, ...]:
 
 def count(table: bytes) -> int:
     """Return the number of partitions in a table."""
-    return len(table) // (_WIDTH * _INT)
+    return len(table) // (_WIDTH * _INT_BYTES)
 
 
 def column(table: bytes, which: Column) -> memoryview[int]:
@@ -133,21 +133,23 @@ def joined_columns(tables: Iterable[bytes], which: Column) -> memoryview[int]:
 def marked_where_differing(rows: int, *pairs: tuple[memoryview[int], memoryview[int] | bytes]) -> bytes:
     """Return one byte per row, which is 0 if the two columns of every pair are equal in that row."""
     bits, marks = 0, 0
-    for one, other in pairs:
-        bits |= _NUMBER(one, "little") ^ _NUMBER(other, "little")
-    raw = bits.to_bytes(rows * _INT, "little")
-    for byte in range(_INT):
-        marks |= _NUMBER(raw[byte::_INT], "little")
+    for left, right in pairs:
+        bits |= _FROM_BYTES(left, "little") ^ _FROM_BYTES(right, "little")
+    raw = bits.to_bytes(rows * _INT_BYTES, "little")
+    for byte in range(_INT_BYTES):
+        marks |= _FROM_BYTES(raw[byte::_INT_BYTES], "little")
     return marks.to_bytes(rows, "little")
 
 
 def led_by(table: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
     """Return each leader with the indexes of the partitions it leads. Partitions without a leader are omitted."""
     leaders = raw_column(table, Column.LEADER)
-    return _small_led_by(leaders) if len(leaders) <= _SMALL else _led_by(leaders)
+    return (
+        _group_by_leader_cached(leaders) if len(leaders) <= _SMALL_COLUMN_BYTES else _group_by_leader(leaders)
+    )
 
 
-def _led_by(leaders: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
+def _group_by_leader(leaders: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
     """Group partition indexes by leader, given a raw leader column."""
     indexes: dict[int, list[int]] = {}
     for index, leader in enumerate(memoryview(leaders).cast("i")):
@@ -156,7 +158,7 @@ def _led_by(leaders: bytes) -> tuple[tuple[int, tuple[int, ...]], ...]:
     return tuple((leader, tuple(led)) for leader, led in indexes.items())
 
 
-_small_led_by = lru_cache(maxsize=1024)(_led_by)
+_group_by_leader_cached = lru_cache(maxsize=1024)(_group_by_leader)
 """A cached variant for small topics, which often have identical leader columns."""
 
 
@@ -182,7 +184,7 @@ def rows_in(rows: bytes) -> Iterator[ChangedRow]:
 def row_columns(rows: Iterable[bytes]) -> list[array[int]]:
     """Unpack several runs of changed partition rows into one array for each `ChangedRow` field."""
     values = array("i", b"".join(rows))
-    return [values[place::_ROW_WIDTH] for place in range(_ROW_WIDTH)]
+    return [values[position::_ROW_WIDTH] for position in range(_ROW_WIDTH)]
 
 
 class TableStep(NamedTuple):
@@ -209,23 +211,25 @@ def changed_rows_of_many(pairs: Sequence[tuple[bytes, bytes]]) -> list[bytes | N
     each pair separately.
     """
     before, now = zip(*pairs, strict=True)
-    leader, epoch, replicas, isr = (joined_columns(before, which) for which in _STEPPED)
-    leader_now, epoch_now, replicas_now, isr_now = (joined_columns(now, which) for which in _STEPPED)
+    leader, epoch, replicas, isr = (joined_columns(before, column_id) for column_id in _DIFFED_COLUMNS)
+    leader_now, epoch_now, replicas_now, isr_now = (
+        joined_columns(now, column_id) for column_id in _DIFFED_COLUMNS
+    )
     if replicas.obj != replicas_now.obj or any(map(lt, epoch_now, epoch)):
         return [None] * len(pairs)
     marks = marked_where_differing(len(leader), (leader, leader_now), (isr, isr_now))
-    places = list(compress(range(len(marks)), marks))
+    positions = list(compress(range(len(marks)), marks))
     indexes = list(chain.from_iterable(range(count(table)) for table in before))
-    values = array("i", bytes(ROW_BYTES * len(places)))
+    values = array("i", bytes(ROW_BYTES * len(positions)))
     columns = (indexes, leader, epoch, isr, leader_now, epoch_now, isr_now, replicas)
     for slot, values_now in enumerate(columns):
-        values[slot::_ROW_WIDTH] = array("i", map(values_now.__getitem__, places))
-    raw, told, start, row = values.tobytes(), list[bytes | None](), 0, 0
+        values[slot::_ROW_WIDTH] = array("i", map(values_now.__getitem__, positions))
+    raw, results, start, row = values.tobytes(), list[bytes | None](), 0, 0
     for size in map(count, before):
         end = start + ROW_BYTES * (size - marks.count(0, row, row + size))
-        told.append(raw[start:end])
+        results.append(raw[start:end])
         start, row = end, row + size
-    return told
+    return results
 
 
 def differing_rows(one: bytes, other: bytes) -> bytes:
@@ -237,38 +241,38 @@ def differing_rows(one: bytes, other: bytes) -> bytes:
     isr, isr_now = _ISR * size, _ISR * size_now
     shared = size if size <= size_now else size_now
     indexes: list[int] = []
-    for start in range(0, shared, _BLOCK):
-        end = min(start + _BLOCK, shared)
-        bits = _NUMBER(one[start:end], "little") ^ _NUMBER(other[start:end], "little")
-        bits |= _NUMBER(one[isr + start : isr + end], "little") ^ _NUMBER(
+    for start in range(0, shared, _BLOCK_BYTES):
+        end = min(start + _BLOCK_BYTES, shared)
+        bits = _FROM_BYTES(one[start:end], "little") ^ _FROM_BYTES(other[start:end], "little")
+        bits |= _FROM_BYTES(one[isr + start : isr + end], "little") ^ _FROM_BYTES(
             other[isr_now + start : isr_now + end], "little"
         )
-        index = start // _INT
+        index = start // _INT_BYTES
         while bits:
-            further = ((bits & -bits).bit_length() - 1) // _INT_BITS
-            index += further
+            skipped = ((bits & -bits).bit_length() - 1) // _INT_BITS
+            index += skipped
             indexes.append(index)
             index += 1
-            bits >>= _INT_BITS * (further + 1)
+            bits >>= _INT_BITS * (skipped + 1)
     if not indexes:
         return b""
-    was, now = memoryview(one).cast("i"), memoryview(other).cast("i")
-    rows, rows_now, replicas = size // _INT, size_now // _INT, _REPLICAS * size // _INT
-    isr, isr_now = isr // _INT, isr_now // _INT
-    told = [
+    old_values, new_values = memoryview(one).cast("i"), memoryview(other).cast("i")
+    rows, rows_now, replicas = size // _INT_BYTES, size_now // _INT_BYTES, _REPLICAS * size // _INT_BYTES
+    isr, isr_now = isr // _INT_BYTES, isr_now // _INT_BYTES
+    packed = [
         _ROW.pack(
             i,
-            was[i],
-            was[rows + i],
-            was[isr + i],
-            now[i],
-            now[rows_now + i],
-            now[isr_now + i],
-            was[replicas + i],
+            old_values[i],
+            old_values[rows + i],
+            old_values[isr + i],
+            new_values[i],
+            new_values[rows_now + i],
+            new_values[isr_now + i],
+            old_values[replicas + i],
         )
         for i in indexes
     ]
-    return b"".join(told)
+    return b"".join(packed)
 
 
 def partition_at(table: bytes, index: int) -> Partition:
@@ -278,10 +282,12 @@ def partition_at(table: bytes, index: int) -> Partition:
         raise IndexError(index)
     values = memoryview(table).cast("i")[index::rows].tolist()
     leader, epoch, replicas, isr, offline, version = values
-    return Partition(index, leader, epoch, replicas_of(replicas), replicas_of(isr), _told(offline), version)
+    return Partition(
+        index, leader, epoch, replicas_of(replicas), replicas_of(isr), _replicas_or_none(offline), version
+    )
 
 
-def _told(number: int) -> tuple[int, ...] | None:
+def _replicas_or_none(number: int) -> tuple[int, ...] | None:
     """Return the broker IDs of an interned replica set, or None if the source did not report the set."""
     return None if number == NOT_TOLD else replicas_of(number)
 
@@ -296,10 +302,10 @@ def with_partitions(table: bytes, changed: Iterable[Partition]) -> bytes:
     """Return a copy of the table with these partitions replaced by index, extending it if necessary."""
     rows = {partition.index: partition for partition in changed}
     size = max(count(table), max(rows, default=-1) + 1)
-    columns = [array("i", column(table, which)) for which in Column]
+    columns = [array("i", column(table, column_id)) for column_id in Column]
     missing = _row_values(None)
-    for which, values in enumerate(columns):
-        values.extend([missing[which]] * (size - len(values)))
+    for column_id, values in enumerate(columns):
+        values.extend([missing[column_id]] * (size - len(values)))
     for index, partition in rows.items():
         for values, value in zip(columns, _row_values(partition), strict=True):
             values[index] = value

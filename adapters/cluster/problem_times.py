@@ -17,11 +17,11 @@ KnownProblems = dict[int, tuple[PartitionClass, float | None]]
 
 MOST_STEPS: Final = 4
 """The number of unevaluated tables kept for a topic that keeps changing. It is then evaluated and they are freed."""
-_NOTHING: Final[KnownProblems] = {}
+_NO_PROBLEMS: Final[KnownProblems] = {}
 _NOT_SEEN: Final = (PartitionClass.OK, None)
 
 
-class _TroubledTopic:
+class _UnhealthyTopicHistory:
     """A version of an unhealthy topic, linked to its earlier state so that start times can be computed lazily.
 
     An incident changes many topics repeatedly, and few of them are viewed before they recover.
@@ -29,13 +29,15 @@ class _TroubledTopic:
 
     __slots__ = ("_before", "_is_first", "_known", "_since", "steps", "topic")
 
-    def __init__(self, topic: Topic, since: float | None, before: _TroubledTopic | KnownProblems) -> None:
+    def __init__(
+        self, topic: Topic, since: float | None, before: _UnhealthyTopicHistory | KnownProblems
+    ) -> None:
         self.topic: Final = topic
         self._since = since
         self._before = before
         self._is_first = since is None and not before
         self._known: KnownProblems | None = None
-        self.steps: int = 1 + before.steps if isinstance(before, _TroubledTopic) else 1
+        self.steps: int = 1 + before.steps if isinstance(before, _UnhealthyTopicHistory) else 1
         """The number of tables retained until this history is evaluated."""
 
     def is_only_judged_by(self, topic: Topic) -> bool:
@@ -49,12 +51,16 @@ class _TroubledTopic:
         before, known = self._before, self._known  # order matters: another thread may have just computed it
         if known is None:
             known = {}
-            if isinstance(before, _TroubledTopic):
+            if isinstance(before, _UnhealthyTopicHistory):
                 before = before.judged(self.topic.settings)
-            for index, which in self.topic.troubles():
-                was = before.get(index)
-                known[index] = was if was is not None and was[0] is which else (which, self._since)
-            self._known, self._before, self.steps = known, _NOTHING, 1
+            for index, partition_class in self.topic.troubles():
+                previous_entry = before.get(index)
+                known[index] = (
+                    previous_entry
+                    if previous_entry is not None and previous_entry[0] is partition_class
+                    else (partition_class, self._since)
+                )
+            self._known, self._before, self.steps = known, _NO_PROBLEMS, 1
         return known
 
     def judged(self, rule: TopicSettings) -> KnownProblems:
@@ -64,11 +70,14 @@ class _TroubledTopic:
         """
         if rule.min_isr is None or self.topic.settings.min_isr is not None:
             return self.known
-        told = troubles(self.topic.table, rule.min_isr, rule.is_strict)
-        return {index: (which, self.known.get(index, _NOT_SEEN)[1]) for index, which in told}
+        unhealthy = troubles(self.topic.table, rule.min_isr, rule.is_strict)
+        return {
+            index: (partition_class, self.known.get(index, _NOT_SEEN)[1])
+            for index, partition_class in unhealthy
+        }
 
 
-def _is_only_another_rule(old: Topic, new: Topic) -> bool:
+def _is_only_strictness_update(old: Topic, new: Topic) -> bool:
     """Return whether the topics differ only in how min ISR is enforced, because the broker releases became known."""
     return old.table is new.table and old.settings.is_strict is not new.settings.is_strict
 
@@ -79,7 +88,7 @@ class ProblemsSince(Mapping[tuple[str, int], float]):
     Partitions that were already in that class in the first snapshot are absent.
     """
 
-    def __init__(self, by_topic: Mapping[str, _TroubledTopic]) -> None:
+    def __init__(self, by_topic: Mapping[str, _UnhealthyTopicHistory]) -> None:
         self._by_topic = by_topic
 
     def __getitem__(self, key: tuple[str, int]) -> float:
@@ -89,8 +98,8 @@ class ProblemsSince(Mapping[tuple[str, int], float]):
         return since
 
     def __iter__(self) -> Iterator[tuple[str, int]]:
-        for name, troubled in self._by_topic.items():
-            yield from ((name, index) for index, (_, since) in troubled.known.items() if since is not None)
+        for name, history in self._by_topic.items():
+            yield from ((name, index) for index, (_, since) in history.known.items() if since is not None)
 
     def __len__(self) -> int:
         return sum(1 for _ in self)
@@ -102,8 +111,8 @@ class ProblemTimes:
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     current: ProblemsSince = field(default_factory=lambda: ProblemsSince({}))
-    _by_topic: dict[str, _TroubledTopic] = field(default_factory=dict)
-    _recalled: dict[str, KnownProblems] = field(default_factory=dict)
+    _by_topic: dict[str, _UnhealthyTopicHistory] = field(default_factory=dict)
+    _restored: dict[str, KnownProblems] = field(default_factory=dict)
     """The restored start times of topics that this tracker has not seen yet."""
     _topics: TopicMap = field(default_factory=TopicMap)
 
@@ -112,41 +121,47 @@ class ProblemTimes:
         if topics.chunks is self._topics.chunks:
             return
         _ = topics.health  # Classifying all topics in bulk is faster than one by one below.
-        by_topic, is_other = dict(self._by_topic), False
+        by_topic, has_changed = dict(self._by_topic), False
         since = None if is_first_look else now
         for old, new in self.screen.before_each(changed_topics(self._topics, topics)):
             if new is None:
                 assert old is not None
-                is_other |= by_topic.pop(old.name, None) is not None
+                has_changed |= by_topic.pop(old.name, None) is not None
             elif new.health is ALL_WELL:
-                is_other |= by_topic.pop(new.name, None) is not None
+                has_changed |= by_topic.pop(new.name, None) is not None
             else:
-                is_other = True
-                held = by_topic.get(new.name)
-                if held is not None and held.is_only_judged_by(new):
-                    by_topic[new.name] = _TroubledTopic(new, None, _NOTHING)
+                has_changed = True
+                previous = by_topic.get(new.name)
+                if previous is not None and previous.is_only_judged_by(new):
+                    by_topic[new.name] = _UnhealthyTopicHistory(new, None, _NO_PROBLEMS)
                     continue
-                if held is not None and held.steps >= MOST_STEPS:
-                    _ = held.known
-                before = self._recalled.get(new.name, _NOTHING) if held is None else held
-                is_learned = old is not None and _is_only_another_rule(old, new)
-                by_topic[new.name] = _TroubledTopic(new, None if is_learned else since, before)
+                if previous is not None and previous.steps >= MOST_STEPS:
+                    _ = previous.known
+                before = self._restored.get(new.name, _NO_PROBLEMS) if previous is None else previous
+                is_strictness_update = old is not None and _is_only_strictness_update(old, new)
+                by_topic[new.name] = _UnhealthyTopicHistory(
+                    new, None if is_strictness_update else since, before
+                )
         self._topics = topics
-        if self._recalled and topics.chunks:
-            self._recalled = {}
-        if is_other:
+        if self._restored and topics.chunks:
+            self._restored = {}
+        if has_changed:
             self._by_topic = by_topic
             self.current = ProblemsSince(by_topic)
 
     def troubles(self) -> dict[str, tuple[Trouble, ...]]:
         """Return all tracked unhealthy partitions, by topic."""
         return {
-            name: tuple(Trouble(index, which, since) for index, (which, since) in troubled.known.items())
-            for name, troubled in self._by_topic.items()
+            name: tuple(
+                Trouble(index, partition_class, since)
+                for index, (partition_class, since) in history.known.items()
+            )
+            for name, history in self._by_topic.items()
         }
 
     def recall(self, troubles: Mapping[str, tuple[Trouble, ...]]) -> None:
         """Restore the start times that another tracker exported with `troubles`."""
-        self._recalled = {
-            name: {index: (which, since) for index, which, since in known} for name, known in troubles.items()
+        self._restored = {
+            name: {index: (partition_class, since) for index, partition_class, since in known}
+            for name, known in troubles.items()
         }

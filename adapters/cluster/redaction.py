@@ -9,7 +9,7 @@ from ktui.adapters.cluster.events import SENSITIVE
 _SECRET_WORDS: Final = (
     "password", "secret", "jaas", "keystore", "truststore", "credential", "token", "private", "scram",
 )  # fmt: skip
-_KNOWN_BROKER_NAMES: Final = (
+_KNOWN_BROKER_PREFIXES: Final = (
     "advertised.", "background.", "compression.", "connection", "controller.", "cordoned.", "delete.", "fetch.",
     "follower.", "group.", "leader.", "listener", "log.", "max.", "message.", "metadata.", "metric", "min.",
     "num.", "offset", "principal.", "producer.", "queued.", "quota", "remote.", "replica", "request.", "sasl.",
@@ -23,7 +23,7 @@ def is_sensitive(resource_type: str, name: str) -> bool:
     lower = name.lower()
     if any(word in lower for word in _SECRET_WORDS):
         return True
-    return resource_type == "broker" and not lower.startswith(_KNOWN_BROKER_NAMES)
+    return resource_type == "broker" and not lower.startswith(_KNOWN_BROKER_PREFIXES)
 
 
 def shown_value(resource_type: str, name: str, value: str | None) -> str | None:
