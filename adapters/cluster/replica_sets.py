@@ -1,9 +1,10 @@
-"""Replica sets as numbers: a cluster has few distinct ones, so a partition holds a number instead of a tuple.
+"""Interns replica sets as integers. A cluster has few distinct sets, so a partition stores a number, not a tuple.
 
-That of a set of up to three brokers is put together of theirs, a byte for each, the first one lowest. So sources that
-read many partitions at once make a column of them out of columns of bytes. Larger sets are numbered as they come.
+Each broker gets a one-byte code. The number of a set with up to three brokers is composed of their codes, with
+the first broker in the lowest byte. Sources that parse many partitions at once can therefore build a column of
+numbers from columns of bytes. Larger sets are numbered sequentially.
 
-The tables only grow: any thread may read them, and who adds to them has the lock.
+The lookup tables only grow. Any thread may read them, and writers hold the lock.
 """
 
 from __future__ import annotations
@@ -18,44 +19,49 @@ EMPTY: Final = 0
 """The number of the empty set."""
 
 NOT_TOLD: Final = 1
-"""The number that stands for a set of which the source does not tell; as a set it is that of a broker -1."""
+"""The number for a set that the source does not report. It decodes to a set that contains only broker -1."""
 
 NOBODY: Final = -3
-"""The preferred leader of the empty set: no broker, and no mark that a leader column may hold."""
+"""The preferred leader of the empty set. It is neither a broker ID nor a marker that a leader column can hold."""
 
 _WIDTH: Final = 4
 _SMALL: Final = 3
-"""Brokers of a set whose number is put together; the fourth byte counts the larger ones."""
+"""The maximum size of a set whose number is composed of broker codes. The fourth byte marks larger sets."""
 _PLACES: Final = range(_SMALL) if sys.byteorder == "little" else range(_WIDTH - 1, 0, -1)
-"""Of their bytes in a native int32."""
+"""The byte offsets of the broker codes within a native int32."""
 _LARGE_PLACE: Final = _WIDTH - 1 - _PLACES[0]
 _BYTES: Final = 256
 _FIRST_LARGE: Final = _BYTES**_SMALL
 
 _adding: Final = Lock()
 _brokers: list[int] = []
-"""By the numbers of brokers."""
+"""The broker IDs, indexed by their one-byte codes."""
 _broker_numbers: dict[int, int] = {}
 _by_last_byte: Final = bytearray(2 * _BYTES)
-"""The number of the broker whose id ends so, and in the second half the byte before that one. Both are written in one
-step and copied in one: with one of them of another broker, a column would name brokers that are not in it."""
+"""A translation table indexed by the last byte of a broker ID.
+
+The first half holds the broker's code, and the second half holds the second-to-last byte of its ID. Both are
+written in one operation and copied in one. If they belonged to different brokers, a column would name the wrong
+brokers.
+"""
 _id_bytes: Final = [bytearray(_BYTES) for _ in range(_WIDTH)]
-"""By the numbers of brokers: the bytes of their ids as native int32."""
+"""Four translation tables from a broker's code to each byte of its ID as a native int32."""
 
 
 def _add_broker(broker: int) -> None:
+    """Assign the next one-byte code to a broker ID."""
     for table, byte in zip(_id_bytes, array("i", [broker]).tobytes(), strict=True):
         table[len(_brokers)] = byte
     _broker_numbers[broker] = len(_brokers)
     _brokers.append(broker)
 
 
-_add_broker(NOBODY)  # Its number, 0, stands for none.
+_add_broker(NOBODY)  # Its code, 0, means no broker.
 _add_broker(-1)
 
 
 class _Sets(dict[int, tuple[int, ...]]):
-    """By their numbers."""
+    """A cache from interned number to broker IDs, which decodes small sets on first use."""
 
     def __missing__(self, number: int) -> tuple[int, ...]:
         replicas = self[number] = tuple(_brokers[part] for part in number.to_bytes(_WIDTH, "little") if part)
@@ -63,7 +69,7 @@ class _Sets(dict[int, tuple[int, ...]]):
 
 
 class _Preferred(dict[int, int]):
-    """The first of each set."""
+    """A cache from the interned number of a replica set to its first broker, the preferred leader."""
 
     def __missing__(self, number: int) -> int:
         preferred = self[number] = next(iter(_sets[number]), NOBODY)
@@ -76,13 +82,14 @@ _numbers: dict[tuple[int, ...], int] = {}
 
 
 def number_of(replicas: Iterable[int]) -> int:
-    """The number of this ordered set of broker ids; the order is kept (the first replica is the preferred leader)."""
+    """Return the interned number of a list of broker IDs. Order matters, because the first is the preferred leader."""
     key = tuple(replicas)
     number = _numbers.get(key)
     return _added(key) if number is None else number
 
 
 def _added(key: tuple[int, ...]) -> int:
+    """Assign a number to a replica set that was not interned yet, and return it."""
     with _adding:
         if (known := _numbers.get(key)) is not None:
             return known
@@ -94,7 +101,7 @@ def _added(key: tuple[int, ...]) -> int:
 
 
 def _number_of_broker(broker: int) -> int:
-    """0: it has none, as there are too many."""
+    """Return a broker's one-byte code, assigning one if needed, or 0 if no code is available for it."""
     number = _broker_numbers.get(broker, 0)
     if not number and len(_brokers) < _BYTES and 0 <= broker < _BYTES * _BYTES:
         number = len(_brokers)
@@ -105,9 +112,11 @@ def _number_of_broker(broker: int) -> int:
 
 
 def numbers_in(rows: bytes, place: int, stride: int, replicas: int) -> bytes | None:
-    """The numbers of sets that stand in equal rows, as native int32; each is a run of big-endian int32 from `place` on.
+    """Return the interned number of the replica set in each fixed-size row, as a column of native int32.
 
-    None: they have to be looked up one by one. Either they are larger, or the ids of two brokers end in the same byte.
+    Each row is `stride` bytes long and has `replicas` big-endian int32 broker IDs starting at offset `place`.
+    The result is None if the sets must be interned one by one, because they are too large or two broker IDs end
+    in the same byte.
     """
     if replicas > _SMALL:
         return None
@@ -127,7 +136,7 @@ def numbers_in(rows: bytes, place: int, stride: int, replicas: int) -> bytes | N
 
 
 def _brokers_of(ids: list[bytes]) -> bytes | None:
-    """Their numbers, by the four bytes of their ids; None where one is not known."""
+    """Translate broker IDs, given as four byte columns, to their codes. Return None if any ID has no code."""
     (first, second, third, last), known = ids, bytes(_by_last_byte)
     numbers, nothing = last.translate(known[:_BYTES]), bytes(len(last))
     is_known = third == last.translate(known[_BYTES:]) and first == second == nothing and 0 not in numbers
@@ -135,12 +144,15 @@ def _brokers_of(ids: list[bytes]) -> bytes | None:
 
 
 def replicas_of(number: int) -> tuple[int, ...]:
-    """The broker ids that were interned under this number."""
+    """Return the broker IDs of an interned replica set."""
     return _sets[number]
 
 
 def marked_where_among(raw: bytes, brokers: Iterable[int]) -> bytes:
-    """A byte for each set in a column, 0 where none of these brokers is in it; larger sets are marked in any case."""
+    """Return one byte per replica set in a column, which is 0 if the set contains none of these brokers.
+
+    Sets of more than three brokers are always marked.
+    """
     table = bytearray(_BYTES)
     larger = raw[_LARGE_PLACE::_WIDTH]
     for broker in brokers:
@@ -153,18 +165,21 @@ def marked_where_among(raw: bytes, brokers: Iterable[int]) -> bytes:
 
 
 def may_have_one_copy(numbers: memoryview[int]) -> bool:
-    """Whether a set among them may be a single broker, quickly: the second of two has a byte of its own, not 0."""
+    """Return whether any of the interned sets might have only one broker.
+
+    This is a fast check: in a small set of two or more brokers, the second byte is never 0.
+    """
     raw = numbers.tobytes()
     return 0 in raw[_PLACES[1] :: _WIDTH] or any(raw[_LARGE_PLACE::_WIDTH])
 
 
 def preferred_of(number: int) -> int:
-    """The first replica, which is the preferred leader; NOBODY for the empty set."""
+    """Return the first broker of an interned replica set, or `NOBODY` if the set is empty."""
     return _preferred[number]
 
 
 def all_preferred(numbers: memoryview[int]) -> bytes:
-    """The same for many, as a column of native int32."""
+    """Return the preferred leader of each interned replica set, as a column of native int32."""
     raw = numbers.tobytes()
     if raw[_LARGE_PLACE::_WIDTH].strip(b"\0"):
         return array("i", map(_preferred.__getitem__, numbers)).tobytes()

@@ -1,6 +1,7 @@
-"""Topics as they are served: metadata names leaders and copies in sync until a controller has seen who is gone.
+"""Corrects topic metadata for brokers that are down but are still listed as leaders or in-sync replicas.
 
-That takes seconds, and for ever where no controller is left, or no broker that could tell of it.
+Metadata lists such brokers until a controller notices that they are gone. That takes seconds, or never happens
+if no controller is left or no broker can report the change.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 
 
 class ServedTopics:
-    """Follows the topics from snapshot to snapshot; what nobody took anything from is the same object as before."""
+    """A view of the topics with down brokers removed as leaders and from ISRs. Unaffected topics keep their identity."""
 
     def __init__(self, screen: ScreenPriority | None = None) -> None:
         self._screen = screen or ScreenPriority()
@@ -32,10 +33,10 @@ class ServedTopics:
         self._left = _Left(self._gone)
         self._told = self._served = TopicMap()
         self._chunks: dict[Chunk, Chunk] = {}
-        """By those that were told."""
+        """The corrected chunk for each reported chunk."""
 
     def follow(self, told: TopicMap, gone: Collection[int]) -> TopicMap:
-        """`told`: as the metadata has them. `gone`: brokers that serve nothing now."""
+        """Return the reported topics (`told`) with the brokers in `gone` removed as leaders and from ISRs."""
         away = frozenset(gone)
         if self._gone != away:
             self._gone, self._left, self._chunks = away, _Left(away), {}
@@ -50,7 +51,7 @@ class ServedTopics:
         return self._served
 
     def _shares(self, told: Shares) -> Shares:
-        """Adjust the shares: a broker that is gone leads nothing, and is in sync only where no other replica is."""
+        """Adjust the per-broker counts: a down broker leads nothing, and is in sync only where no other replica is."""
         gone = self._gone
         last_in_sync: Mapping[int, int] = {}
         if any(
@@ -67,21 +68,21 @@ class ServedTopics:
 
 
 class _Left(dict[int, int]):
-    """By the numbers of those in sync: what is left without some who are gone. A cluster has few distinct ones."""
+    """A cache from an interned ISR to the same ISR without the down brokers. A cluster has few distinct ISRs."""
 
     def __init__(self, gone: frozenset[int]) -> None:
         super().__init__()
         self.gone: Final = gone
 
     def __missing__(self, number: int) -> int:
-        """Where nobody is left, the last ones stay: only they may lead again."""
+        """Remove the down brokers from an ISR, unless none would remain, because only they can become leader again."""
         left = [broker for broker in replicas_of(number) if broker not in self.gone]
         fresh = self[number] = number_of(left) if left else number
         return fresh
 
 
 def _served(chunk: Chunk, left: _Left) -> Chunk:
-    """The chunk itself where nobody who is gone leads or counts as in sync."""
+    """Return the chunk with down brokers removed as leaders and from ISRs, or the same chunk if it is unaffected."""
     tables = [topic.table for topic in chunk.topics]
     leaders, in_sync = (
         array("i", joined_columns(tables, which).tobytes()) for which in (Column.LEADER, Column.ISR)
@@ -94,7 +95,7 @@ def _served(chunk: Chunk, left: _Left) -> Chunk:
         leaders[row] = NO_LEADER
     for row in held if NOT_LOADED in leaders else ():
         if leaders[row] == NOT_LOADED and left.gone.issuperset(replicas_of(in_sync[row])):
-            leaders[row] = NO_LEADER  # Kafka 2.4 says of a leader that is gone only that it cannot be reached
+            leaders[row] = NO_LEADER  # Kafka 2.4 only reports a down leader as unavailable
     for row in held:
         in_sync[row] = left[in_sync[row]]
     leaders_now, in_sync_now = leaders.tobytes(), in_sync.tobytes()

@@ -1,4 +1,4 @@
-"""The protocols between the feed and what it feeds on."""
+"""Defines the protocols between metadata sources and the code that consumes their events."""
 
 from __future__ import annotations
 
@@ -9,29 +9,30 @@ from ktui.adapters.cluster.events import ClusterEvent, SourceName
 
 
 class Sink(Protocol):
-    """Where a source puts what it learned."""
+    """A callback that receives batches of cluster events from a source."""
 
     def __call__(self, events: Sequence[ClusterEvent]) -> None: ...
 
 
 class Source(Protocol):
-    """One way of learning about a cluster. `run` ends only by cancellation or by an error."""
+    """A source of cluster metadata events, such as polling, ZooKeeper or the metadata log."""
 
     name: SourceName
 
-    async def run(self, sink: Sink) -> None: ...
+    async def run(self, sink: Sink) -> None:
+        """Send events to `sink` until cancelled or until an error occurs."""
 
     def look_at(self, topics: Collection[str]) -> None:
-        """The topics on screen: asked for more often than the others."""
+        """Set the topics that are on screen, which are polled more often than the others."""
 
     def refresh(self) -> None:
-        """Ask for everything now."""
+        """Poll everything immediately."""
 
     def tell_all(self) -> None:
-        """Tell everything once more, changed or not."""
+        """Report the full state again, whether or not it has changed."""
 
     def heard_at(self) -> float | None:
-        """`time.monotonic()` of the last answer; None: none yet."""
+        """Return the `time.monotonic()` of the last response, or None if there has been none."""
 
 
 Clock = Callable[[], float]

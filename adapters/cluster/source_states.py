@@ -1,4 +1,4 @@
-"""What each source has told and still holds, and which of them owns a field: the best one that is not stale."""
+"""Stores the latest state from each source, and selects the best source that is not stale for each field."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ BEST_FIRST: Final = (SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.P
 
 @dataclass(slots=True)
 class SourcesHeld:
-    """Views of the topics, registered brokers and faults, each by its source."""
+    """A store of the topics, registered brokers and read failures that each source has reported."""
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     views: dict[SourceName, SourceTopics] = field(default_factory=dict)
@@ -24,9 +24,11 @@ class SourcesHeld:
     faults: dict[tuple[SourceName, str, str], Fault] = field(default_factory=dict)
 
     def view(self, source: SourceName) -> SourceTopics:
+        """Return the topics that a source has reported, creating an empty entry on first use."""
         return self.views.setdefault(source, SourceTopics(self.screen))
 
     def take_fault(self, event: SourceState) -> None:
+        """Record the event's failure, keeping its original start time, or clear it if the event has no reason."""
         key = (event.stamp.source, event.what, event.where)
         if event.reason is None:
             self.faults.pop(key, None)
@@ -38,27 +40,28 @@ class SourcesHeld:
         )
 
     def is_stale(self, source: SourceName, what: str) -> bool:
+        """Return whether a source currently fails to read `what`, or has a failure that blocks all reads."""
         return any(
             key[0] is source and (key[1] == what or fault.blocks) for key, fault in self.faults.items()
         )
 
     @property
     def is_unanswered(self) -> bool:
-        """Whether no broker answers: what they said last may be true no more."""
+        """Return whether no broker is responding, in which case their last reports may be out of date."""
         silence = self.faults.get((SourceName.POLL, *NO_BROKER))
         return silence is not None and silence.blocks
 
     @property
     def loaded(self) -> list[SourceName]:
-        """Those that have told of every topic."""
+        """Return the sources that have reported every topic."""
         return [source for source, view in self.views.items() if view.is_complete]
 
     def topics_owner(self, holders: Iterable[SourceName]) -> SourceName | None:
-        """The source whose topics are shown."""
+        """Return the source among `holders` whose topics should be shown, or None if there is none."""
         return self._owner(holders, "topics", BEST_FIRST)
 
     def brokers_owner(self, mode: Mode) -> SourceName | None:
-        """The source whose brokers are shown; while migrating, ZooKeeper knows only some of them."""
+        """Return the source whose brokers should be shown. During a migration, ZooKeeper knows only some of them."""
         order = BEST_FIRST
         if mode is Mode.MIGRATING:
             order = (SourceName.METADATA_LOG, SourceName.POLL, SourceName.ZOOKEEPER)
@@ -67,6 +70,7 @@ class SourcesHeld:
     def _owner(
         self, holders: Iterable[SourceName], what: str, order: tuple[SourceName, ...]
     ) -> SourceName | None:
+        """Return the first of `holders` in `order` that is not stale, or the first one if all are stale."""
         held = set(holders)
         candidates = [source for source in order if source in held]
         fresh = [source for source in candidates if not self.is_stale(source, what)]

@@ -1,7 +1,8 @@
-"""What a topic may be called, by Kafka's rules.
+"""Validates topic names against Kafka's rules.
 
-Source: `org.apache.kafka.common.internals.Topic` (clients): MAX_NAME_LENGTH 249, LEGAL_CHARS [a-zA-Z0-9._-], and the
-collision of `.` with `_` in metric names, for which the controller refuses a second name that differs only so.
+The rules come from `org.apache.kafka.common.internals.Topic`: MAX_NAME_LENGTH is 249 and LEGAL_CHARS is
+[a-zA-Z0-9._-]. Because `.` and `_` collide in metric names, the controller also rejects a name that differs
+from an existing one only in those characters.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _ILLEGAL: Final = re.compile(r"[^a-zA-Z0-9._-]")
 
 
 def name_fault(name: str) -> str | None:
-    """Why Kafka would not take this name, as a sentence; None when it would."""
+    """Return a message that explains why Kafka would reject a topic name, or None if the name is valid."""
     if not name:
         return "A topic name is required."
     if name in (".", ".."):
@@ -36,7 +37,7 @@ def name_fault(name: str) -> str | None:
 
 
 def collision_fault(name: str, existing: Iterable[str]) -> str | None:
-    """Why this name cannot stand beside the existing ones, as a sentence; None when it can."""
+    """Return an error message if the name collides with an existing topic in Kafka's metric names, otherwise None."""
     folded = _folded(name)
     if "_" not in folded:
         return None
@@ -47,9 +48,10 @@ def collision_fault(name: str, existing: Iterable[str]) -> str | None:
 
 
 def is_internal_name(name: str) -> bool:
-    """Whether Kafka itself keeps its state in a topic of this name."""
+    """Return whether this is the name of one of Kafka's internal topics."""
     return name in INTERNAL_TOPICS
 
 
 def _folded(name: str) -> str:
+    """Return the topic name as it appears in metric names, with dots replaced by underscores."""
     return name.replace(".", "_")

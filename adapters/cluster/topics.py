@@ -1,4 +1,7 @@
-"""Topics in frozen chunks, sorted by name: a change replaces one chunk; row numbers need no list of rows."""
+"""Stores topics in immutable chunks, sorted by name.
+
+A change replaces only one chunk, and rows are located by running totals, so no list of rows is needed.
+"""
 
 from __future__ import annotations
 
@@ -28,26 +31,30 @@ from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.frozen import frozen
 
 CHUNK: Final = 256
-"""How many topics a new chunk holds; it is split at twice as many."""
+"""The number of topics in a new chunk. A chunk is split when it exceeds twice this size."""
 SORTED_AT_ONCE: Final = 10_000
 
 
 @frozen
 class TopicSettings:
-    """The few configuration values that screens of many topics need; None: not known."""
+    """The few topic configs that topic lists need. A value is None if it is unknown."""
 
     min_isr: int | None = None
     retention_ms: int | None = None
     retention_bytes: int | None = None
     cleanup_policy: str | None = None
     is_strict: bool = False
-    """Whether brokers refuse writes where there are fewer replicas than `min_isr`: before Kafka 3.7 (`min_isr.py`)."""
+    """Whether brokers reject writes if there are fewer replicas than `min_isr`, as before Kafka 3.7 (see
+    `min_isr.py`).
+    """
     allows_unclean_election: bool = False
     """Whether unclean.leader.election.enable is known to be true."""
 
     @property
     def is_only_compacted(self) -> bool:
-        """The newest record of each key stays, however old it is."""
+        """Return whether the topic is only compacted, so that the latest record of each key is kept regardless
+        of age.
+        """
         return self.cleanup_policy is not None and "delete" not in self.cleanup_policy
 
 
@@ -56,27 +63,27 @@ UNKNOWN_SETTINGS: Final = TopicSettings()
 
 @frozen(eq=False)
 class Topic:
-    """A topic; the same object in every snapshot until something in it changes."""
+    """An immutable topic with its partitions and settings. Snapshots share the same object until the topic changes."""
 
     name: str
     id: bytes | None
-    """16 bytes, or None where the cluster has no topic ids."""
+    """The 16-byte topic ID, or None if the cluster has no topic IDs."""
     is_internal: bool
     table: bytes
-    """Its partitions: see `ktui.adapters.cluster.partitions`."""
+    """The packed partition table, as defined in `ktui.adapters.cluster.partitions`."""
     settings: TopicSettings = UNKNOWN_SETTINGS
     moving: tuple[int, ...] = ()
-    """Indexes of partitions that are being reassigned."""
+    """The indexes of the partitions that are being reassigned."""
     is_deleting: bool = False
-    """Marked for deletion and not gone yet (ZooKeeper mode)."""
+    """Whether the topic is marked for deletion but still exists (ZooKeeper mode)."""
     _health: Health | None = field(init=False, default=None)
 
     @property
     def health(self) -> Health:
-        """Its counts, made when they are first asked for; `judge` makes those of many topics quicker."""
+        """Return the partition health counts, computing them on first use. `judge` is faster for many topics."""
         health = self._health
         if health is None:
-            # From one that is being deleted leaders are taken on purpose; Kafka's own count leaves it out too.
+            # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.
             health, rule = ALL_WELL, self.settings
             if not self.is_deleting:
                 health = health_of(self.table, rule.min_isr, len(self.moving), rule.is_strict)
@@ -84,25 +91,29 @@ class Topic:
         return health
 
     def class_of(self, partition: Partition) -> PartitionClass:
-        """How one of its partitions is."""
+        """Return the health class of one of this topic's partitions."""
         return classify(partition, self.settings.min_isr, self.settings.is_strict)
 
     def troubles(self) -> Iterator[tuple[int, PartitionClass]]:
-        """The indexes of the partitions that are loaded and not OK, with their class."""
+        """Yield the index and class of each loaded partition that is not OK."""
         return troubles(self.table, self.settings.min_isr, self.settings.is_strict)
 
     def known_well(self) -> Topic:
-        """The same topic, marked as having all replicas and its preferred leader in every partition."""
+        """Record that every partition is fully in sync and has its preferred leader, and return this topic."""
         if not (self.moving or self.settings.is_strict):
             object.__setattr__(self, "_health", ALL_WELL)
         return self
 
     def with_table(self, table: bytes, health: Health | None) -> Topic:
-        """The same with another table; its counts are made when they are asked for, if they are not known."""
+        """Return a copy with another partition table. If `health` is None, it is computed on first use."""
         return self._with(table, self.settings, health)
 
     def with_settings(self, settings: TopicSettings) -> Topic:
-        """The same under other settings; min.insync.replicas says something of short ISRs only, unless it is strict."""
+        """Return a copy with other settings, or this topic if they are unchanged.
+
+        The cached health is kept where possible: unless it is strict, min.insync.replicas only affects
+        incomplete ISRs.
+        """
         held = self.settings
         if settings == held:
             return self
@@ -114,6 +125,7 @@ class Topic:
         return self._with(self.table, settings, health)
 
     def _with(self, table: bytes, settings: TopicSettings, health: Health | None) -> Topic:
+        """Return a copy with the given table, settings and cached health, without running `__init__`."""
         fresh, put = object.__new__(Topic), object.__setattr__
         put(fresh, "name", self.name)
         put(fresh, "id", self.id)
@@ -131,14 +143,14 @@ class Topic:
 
     @property
     def replication_factor(self) -> int | None:
-        """Replicas of partition 0; None when its state is not loaded."""
+        """Return the replica count of partition 0, or None if its state is not loaded."""
         if not self.table:
             return None
         return len(replicas_of(column(self.table, Column.REPLICAS)[0])) or None
 
 
 def judge(topics: Iterable[Topic]) -> None:
-    """Make the counts of those that have none yet, many at once."""
+    """Compute and cache the health counts of many topics in bulk, skipping those that already have them."""
     waiting: dict[tuple[int | None, bool], list[Topic]] = {}
     for topic in topics:
         if topic._health is None and not (topic.moving or topic.is_deleting):
@@ -160,7 +172,7 @@ def _sizes(topics: Iterable[Topic]) -> list[int]:
 
 @dataclass(frozen=True, eq=False)
 class Chunk:
-    """Some hundreds of neighbouring topics with their sums."""
+    """An immutable run of a few hundred topics that are adjacent by name, with cached totals."""
 
     topics: tuple[Topic, ...]
 
@@ -170,36 +182,40 @@ class Chunk:
 
     @cached_property
     def longest_name(self) -> int:
-        """In cells, where letters beyond ASCII may be written by their numbers."""
+        """Return the width of the longest topic name in cells, assuming that non-ASCII characters are escaped."""
         return max(len(topic.name.encode("ascii", "backslashreplace")) for topic in self.topics)
 
     @cached_property
     def partition_ends(self) -> tuple[int, ...]:
-        """Running number of partitions, up to and including each topic."""
+        """Return the running total of partitions, up to and including each topic."""
         return tuple(accumulate(topic.partition_count for topic in self.topics))
 
     @cached_property
     def health(self) -> Health:
+        """Return the total partition health counts of these topics."""
         judge(self.topics)
         return health_in_all(topic.health for topic in self.topics)
 
     @cached_property
     def deleting(self) -> tuple[Topic, ...]:
-        """Those that are marked for deletion."""
+        """Return the topics that are marked for deletion."""
         return tuple(topic for topic in self.topics if topic.is_deleting)
 
     @cached_property
     def shares(self) -> Shares:
-        """How many partitions of these topics each broker has."""
+        """Return the number of leaders, replicas and in-sync replicas of these topics on each broker."""
         return shares_of([self.tables])
 
     @property
     def tables(self) -> tuple[Sequence[bytes], bool]:
-        """All of them, and whether every partition has its preferred leader and all replicas in sync."""
+        """Return all partition tables, and whether every partition is fully in sync and has its preferred leader."""
         return list(map(_TABLE, self.topics)), self.health is ALL_WELL and not self.deleting
 
     def with_topics(self, places: Iterable[tuple[int, Topic]]) -> Chunk:
-        """With other topics of the same names at these places; sums that are known are counted on."""
+        """Return a copy in which the topics at the given indexes are replaced by topics with the same names.
+
+        Cached totals are updated incrementally.
+        """
         topics, gone, come = list(self.topics), [], []
         for place, topic in places:
             gone.append(topics[place])
@@ -218,13 +234,13 @@ class Chunk:
 
 @dataclass(frozen=True, eq=False)
 class TopicMap:
-    """All topics of a cluster, in the order of their names."""
+    """An immutable collection of all topics in a cluster, sorted by name."""
 
     chunks: tuple[Chunk, ...] = ()
 
     @staticmethod
     def of(topics: Iterable[Topic]) -> TopicMap:
-        """From topics in any order; of two with one name the later one stays."""
+        """Build a map from topics in any order. If two topics have the same name, the later one wins."""
         by_name = {topic.name: topic for topic in topics}
         return TopicMap(tuple(_cut([by_name[name] for name in _in_order(list(by_name))])))
 
@@ -234,10 +250,12 @@ class TopicMap:
 
     @cached_property
     def _topic_ends(self) -> tuple[int, ...]:
+        """Return the running total of topics, up to and including each chunk."""
         return tuple(accumulate(len(chunk.topics) for chunk in self.chunks))
 
     @cached_property
     def _partition_ends(self) -> tuple[int, ...]:
+        """Return the running total of partitions, up to and including each chunk."""
         return tuple(accumulate(chunk.partition_ends[-1] for chunk in self.chunks))
 
     def __len__(self) -> int:
@@ -252,21 +270,22 @@ class TopicMap:
 
     @cached_property
     def health(self) -> Health:
+        """Return the total partition health counts of all topics."""
         return health_in_all(chunk.health for chunk in self.chunks)
 
     @cached_property
     def deleting(self) -> tuple[Topic, ...]:
-        """Those that are marked for deletion and not gone yet."""
+        """Return the topics that are marked for deletion but still exist."""
         return tuple(chain.from_iterable(chunk.deleting for chunk in self.chunks))
 
     @cached_property
     def shares(self) -> Shares:
-        """By broker id: leaders, replicas and in-sync replicas over all topics."""
+        """Return the number of leaders, replicas and in-sync replicas on each broker, across all topics."""
         return shares_of(chunk.tables for chunk in self.chunks)
 
     @property
     def has_shares(self) -> bool:
-        """Whether they have been counted."""
+        """Return whether `shares` has already been computed."""
         return "shares" in self.__dict__
 
     def get(self, name: str) -> Topic | None:
@@ -274,7 +293,10 @@ class TopicMap:
         return self.chunks[position].topics[inside] if inside >= 0 else None
 
     def place_of(self, name: str) -> tuple[int, int]:
-        """The chunk of a name and its place in it; -1: it is not there, and the chunk is that to which it belongs."""
+        """Return the index of a topic's chunk and the topic's index within it.
+
+        If the topic does not exist, the second index is -1 and the chunk is the one that it would belong to.
+        """
         position = bisect_right(self._firsts, name) - 1
         if position < 0:
             return 0, -1
@@ -283,13 +305,13 @@ class TopicMap:
         return position, inside if names[inside] == name else -1
 
     def topic_at(self, row: int) -> Topic:
-        """The topic with this number in the order of names."""
+        """Return the topic at this position in name order."""
         position = bisect_right(self._topic_ends, row)
         before = self._topic_ends[position - 1] if position else 0
         return self.chunks[position].topics[row - before]
 
     def partition_row(self, row: int) -> tuple[Topic, int]:
-        """Topic and partition index of this row in the order (topic name, index)."""
+        """Return the topic and partition index at this row, with all partitions ordered by topic name and index."""
         position = bisect_right(self._partition_ends, row)
         rest = row - (self._partition_ends[position - 1] if position else 0)
         chunk = self.chunks[position]
@@ -297,7 +319,9 @@ class TopicMap:
         return chunk.topics[inside], rest - (chunk.partition_ends[inside - 1] if inside else 0)
 
     def row_of(self, name: str, index: int = 0) -> int | None:
-        """The row of a partition in the order (topic name, index); None when there is none."""
+        """Return a partition's row, with all partitions ordered by topic name and index, or None if it does not
+        exist.
+        """
         position = bisect_right(self._firsts, name) - 1
         if position < 0:
             return None
@@ -313,9 +337,9 @@ class TopicMap:
     def updated(
         self, replaced: Iterable[Topic] = (), removed: Iterable[str] = (), *, shares: Shares | None = None
     ) -> TopicMap:
-        """A map with these topics put in and those names taken out; untouched chunks are shared.
+        """Return a new map with topics added, replaced and removed. Unaffected chunks are shared.
 
-        `shares`: those of the new map, where they are known.
+        Pass the new map's `shares` if they are already known.
         """
         put = {topic.name: topic for topic in replaced}
         if not self.chunks:
@@ -332,7 +356,10 @@ class TopicMap:
     def swapped(
         self, places: Iterable[tuple[tuple[int, int], Topic]], *, shares: Shares | None = None
     ) -> TopicMap:
-        """The same for topics that take the place of others with their names, as `place_of` gives it."""
+        """Return a new map in which existing topics are replaced, at the locations that `locate` returned.
+
+        Pass the new map's `shares` if they are already known.
+        """
         by_chunk: dict[int, list[tuple[int, Topic]]] = {}
         for (position, inside), topic in places:
             held = by_chunk.get(position)
@@ -346,17 +373,18 @@ class TopicMap:
 
     @staticmethod
     def of_chunks(chunks: Iterable[Chunk], shares: Shares | None) -> TopicMap:
-        """`shares`: theirs, where they are known."""
+        """Build a map from sorted chunks, with their per-broker counts if those are already known."""
         return TopicMap(tuple(chunks))._with_shares(shares)
 
     def _with_shares(self, shares: Shares | None) -> TopicMap:
+        """Prefill the cached `shares` if they are given, and return this map."""
         if shares is not None:
             self.__dict__["shares"] = shares
         return self
 
 
 def changed_topics(before: TopicMap, after: TopicMap) -> Iterator[tuple[Topic | None, Topic | None]]:
-    """The topics of one map that are other objects in the next, or in one of them only."""
+    """Yield an (old, new) pair for each topic that was added, removed or replaced. The missing side is None."""
     held, fresh = {id(chunk): chunk for chunk in before.chunks}, {id(chunk): chunk for chunk in after.chunks}
     gone = [chunk for key, chunk in held.items() if key not in fresh]
     come = [chunk for key, chunk in fresh.items() if key not in held]
@@ -376,6 +404,9 @@ def changed_topics(before: TopicMap, after: TopicMap) -> Iterator[tuple[Topic | 
 
 
 def _rebuilt(chunk: Chunk, names: set[str], put: Mapping[str, Topic]) -> Iterator[Chunk]:
+    """Yield the chunks that result from replacing or removing the named topics, splitting a chunk that grew too
+    large.
+    """
     topics = {topic.name: topic for topic in chunk.topics}
     for name in names:
         topic = put.get(name)
@@ -391,7 +422,7 @@ def _rebuilt(chunk: Chunk, names: set[str], put: Mapping[str, Topic]) -> Iterato
 
 
 def _in_order(names: list[str]) -> Iterator[str]:
-    """Sorted in slices: one long sort would hold every thread."""
+    """Sort names in batches and merge them, because one long sort would block every other thread."""
     return merge(*(sorted(names[i : i + SORTED_AT_ONCE]) for i in range(0, len(names), SORTED_AT_ONCE)))
 
 

@@ -1,4 +1,4 @@
-"""What one source says of the topics, joined with the settings that come from elsewhere."""
+"""Stores the topics that one source reports, combined with the topic settings reported separately."""
 
 from __future__ import annotations
 
@@ -32,27 +32,27 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 T = TypeVar("T")
 
 _COMPARED_AT_ONCE: Final = 5_000
-"""How many partitions are compared in one step; other threads wait meanwhile."""
+"""The number of partitions compared in one batch, during which other threads have to wait."""
 
 
 class Pair(NamedTuple):
-    """A topic before and after; None where it was or is not there."""
+    """A topic before and after a change. `before` is None for a new topic, and `after` is None for a removed one."""
 
     before: Topic | None
     after: Topic | None
     rows: bytes | None = None
-    """Where leaders and ISRs differ, as `rows_in` reads it; None: more than that may."""
+    """The packed rows whose leader or ISR changed (see `rows_in`), or None if more than that may have changed."""
 
 
 @dataclass(slots=True)
 class SourceTopics:
-    """The topics by one source; `is_complete` once it has told of all of them."""
+    """The topics that one source has reported. `is_complete` is set once it has reported all of them."""
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     topics: TopicMap = field(default_factory=TopicMap)
     is_complete: bool = False
     tells_moving: bool = False
-    """Whether this source says itself which partitions are being reassigned."""
+    """Whether this source itself reports which partitions are being reassigned."""
 
     def take(
         self,
@@ -60,7 +60,7 @@ class SourceTopics:
         settings: Mapping[str, TopicSettings],
         moving: Mapping[str, tuple[int, ...]],
     ) -> list[Pair]:
-        """Put in what changed; gives each topic that is different, before and after."""
+        """Apply a topic or partition event, and return the old and new version of each topic that changed."""
         if isinstance(event, PartitionsChanged):
             return self._patch(event)
         self.is_complete = self.is_complete or event.is_complete
@@ -83,7 +83,10 @@ class SourceTopics:
         return self._put(pairs, event.removed, places)
 
     def _steps(self, states: Iterable[TopicState]) -> Iterator[TableStep | None]:
-        """How the tables came of those that are held: some thousand partitions are compared at once."""
+        """Yield the difference between each reported table and the stored one, or None if it cannot be computed.
+
+        A few thousand partitions are compared at a time.
+        """
         group, rows = list[TopicState](), 0
         for state in states:
             group.append(state)
@@ -94,6 +97,7 @@ class SourceTopics:
         yield from self._steps_of(group)
 
     def _steps_of(self, states: Sequence[TopicState]) -> Iterator[TableStep | None]:
+        """Yield the table difference, or None, for each topic in one batch."""
         held = list(map(self._comparable, states))
         pairs = [(one, state.table) for one, state in zip(held, states, strict=True) if one is not None]
         changed = iter(changed_rows_of_many(pairs) if pairs else ())
@@ -102,7 +106,9 @@ class SourceTopics:
             yield None if one is None or rows is None else TableStep(one, rows)
 
     def _comparable(self, state: TopicState) -> bytes | None:
-        """The table that is held of this topic, if another one of the same partitions is all that can be new."""
+        """Return the stored table if the reported topic differs only in the state of the same partitions,
+        otherwise None.
+        """
         held = self.topics.get(state.name)
         if held is None or len(held.table) != len(state.table) or state.moving is not None:
             return None
@@ -114,7 +120,7 @@ class SourceTopics:
         return held.table if is_same and held.table != state.table else None
 
     def told(self, stamp: Stamp) -> TopicsReplaced:
-        """All of it as one event."""
+        """Return one event that contains all of this source's topics."""
         knows = self.tells_moving
         states = (
             TopicState(t.name, t.id, t.is_internal, t.table, t.moving if knows else None, t.is_deleting)
@@ -123,17 +129,20 @@ class SourceTopics:
         return TopicsReplaced(stamp, tuple(states), is_complete=self.is_complete)
 
     def set_settings(self, settings: Mapping[str, TopicSettings]) -> list[Pair]:
-        """New settings of topics by name; names that this source does not have are left out."""
+        """Apply new settings by topic name, and return the changes. Topics unknown to this source are skipped."""
         return self._alter(settings, Topic.with_settings)
 
     def set_moving(self, moving: Mapping[str, tuple[int, ...]]) -> list[Pair]:
-        """Which partitions are being reassigned, for the topics where that changed; not where the source tells it."""
+        """Set the reassigning partitions of the given topics, and return the changes.
+
+        This does nothing if the source reports reassignments itself.
+        """
         if self.tells_moving:
             return []
         return self._alter(moving, _with_moving)
 
     def _alter(self, values: Mapping[str, T], altered: Callable[[Topic, T], Topic]) -> list[Pair]:
-        """Something beside the partitions changed: who leads and holds them did not."""
+        """Apply a value to each named topic without changing its partitions, and return the changes."""
         pairs: list[Pair] = []
         places: list[tuple[int, int]] = []
         chunks, place_of = self.topics.chunks, self.topics.place_of
@@ -150,7 +159,10 @@ class SourceTopics:
     def _put(
         self, pairs: list[Pair], removed: Iterable[str] = (), places: Sequence[tuple[int, int]] = ()
     ) -> list[Pair]:
-        """`places`: where the topics of the pairs stand, if that was looked up."""
+        """Store changed and removed topics, update the per-broker counts, and return all changes.
+
+        `locations` holds the location of each changed topic in the map, if it was already looked up.
+        """
         gone = [topic for name in removed if (topic := self.topics.get(name)) is not None]
         if not pairs and not gone:
             return pairs
@@ -166,6 +178,7 @@ class SourceTopics:
         return pairs
 
     def _patch(self, event: PartitionsChanged) -> list[Pair]:
+        """Replace individual partitions of one topic, ignoring those with an older leader epoch."""
         topic = self.topics.get(event.topic)
         if topic is None:
             return []
@@ -174,6 +187,7 @@ class SourceTopics:
 
 
 def _with_moving(topic: Topic, moving: tuple[int, ...]) -> Topic:
+    """Return the topic with the given reassigning partitions, or the same object if they are unchanged."""
     return topic if topic.moving == moving else replace(topic, moving=moving)
 
 
@@ -185,7 +199,7 @@ def _joined(
     *,
     may_lag: bool,
 ) -> Pair | None:
-    """The topic as it was and as it shall be, or None when the one that is held is equal."""
+    """Combine a reported topic with its settings and reassignments, and return the change, or None if there is none."""
     table = state.table
     if held is not None and may_lag and state.id is not None and held.id == state.id:
         table = without_older_epochs(held.table, table)
@@ -202,13 +216,13 @@ def _joined(
 
 
 def _with_table(held: Topic, table: bytes) -> Pair:
-    """The same topic with another table."""
+    """Return the change that gives a topic a new partition table, updating its health incrementally if possible."""
     rows = changed_rows(held.table, table)
     return Pair(held, replace(held, table=table)) if rows is None else _stepped(held, table, rows)
 
 
 def _stepped(held: Topic, table: bytes, rows: bytes) -> Pair:
-    """The same topic where leaders and ISRs of these rows changed: only they are judged anew."""
+    """Return the change in which only these rows have new leaders or ISRs. Only they are reclassified."""
     health = held.health
     if rows and not held.is_deleting:
         health = health_after(health, rows, held.settings.min_isr, held.settings.is_strict)
@@ -216,14 +230,15 @@ def _stepped(held: Topic, table: bytes, rows: bytes) -> Pair:
 
 
 def _tables(pair: Pair) -> tuple[bytes, bytes, bytes | None]:
+    """Return the old table, the new table and the changed rows. A missing topic has an empty table."""
     old, new, rows = pair
     return b"" if old is None else old.table, b"" if new is None else new.table, rows
 
 
 def without_older_epochs(held: bytes, fresh: bytes) -> bytes:
-    """The fresh table, with every partition put back whose leader epoch is lower than the one held.
+    """Return the `fresh` table, but keep each partition of `held` whose leader epoch is higher.
 
-    A broker that lags behind tells of the past; an epoch below 0 says nothing and is taken as it is.
+    A lagging broker reports outdated state. A negative epoch carries no information and is accepted as it is.
     """
     old, new = column(held, Column.LEADER_EPOCH), column(fresh, Column.LEADER_EPOCH)
     if old == new:

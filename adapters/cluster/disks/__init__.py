@@ -1,1 +1,4 @@
-"""What the sizes on disks tell over time: how long there is room, and whether copies that are being moved grow."""
+"""Analyzes disk sizes over time.
+
+`growth.py` predicts when a disk will be full, and `reassignment_progress.py` detects stalled reassignments.
+"""

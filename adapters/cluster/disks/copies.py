@@ -1,4 +1,4 @@
-"""Since when the copies of topics that are being moved have not grown, by what brokers tell of their disks."""
+"""Detects stalled reassignments by checking whether their new replicas grow on disk."""
 
 from __future__ import annotations
 
@@ -12,22 +12,26 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 
 STUCK_S: Final = 600.0
 SILENT_S: Final = 300.0
-"""The disks of a broker that has been silent for this long count as unknown."""
+"""The age after which a broker's reported sizes count as unknown."""
 
 ReplicaBytes: TypeAlias = Mapping[int, Mapping[str, Mapping[int, int]]]
-"""By broker, topic and partition."""
+"""The replica sizes in bytes, by broker, topic and partition."""
 
 
 @dataclass(slots=True)
 class MoveProgress:
+    """A tracker of when the new replicas of each reassigning topic last changed in size."""
+
     _seen: dict[str, tuple[tuple[int, ...], float]] = field(default_factory=dict)
-    """By topic: what was there, and since when."""
+    """The last observed replica sizes of each topic, and the time when they were first seen."""
 
     def stuck(self, topics: TopicMap, sizes: ReplicaBytes, told_at: Mapping[int, float]) -> dict[str, float]:
-        """Topics that are being moved and do not get on, with when they last did."""
+        """Record the replica sizes, and return the topics whose reassignment has stalled, with the time of
+        their last progress.
+        """
         now = max(told_at.values(), default=0.0)
         recent = (broker for broker, at in told_at.items() if now - at <= SILENT_S)
-        # Where brokers are asked for their disks only, they tell of no copy.
+        # Brokers that are only queried for their volumes report no replicas.
         heard = {broker: sizes[broker] for broker in recent if sizes[broker]}
         seen: dict[str, tuple[tuple[int, ...], float]] = {}
         for topic in moving_topics(topics):
@@ -40,13 +44,17 @@ class MoveProgress:
 
 
 def moving_topics(topics: TopicMap) -> Iterator[Topic]:
+    """Yield the topics that have a reassignment in progress."""
     for chunk in topics.chunks:
         if chunk.health.moving:
             yield from (topic for topic in chunk.topics if topic.moving)
 
 
 def _copied(topic: Topic, sizes: ReplicaBytes) -> tuple[int, ...]:
-    """Partition, broker and bytes of each copy that is not in sync yet; empty: nobody tells of any."""
+    """Return the partition, broker and size of each reassigning replica outside the ISR, as one flat tuple.
+
+    The tuple is empty if none of their brokers has reported sizes.
+    """
     replicas, isr = column(topic.table, Column.REPLICAS), column(topic.table, Column.ISR)
     return tuple(
         number

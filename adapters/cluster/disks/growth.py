@@ -1,4 +1,4 @@
-"""How long a disk has room, if it goes on to fill up as it does: by a look every five minutes of the last hour."""
+"""Predicts when a disk will be full, from samples taken every five minutes over the last hour."""
 
 from __future__ import annotations
 
@@ -10,34 +10,40 @@ from typing import Final
 from ktui.adapters.cluster.model import DirectoryUse
 
 SOON_S: Final = 86_400.0
-"""What is full later is not told."""
+"""The forecast horizon. A disk that fills up later than this is not reported."""
 WINDOW_S: Final = 3_600.0
 LEAST_S: Final = 1_200.0
-"""Less says nothing: segments are written and deleted in bursts."""
+"""The minimum history for a forecast, because segments are written and deleted in bursts."""
 STEP_S: Final = 300.0
 _HOUR_S: Final = 3_600.0
 
 Looks = deque[tuple[float, int]]
-"""When, and the bytes that were free."""
+"""The samples of one directory, as pairs of timestamp and free bytes."""
 
 
 @dataclass(slots=True)
 class DiskGrowth:
+    """A history of the free space in each log directory, used to predict when it will be full."""
+
     _looks: dict[int, dict[str, Looks]] = field(default_factory=dict)
-    """By broker and path; no more than a dozen each."""
+    """The samples by broker and path, about a dozen for each at most."""
 
     def judged(self, broker: int, told: Sequence[DirectoryUse], at: float) -> tuple[DirectoryUse, ...]:
-        """The same directories, with when they are full; what was told of that stays until more is known."""
+        """Record a broker's free space, and return its directories with `full_in_s` estimated.
+
+        A reported estimate is kept until there is enough history.
+        """
         before = self._looks.get(broker, {})
         held = self._looks[broker] = {one.path: before.get(one.path, deque()) for one in told}
         return tuple(self._judged(one, held[one.path], at) for one in told)
 
     def _judged(self, told: DirectoryUse, looks: Looks, at: float) -> DirectoryUse:
+        """Add a sample if one is due, and return the directory with `full_in_s` estimated if there is enough history."""
         free = told.usable_bytes
         if free is None:
             return told
         if looks and looks[-1][0] > at:
-            looks.clear()  # the clock was set back, or a recording
+            looks.clear()  # the clock was set back, or a recording was rewound
         if not looks or at - looks[-1][0] >= STEP_S:
             looks.append((at, free))
         while len(looks) > 1 and looks[1][0] <= at - WINDOW_S:
@@ -47,7 +53,10 @@ class DiskGrowth:
 
 
 def _full_in_s(looks: Looks, begin: float, at: float, free: int) -> float | None:
-    """In whole hours, by the half of the time in which it grew less; None: not soon."""
+    """Return the seconds until the disk is full, rounded to whole hours, or None if that is beyond the horizon.
+
+    The estimate uses the half of the window in which usage grew more slowly.
+    """
     half_s = (at - begin) / 2
     first, middle = _free_at(looks, begin), _free_at(looks, begin + half_s)
     per_s = min(first - middle, middle - free) / half_s
@@ -57,4 +66,5 @@ def _full_in_s(looks: Looks, begin: float, at: float, free: int) -> float | None
 
 
 def _free_at(looks: Looks, at: float) -> int:
+    """Return the free bytes in the last sample at or before the timestamp, or in the first sample if there is none."""
     return next((free for seen_at, free in reversed(looks) if seen_at <= at), looks[0][1])

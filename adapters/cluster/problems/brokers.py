@@ -1,4 +1,4 @@
-"""Brokers that are away, and what each of them takes along; the cluster that does not answer at all."""
+"""Detects an unreachable cluster and brokers that are down, and counts the partitions that each broker affects."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ AWAY: Final = {
     BrokerState.MISSING: Kind.BROKER_MISSING,
     BrokerState.FENCED: Kind.BROKER_FENCED,
 }
-"""Who is shutting down leaves on purpose, and has given its leaders away."""
+"""The problem kind for each state of a down broker.
+
+A broker that is shutting down leaves on purpose and has handed over its leaderships, so it is not listed.
+"""
 _STALE: Final = "its replicas are stale: if it starts first, an unclean leader election would lose records"
 _MAYBE_STALE: Final = (
     "start with the broker that stopped last, or an unclean leader election could lose records"
@@ -40,7 +43,7 @@ UNREACHABLE: Final = key_of(Kind.CLUSTER_UNREACHABLE, About())
 
 
 def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """No broker answers: nothing can be read or written, from here at least."""
+    """Yield a problem if no broker responds, so that nothing can be read or written from this machine."""
     if (fault := snapshot.listener_fault) is not None:
         yield _unreachable_listeners(snapshot, fault)
         return
@@ -50,13 +53,16 @@ def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         has_answered = SourceName.POLL in snapshot.sources
         since, reason = silence.since if has_answered else None, silence.reason
     elif not snapshot.brokers_loaded or any(one.state is not BrokerState.MISSING for one in snapshot.brokers):
-        return  # without an address none can be asked: then the register says whether any is up
+        return  # with no address to query, the registrations show whether any broker is up
     effect = Effect(offline=snapshot.topics.partition_count, count=len(snapshot.brokers) or None)
     yield Problem(Kind.CLUSTER_UNREACHABLE, About(), Severity.RED, since, effect, Act.START, reason)
 
 
 def _unreachable_listeners(snapshot: ClusterSnapshot, fault: Fault) -> Problem:
-    """Describe a cluster that may well serve other clients, so no partition is counted as offline."""
+    """Return the problem for unreachable advertised listeners.
+
+    The cluster may still serve other clients, so no partition is counted as offline.
+    """
     up = (broker for broker in snapshot.brokers if broker.state is BrokerState.UP)
     addresses = (str(Address(one.host, one.port)) for one in up if one.host and one.port is not None)
     about = About(advertised=next(addresses, None))
@@ -74,7 +80,7 @@ def mismatched(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Each broker that should be there, with the partitions that it harms."""
+    """Yield a problem for each missing or fenced broker, with its effect on partitions and a safe start order."""
     gone = [broker for broker in snapshot.brokers if broker.state in AWAY]
     lacks = _by_broker(lacks_of(snapshot.topics), frozenset(broker.id for broker in gone)) if gone else {}
     order = {broker.id: _start_first(broker.id, lacks[broker.id], lacks.keys()) for broker in gone}
@@ -85,7 +91,7 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         if harm.offline or harm.refuse_writes:
             severity = Severity.RED
         elif _is_emptied(snapshot, broker.id):
-            # ZooKeeper forgets a broker by itself.
+            # ZooKeeper removes a broker's registration automatically.
             severity, act = Severity.NOTE, act if snapshot.mode is Mode.ZOOKEEPER else Act.UNREGISTER
         first = order[broker.id] if act is Act.START else None
         reason = None if first is None else _STALE if first else _MAYBE_STALE
@@ -105,9 +111,10 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _start_first(broker: int, harmed: Lacks, gone: Collection[int]) -> tuple[int, ...] | None:
-    """Return the stopped brokers with newer data of this broker's offline partitions.
+    """Return the down brokers that have newer data than this broker for its offline partitions.
 
-    None if starting it cannot lose records; empty if it is unknown which replica was in sync last.
+    The result is None if starting this broker cannot lose records, and empty if it is unknown which replica was
+    in sync last.
     """
     stale = [
         lack
@@ -130,20 +137,26 @@ def _waits_for_itself(broker: int, order: Mapping[int, tuple[int, ...] | None]) 
 
 
 def _is_emptied(snapshot: ClusterSnapshot, broker: int) -> bool:
-    """Whether it holds nothing of a cluster that holds something: nobody misses it."""
+    """Return whether the broker is known to hold no replicas while other brokers do, so that its absence is harmless."""
     knows_all = snapshot.knows_topics and not snapshot.hides_topics
     return knows_all and bool(snapshot.shares) and broker not in snapshot.shares
 
 
 def keys_of_away(brokers: Collection[Broker], among: Collection[int]) -> tuple[str, ...]:
-    """The problems of those of `among` that are away: what hangs on them may follow from these."""
+    """Return the keys of the problems that could explain a failure on the brokers in `among`.
+
+    The first key is that of an unreachable cluster. One follows for each of these brokers that is down.
+    """
     kinds = {broker.id: AWAY.get(broker.state) for broker in brokers}
     told = ((kinds.get(broker), broker) for broker in among)
     return (UNREACHABLE, *(key_of(kind, About(broker=broker)) for kind, broker in told if kind is not None))
 
 
 def _by_broker(lacks: Lacks, gone: frozenset[int]) -> Mapping[int, Lacks]:
-    """What lacks the copy of each of them; where a third of a large cluster is gone there are thousands of cases."""
+    """Group the replica deficits by each down broker that is out of sync in them.
+
+    There are thousands of distinct deficits if a third of a large cluster is down.
+    """
     found: dict[int, dict[Lack, int]] = {broker: {} for broker in gone}
     for lack, times in lacks.items():
         for broker in gone.intersection(lack.out):
@@ -152,7 +165,10 @@ def _by_broker(lacks: Lacks, gone: frozenset[int]) -> Mapping[int, Lacks]:
 
 
 def _stopped_topic(topics: TopicMap, harmed: Lacks) -> str | None:
-    """The one that is offline, or else refuses writes, without a broker."""
+    """Return the only topic that these deficits take offline, or failing that below min ISR.
+
+    The result is None if there is no such topic or more than one.
+    """
     for which in (PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR):
         if worst := {lack for lack in harmed if lack.which is which}:
             return only_topic_with(topics, worst)
@@ -160,6 +176,7 @@ def _stopped_topic(topics: TopicMap, harmed: Lacks) -> str | None:
 
 
 def effect_of(lacks: Lacks) -> Effect:
+    """Return an `Effect` that counts the affected partitions by consequence, such as offline or rejecting writes."""
     counts: Counter[str] = Counter()
     for lack, times in lacks.items():
         counts[_consequence(lack)] += times
@@ -173,7 +190,7 @@ def effect_of(lacks: Lacks) -> Effect:
 
 
 def _consequence(lack: Lack) -> str:
-    """The field of `Effect` that counts it."""
+    """Return the name of the `Effect` field that counts partitions with this deficit."""
     if lack.which is PartitionClass.OFFLINE:
         return "offline"
     if lack.which is PartitionClass.UNDER_MIN_ISR:

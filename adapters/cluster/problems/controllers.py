@@ -1,4 +1,4 @@
-"""The controllers, or ZooKeeper in their place: nobody who decides, and those that a majority can still do without."""
+"""Detects a missing active controller, an unreachable ZooKeeper, and quorum voters that are down or lagging."""
 
 from __future__ import annotations
 
@@ -26,6 +26,7 @@ _RECORDED_PREFIX: Final = "ZooKeeper does not answer; "
 
 
 def controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield the problems with ZooKeeper, the active controller and the voters of the KRaft quorum."""
     if snapshot.mode is not Mode.KRAFT:
         yield from _zookeeper(snapshot)
     if not snapshot.has_no_controller:
@@ -41,6 +42,7 @@ def controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem if ZooKeeper is unreachable."""
     has_answered = SourceName.ZOOKEEPER in snapshot.sources
     for fault in snapshot.faults:
         if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks:
@@ -55,21 +57,25 @@ def _zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def silent(asked: Sequence[AskedController]) -> list[AskedController]:
-    """Those that do not answer, though they can be reached from here."""
+    """Return the controllers that do not respond, although they should be reachable from this machine."""
     return [each for each in asked if each.answers is False]
 
 
 def surely_gone(asked: Sequence[AskedController]) -> list[AskedController]:
-    """The silent ones, unless none of several answers: a firewall between here and them looks the same."""
+    """Return the unresponsive controllers, or nothing if there are several controllers and none responds.
+
+    In that case a firewall between this machine and the controllers would look the same.
+    """
     return silent(asked) if len(asked) == 1 or any(each.answers for each in asked) else []
 
 
 def majority(voters: int) -> int:
-    """This many are needed to decide anything."""
+    """Return the number of voters that make a majority."""
     return voters // 2 + 1
 
 
 def _leaderless(snapshot: ClusterSnapshot) -> Problem:
+    """Return the problem for a KRaft quorum without a leader, including how many voters it lacks for a majority."""
     asked = snapshot.controllers
     gone = silent(asked)
     answering = sum(1 for each in asked if each.answers)
@@ -82,12 +88,14 @@ def _leaderless(snapshot: ClusterSnapshot) -> Problem:
         Effect(may_fail=-lacking if gone and lacking > 0 else None, count=len(asked) or None),
         Act.START if gone and lacking > 0 else Act.WAIT if asked and lacking <= 0 else Act.LOOK,
         snapshot.controller_reason,
-        () if answering else (UNREACHABLE,),  # nobody is left who could tell
+        () if answering else (UNREACHABLE,),  # no node is left to report a leader
     )
 
 
 def _lost_at(asked: Sequence[AskedController], gone: Sequence[AskedController]) -> float | None:
-    """When the one went with whom the majority was lost."""
+    """Return the time of the controller failure that cost the quorum its majority, or None if it has one or
+    that is unknown.
+    """
     spare = len(asked) - majority(len(asked))
     if not gone or len(gone) <= spare:
         return None
@@ -95,6 +103,7 @@ def _lost_at(asked: Sequence[AskedController], gone: Sequence[AskedController]) 
 
 
 def _missing(snapshot: ClusterSnapshot, asked: AskedController, effect: Effect | None = None) -> Problem:
+    """Return the problem for a controller that does not respond."""
     about = About(controller=asked.id, place=asked.address if asked.id is None else None)
     return Problem(
         Kind.CONTROLLER_MISSING,
@@ -109,13 +118,13 @@ def _missing(snapshot: ClusterSnapshot, asked: AskedController, effect: Effect |
 
 
 def _of_its_broker(snapshot: ClusterSnapshot, controller: int | None) -> tuple[str, ...]:
-    """A node may be broker and controller: then it is one thing that is gone."""
+    """Return the key of the down broker with the same node ID, if any, so that a combined node counts as one failure."""
     is_both = controller is not None and snapshot.broker(controller) is not None
     return keys_of_away(snapshot.brokers, (controller,))[1:] if is_both and controller is not None else ()
 
 
 def _behind(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """The leader decides, and lacks somebody: silent, or far behind with the log."""
+    """Yield a problem for each voter that is unresponsive or lagging while the quorum has a leader."""
     quorum, lacked = snapshot.quorum, behind(snapshot)
     if quorum is None or not lacked:
         return
@@ -133,5 +142,5 @@ def _behind(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _said_nothing(snapshot: ClusterSnapshot, voter: QuorumReplica) -> AskedController | None:
-    """As it was asked itself; None: it answers, or no controller can be reached from here."""
+    """Return the voter's failed direct query, or None if it responds or no controller is reachable from this machine."""
     return next((asked for asked in surely_gone(snapshot.controllers) if asked.id == voter.id), None)

@@ -1,4 +1,4 @@
-"""Internal topics that are missing and cannot be created."""
+"""Detects internal topics that are missing and cannot be created."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ from ktui.adapters.problems.model import About, Act, Kind, Problem, Severity
 
 
 def internal_topics(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Yield a problem for each. Many clusters never use transactions or share groups, so those are only notes."""
+    """Yield a problem for each internal topic that is missing and cannot be created.
+
+    Many clusters never use transactions or share groups, so their topics are only notes.
+    """
     for fault in snapshot.faults:
         if fault.what == INTERNAL_TOPIC and snapshot.topics.get(fault.where) is None:
             yield Problem(

@@ -1,6 +1,6 @@
-"""What partitions lack that are not OK, counted by what is left of them and by who is out of sync.
+"""Counts unhealthy partitions by replica deficit: how many replicas are left, and which brokers are out of sync.
 
-A cluster has few distinct cases, so two hundred thousand partitions are some dozens of numbers.
+A cluster has few distinct deficits, so two hundred thousand partitions reduce to a few dozen counts.
 """
 
 from __future__ import annotations
@@ -18,13 +18,16 @@ from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
 
 
 class Lack(NamedTuple):
-    """What many partitions have in common."""
+    """The way in which a partition is unhealthy: its class, ISR size and out-of-sync brokers.
+
+    Many partitions share the same deficit.
+    """
 
     which: PartitionClass
     in_sync: int
-    """Copies that are left; 0 where there is no leader."""
+    """The number of in-sync replicas, or 0 if there is no leader."""
     out: tuple[int, ...]
-    """Brokers whose copy is out of sync; of a partition without a leader all that have one."""
+    """The brokers whose replica is out of sync. For a partition without a leader, these are all its replicas."""
     last_in_sync: tuple[int, ...] = ()
     """The ISR of a partition without a leader. It can be empty where eligible leader replicas are enabled."""
 
@@ -32,7 +35,7 @@ class Lack(NamedTuple):
 Lacks: TypeAlias = Mapping[Lack, int]
 
 STOPPED: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR})
-"""Somebody cannot write to such a partition, also while it is being moved."""
+"""The classes in which some producers cannot write. They count even during a reassignment."""
 
 _REMEMBERED_KINDS: Final = 65_536
 
@@ -41,18 +44,21 @@ _together: Final[WeakKeyDictionary[TopicMap, Counter[Lack]]] = WeakKeyDictionary
 
 
 def lacks_of(topics: TopicMap) -> Lacks:
-    """What all partitions lack together; neighbours that did not change are not counted again."""
+    """Return the number of partitions with each replica deficit, across all topics. Unchanged chunks are not
+    recounted.
+    """
     known = _together.get(topics)
     if known is None:
         known = Counter[Lack]()
         for chunk in topics.chunks:
             if chunk.health.troubled:
                 known.update(lacks_among(chunk))
-        _together[topics] = known  # only now: nobody may take a part of it for the whole
+        _together[topics] = known  # cached last, so that no other thread sees a partial count
     return known
 
 
 def lacks_among(chunk: Chunk) -> Lacks:
+    """Return the number of partitions with each replica deficit in one chunk. The result is cached."""
     known = _by_chunk.get(chunk)
     if known is None:
         known = _by_chunk[chunk] = _counted(topic for topic in chunk.topics if topic.health.troubled)
@@ -60,7 +66,10 @@ def lacks_among(chunk: Chunk) -> Lacks:
 
 
 def lacks_in(topic: Topic) -> Iterator[tuple[int, Lack]]:
-    """The partitions of one topic that lack something, by index; a planned move is not a lack of copies."""
+    """Yield the index and replica deficit of each unhealthy partition of a topic.
+
+    A partition that is being reassigned is skipped unless it rejects writes.
+    """
     rule, moving = topic.settings, frozenset(topic.moving)
     by_kind = _lacks_by_kind(rule.min_isr, rule.is_strict)
     for index, kind in enumerate(_kinds([topic.table])):
@@ -70,7 +79,9 @@ def lacks_in(topic: Topic) -> Iterator[tuple[int, Lack]]:
 
 
 def only_topic_with(topics: TopicMap, wanted: Collection[Lack]) -> str | None:
-    """The topic that lacks one of these; None: there is none, or more than one."""
+    """Return the name of the only topic with one of these deficits, or None if there is no such topic or more
+    than one.
+    """
     found: str | None = None
     for chunk in topics.chunks:
         if chunk.health.troubled and not lacks_among(chunk).keys().isdisjoint(wanted):
@@ -83,6 +94,7 @@ def only_topic_with(topics: TopicMap, wanted: Collection[Lack]) -> str | None:
 
 
 def _counted(topics: Iterable[Topic]) -> Lacks:
+    """Count the partitions of these topics by replica deficit."""
     found: Counter[Lack] = Counter()
     alike: dict[tuple[int | None, bool], list[bytes]] = {}
     for topic in topics:
@@ -97,13 +109,16 @@ def _counted(topics: Iterable[Topic]) -> Lacks:
 
 
 def _kinds(tables: Sequence[bytes]) -> Iterator[tuple[int, int, int]]:
-    """Leader, and the numbers of replicas and ISR, of all their partitions."""
+    """Return the leader, replica set number and ISR number of each partition in the tables."""
     columns = (joined_columns(tables, which) for which in (Column.LEADER, Column.REPLICAS, Column.ISR))
     return zip(*columns, strict=True)
 
 
 class _LacksByKind(dict[Kind, Lack | None]):
-    """A cache that `map` can read without running Python code: an outage affects every partition."""
+    """A cache of the replica deficit for each combination of leader, replicas and ISR.
+
+    An outage affects every partition, so this is a dict that `map` can read without running Python code.
+    """
 
     def __init__(self, min_isr: int | None, is_strict: bool) -> None:
         super().__init__()
@@ -122,6 +137,7 @@ _lacks_by_kind: Callable[[int | None, bool], _LacksByKind] = lru_cache(maxsize=1
 def _lack(
     leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
 ) -> Lack | None:
+    """Return a partition's replica deficit from its raw column values, or None if it is healthy."""
     which = class_by_numbers(leader, replicas_number, isr_number, min_isr, is_strict)
     if which is PartitionClass.OK:
         return None

@@ -1,4 +1,4 @@
-"""Partitions that are being moved, and whose new copies do not grow."""
+"""Detects reassignments whose new replicas have stopped growing."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ktui.adapters.problems.model import About, Effect, Kind, Problem, Severity
 
 
 def moves(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
+    """Yield a problem for each topic with a stalled reassignment. Topics beyond `MOST_TOPICS` share one problem."""
     told = ((snapshot.topics.get(name), since) for name, since in sorted(snapshot.sizes.stuck_moves.items()))
     found = (
         Problem(

@@ -1,4 +1,4 @@
-"""What is worth knowing and harms nobody now: one copy, mixed releases, deletions that wait, leaders elsewhere."""
+"""Detects conditions that do no harm yet: single replicas, mixed versions, blocked deletions and leader imbalance."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ _alone: Final[WeakKeyDictionary[Chunk, tuple[str, ...]]] = WeakKeyDictionary()
 
 
 def one_copy(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
-    """Topics that are down whenever one broker is, although there are others."""
+    """Yield a note for each topic with a single-replica partition, if the cluster has more than one broker.
+
+    Such a partition goes offline whenever its broker does.
+    """
     if len(snapshot.brokers) < 2:
         return
     found = [with_one_copy(chunk) for chunk in snapshot.topics.chunks]
@@ -40,7 +43,9 @@ def one_copy(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterat
 
 
 def safe_replication_factor(topic: Topic) -> int:
-    """Return the lowest factor at which `acks=all` writes survive a restart and no partition loses a replica."""
+    """Return the lowest replication factor at which `acks=all` writes survive a restart and no partition loses
+    a replica.
+    """
     largest = max(
         (len(replicas_of(number)) for number in set(column(topic.table, Column.REPLICAS))), default=0
     )
@@ -49,11 +54,12 @@ def safe_replication_factor(topic: Topic) -> int:
 
 @lru_cache(maxsize=4_096)
 def _not_ignored(names: tuple[str, ...], limits: OwnLimits) -> tuple[str, ...]:
+    """Return the topic names whose single-replica note the user does not ignore."""
     return tuple(name for name in names if not limits.ignores_key(f"{Kind.ONE_COPY}:{name}"))
 
 
 def with_one_copy(chunk: Chunk) -> tuple[str, ...]:
-    """Names; neighbours that did not change are not looked at again."""
+    """Return the names of the chunk's topics that have a partition with only one replica. The result is cached."""
     known = _alone.get(chunk)
     if known is None:
         replicas = joined_columns([topic.table for topic in chunk.topics], Column.REPLICAS)
@@ -67,6 +73,7 @@ def with_one_copy(chunk: Chunk) -> tuple[str, ...]:
 
 
 def versions_differ(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a note if the running brokers have different Kafka versions."""
     by_version: dict[str, list[int]] = {}
     for broker in snapshot.brokers:
         if broker.version is not None and broker.state is BrokerState.UP:
@@ -77,7 +84,10 @@ def versions_differ(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def deletion_waits(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
-    """For a broker, or for the end of a move; what waits for nothing is gone in a moment."""
+    """Yield a note for each topic whose deletion waits for a broker, a controller or a reassignment.
+
+    Other deletions finish within moments and are not reported.
+    """
     waiting = (
         (topic, found)
         for topic in snapshot.topics.deleting
@@ -96,7 +106,10 @@ def deletion_waits(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> 
 
 
 def leaders_away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Leaders that are not the first replica; while a broker is away its own ones are elsewhere on purpose."""
+    """Yield a note if some partitions are not led by their preferred replica.
+
+    Nothing is reported while a broker is down, because its leaderships are then expected to be elsewhere.
+    """
     count = snapshot.topics.health.not_preferred_leader
     if count and not any(broker.state in AWAY for broker in snapshot.brokers):
         yield _note(Kind.LEADERS_AWAY, About(), effect=Effect(count=count), next=Act.ELECT)
