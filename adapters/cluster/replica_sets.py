@@ -25,26 +25,26 @@ NOBODY: Final = -3
 """The preferred leader of the empty set. It is neither a broker ID nor a marker that a leader column can hold."""
 
 _WIDTH: Final = 4
-_SMALL: Final = 3
+_MAX_SMALL_SET: Final = 3
 """The maximum size of a set whose number is composed of broker codes. The fourth byte marks larger sets."""
-_PLACES: Final = range(_SMALL) if sys.byteorder == "little" else range(_WIDTH - 1, 0, -1)
+_CODE_OFFSETS: Final = range(_MAX_SMALL_SET) if sys.byteorder == "little" else range(_WIDTH - 1, 0, -1)
 """The byte offsets of the broker codes within a native int32."""
-_LARGE_PLACE: Final = _WIDTH - 1 - _PLACES[0]
-_BYTES: Final = 256
-_FIRST_LARGE: Final = _BYTES**_SMALL
+_LARGE_SET_OFFSET: Final = _WIDTH - 1 - _CODE_OFFSETS[0]
+_BYTE_VALUES: Final = 256
+_FIRST_LARGE: Final = _BYTE_VALUES**_MAX_SMALL_SET
 
-_adding: Final = Lock()
+_lock: Final = Lock()
 _brokers: list[int] = []
 """The broker IDs, indexed by their one-byte codes."""
 _broker_numbers: dict[int, int] = {}
-_by_last_byte: Final = bytearray(2 * _BYTES)
+_by_last_byte: Final = bytearray(2 * _BYTE_VALUES)
 """A translation table indexed by the last byte of a broker ID.
 
 The first half holds the broker's code, and the second half holds the second-to-last byte of its ID. Both are
 written in one operation and copied in one. If they belonged to different brokers, a column would name the wrong
 brokers.
 """
-_id_bytes: Final = [bytearray(_BYTES) for _ in range(_WIDTH)]
+_id_bytes: Final = [bytearray(_BYTE_VALUES) for _ in range(_WIDTH)]
 """Four translation tables from a broker's code to each byte of its ID as a native int32."""
 
 
@@ -60,7 +60,7 @@ _add_broker(NOBODY)  # Its code, 0, means no broker.
 _add_broker(-1)
 
 
-class _Sets(dict[int, tuple[int, ...]]):
+class _ReplicaSetCache(dict[int, tuple[int, ...]]):
     """A cache from interned number to broker IDs, which decodes small sets on first use."""
 
     def __missing__(self, number: int) -> tuple[int, ...]:
@@ -68,7 +68,7 @@ class _Sets(dict[int, tuple[int, ...]]):
         return replicas
 
 
-class _Preferred(dict[int, int]):
+class _PreferredLeaderCache(dict[int, int]):
     """A cache from the interned number of a replica set to its first broker, the preferred leader."""
 
     def __missing__(self, number: int) -> int:
@@ -76,8 +76,8 @@ class _Preferred(dict[int, int]):
         return preferred
 
 
-_sets: Final = _Sets()
-_preferred: Final = _Preferred()
+_sets: Final = _ReplicaSetCache()
+_preferred: Final = _PreferredLeaderCache()
 _numbers: dict[tuple[int, ...], int] = {}
 
 
@@ -85,29 +85,29 @@ def number_of(replicas: Iterable[int]) -> int:
     """Return the interned number of a list of broker IDs. Order matters, because the first is the preferred leader."""
     key = tuple(replicas)
     number = _numbers.get(key)
-    return _added(key) if number is None else number
+    return _intern_new(key) if number is None else number
 
 
-def _added(key: tuple[int, ...]) -> int:
+def _intern_new(key: tuple[int, ...]) -> int:
     """Assign a number to a replica set that was not interned yet, and return it."""
-    with _adding:
+    with _lock:
         if (known := _numbers.get(key)) is not None:
             return known
-        parts = bytes(map(_number_of_broker, key)) if len(key) <= _SMALL else b"\0"
+        parts = bytes(map(_broker_code, key)) if len(key) <= _MAX_SMALL_SET else b"\0"
         number = _FIRST_LARGE + len(_numbers) if 0 in parts else int.from_bytes(parts, "little")
         _sets[number] = key
         _numbers[key] = number
         return number
 
 
-def _number_of_broker(broker: int) -> int:
+def _broker_code(broker: int) -> int:
     """Return a broker's one-byte code, assigning one if needed, or 0 if no code is available for it."""
     number = _broker_numbers.get(broker, 0)
-    if not number and len(_brokers) < _BYTES and 0 <= broker < _BYTES * _BYTES:
+    if not number and len(_brokers) < _BYTE_VALUES and 0 <= broker < _BYTE_VALUES * _BYTE_VALUES:
         number = len(_brokers)
         _add_broker(broker)
     if number and broker >= 0:
-        _by_last_byte[broker % _BYTES :: _BYTES] = bytes((number, broker // _BYTES))
+        _by_last_byte[broker % _BYTE_VALUES :: _BYTE_VALUES] = bytes((number, broker // _BYTE_VALUES))
     return number
 
 
@@ -118,28 +118,30 @@ def numbers_in(rows: bytes, place: int, stride: int, replicas: int) -> bytes | N
     The result is None if the sets must be interned one by one, because they are too large or two broker IDs end
     in the same byte.
     """
-    if replicas > _SMALL:
+    if replicas > _MAX_SMALL_SET:
         return None
     numbers = bytearray(len(rows) // stride * _WIDTH)
-    for at, to in zip(range(place, place + _WIDTH * replicas, _WIDTH), _PLACES, strict=False):
-        ids = [rows[at + byte :: stride] for byte in range(_WIDTH)]
-        brokers = _brokers_of(ids)
+    for source_offset, target_offset in zip(
+        range(place, place + _WIDTH * replicas, _WIDTH), _CODE_OFFSETS, strict=False
+    ):
+        ids = [rows[source_offset + byte :: stride] for byte in range(_WIDTH)]
+        brokers = _broker_codes(ids)
         if brokers is None:
-            with _adding:
-                for each in set(zip(*ids, strict=True)):
-                    _number_of_broker(int.from_bytes(each, "big"))
-            brokers = _brokers_of(ids)
+            with _lock:
+                for id_bytes in set(zip(*ids, strict=True)):
+                    _broker_code(int.from_bytes(id_bytes, "big"))
+            brokers = _broker_codes(ids)
             if brokers is None:
                 return None
-        numbers[to::_WIDTH] = brokers
+        numbers[target_offset::_WIDTH] = brokers
     return bytes(numbers)
 
 
-def _brokers_of(ids: list[bytes]) -> bytes | None:
+def _broker_codes(ids: list[bytes]) -> bytes | None:
     """Translate broker IDs, given as four byte columns, to their codes. Return None if any ID has no code."""
     (first, second, third, last), known = ids, bytes(_by_last_byte)
-    numbers, nothing = last.translate(known[:_BYTES]), bytes(len(last))
-    is_known = third == last.translate(known[_BYTES:]) and first == second == nothing and 0 not in numbers
+    numbers, zeros = last.translate(known[:_BYTE_VALUES]), bytes(len(last))
+    is_known = third == last.translate(known[_BYTE_VALUES:]) and first == second == zeros and 0 not in numbers
     return numbers if is_known else None
 
 
@@ -153,14 +155,14 @@ def marked_where_among(raw: bytes, brokers: Iterable[int]) -> bytes:
 
     Sets of more than three brokers are always marked.
     """
-    table = bytearray(_BYTES)
-    larger = raw[_LARGE_PLACE::_WIDTH]
+    table = bytearray(_BYTE_VALUES)
+    larger = raw[_LARGE_SET_OFFSET::_WIDTH]
     for broker in brokers:
         table[_broker_numbers.get(broker, 0)] = 1
     table[0] = 0
     marks = int.from_bytes(larger, "little")
-    for place in _PLACES:
-        marks |= int.from_bytes(raw[place::_WIDTH].translate(table), "little")
+    for offset in _CODE_OFFSETS:
+        marks |= int.from_bytes(raw[offset::_WIDTH].translate(table), "little")
     return marks.to_bytes(len(larger), "little")
 
 
@@ -170,7 +172,7 @@ def may_have_one_copy(numbers: memoryview[int]) -> bool:
     This is a fast check: in a small set of two or more brokers, the second byte is never 0.
     """
     raw = numbers.tobytes()
-    return 0 in raw[_PLACES[1] :: _WIDTH] or any(raw[_LARGE_PLACE::_WIDTH])
+    return 0 in raw[_CODE_OFFSETS[1] :: _WIDTH] or any(raw[_LARGE_SET_OFFSET::_WIDTH])
 
 
 def preferred_of(number: int) -> int:
@@ -181,9 +183,9 @@ def preferred_of(number: int) -> int:
 def all_preferred(numbers: memoryview[int]) -> bytes:
     """Return the preferred leader of each interned replica set, as a column of native int32."""
     raw = numbers.tobytes()
-    if raw[_LARGE_PLACE::_WIDTH].strip(b"\0"):
+    if raw[_LARGE_SET_OFFSET::_WIDTH].strip(b"\0"):
         return array("i", map(_preferred.__getitem__, numbers)).tobytes()
-    first, preferred = raw[_PLACES[0] :: _WIDTH], bytearray(len(raw))
-    for place, table in enumerate(_id_bytes):
-        preferred[place::_WIDTH] = first.translate(table)
+    first, preferred = raw[_CODE_OFFSETS[0] :: _WIDTH], bytearray(len(raw))
+    for offset, table in enumerate(_id_bytes):
+        preferred[offset::_WIDTH] = first.translate(table)
     return bytes(preferred)

@@ -29,45 +29,51 @@ class ServedTopics:
 
     def __init__(self, screen: ScreenPriority | None = None) -> None:
         self._screen = screen or ScreenPriority()
-        self._gone: frozenset[int] = frozenset()
-        self._left = _Left(self._gone)
-        self._told = self._served = TopicMap()
+        self._down: frozenset[int] = frozenset()
+        self._remaining_isrs = _RemainingIsrCache(self._down)
+        self._reported = self._remove_down_brokers = TopicMap()
         self._chunks: dict[Chunk, Chunk] = {}
         """The corrected chunk for each reported chunk."""
 
     def follow(self, told: TopicMap, gone: Collection[int]) -> TopicMap:
         """Return the reported topics (`told`) with the brokers in `gone` removed as leaders and from ISRs."""
-        away = frozenset(gone)
-        if self._gone != away:
-            self._gone, self._left, self._chunks = away, _Left(away), {}
-        elif told.chunks is self._told.chunks:
-            return self._served
-        self._told = self._served = told
-        if away:
-            held, chunks = self._chunks, self._screen.before_each(told.chunks)
-            self._chunks = {chunk: held.get(chunk) or _served(chunk, self._left) for chunk in chunks}
+        down = frozenset(gone)
+        if self._down != down:
+            self._down, self._remaining_isrs, self._chunks = down, _RemainingIsrCache(down), {}
+        elif told.chunks is self._reported.chunks:
+            return self._remove_down_brokers
+        self._reported = self._remove_down_brokers = told
+        if down:
+            cached, chunks = self._chunks, self._screen.before_each(told.chunks)
+            self._chunks = {
+                chunk: cached.get(chunk) or _remove_down_brokers(chunk, self._remaining_isrs)
+                for chunk in chunks
+            }
             if any(chunk is not served for chunk, served in self._chunks.items()):
-                self._served = TopicMap.of_chunks(self._chunks.values(), self._shares(told.shares))
-        return self._served
+                self._remove_down_brokers = TopicMap.of_chunks(
+                    self._chunks.values(), self._adjust_shares(told.shares)
+                )
+        return self._remove_down_brokers
 
-    def _shares(self, told: Shares) -> Shares:
+    def _adjust_shares(self, reported: Shares) -> Shares:
         """Adjust the per-broker counts: a down broker leads nothing, and is in sync only where no other replica is."""
-        gone = self._gone
+        gone = self._down
         last_in_sync: Mapping[int, int] = {}
         if any(
-            left == number and not gone.isdisjoint(replicas_of(number)) for number, left in self._left.items()
+            remaining == number and not gone.isdisjoint(replicas_of(number))
+            for number, remaining in self._remaining_isrs.items()
         ):
             last_in_sync = in_sync_counts(
                 [topic.table for topic in chunk.topics] for chunk in self._chunks.values()
             )
         shares = {
             broker: BrokerShare(0, share.replicas, last_in_sync.get(broker, 0)) if broker in gone else share
-            for broker, share in told.items()
+            for broker, share in reported.items()
         }
         return {broker: share for broker, share in shares.items() if share != NOTHING}
 
 
-class _Left(dict[int, int]):
+class _RemainingIsrCache(dict[int, int]):
     """A cache from an interned ISR to the same ISR without the down brokers. A cluster has few distinct ISRs."""
 
     def __init__(self, gone: frozenset[int]) -> None:
@@ -76,35 +82,35 @@ class _Left(dict[int, int]):
 
     def __missing__(self, number: int) -> int:
         """Remove the down brokers from an ISR, unless none would remain, because only they can become leader again."""
-        left = [broker for broker in replicas_of(number) if broker not in self.gone]
-        fresh = self[number] = number_of(left) if left else number
-        return fresh
+        remaining = [broker for broker in replicas_of(number) if broker not in self.gone]
+        updated = self[number] = number_of(remaining) if remaining else number
+        return updated
 
 
-def _served(chunk: Chunk, left: _Left) -> Chunk:
+def _remove_down_brokers(chunk: Chunk, remaining_isrs: _RemainingIsrCache) -> Chunk:
     """Return the chunk with down brokers removed as leaders and from ISRs, or the same chunk if it is unaffected."""
     tables = [topic.table for topic in chunk.topics]
     leaders, in_sync = (
-        array("i", joined_columns(tables, which).tobytes()) for which in (Column.LEADER, Column.ISR)
+        array("i", joined_columns(tables, column_id).tobytes()) for column_id in (Column.LEADER, Column.ISR)
     )
-    led = list(compress(count(), map(left.gone.__contains__, leaders)))
-    held = list(compress(count(), marked_where_among(in_sync.tobytes(), left.gone)))
-    if not (led or held):
+    leader_rows = list(compress(count(), map(remaining_isrs.gone.__contains__, leaders)))
+    isr_rows = list(compress(count(), marked_where_among(in_sync.tobytes(), remaining_isrs.gone)))
+    if not (leader_rows or isr_rows):
         return chunk
-    for row in led:
+    for row in leader_rows:
         leaders[row] = NO_LEADER
-    for row in held if NOT_LOADED in leaders else ():
-        if leaders[row] == NOT_LOADED and left.gone.issuperset(replicas_of(in_sync[row])):
+    for row in isr_rows if NOT_LOADED in leaders else ():
+        if leaders[row] == NOT_LOADED and remaining_isrs.gone.issuperset(replicas_of(in_sync[row])):
             leaders[row] = NO_LEADER  # Kafka 2.4 only reports a down leader as unavailable
-    for row in held:
-        in_sync[row] = left[in_sync[row]]
+    for row in isr_rows:
+        in_sync[row] = remaining_isrs[in_sync[row]]
     leaders_now, in_sync_now = leaders.tobytes(), in_sync.tobytes()
-    places: list[tuple[int, Topic]] = []
+    replacements: list[tuple[int, Topic]] = []
     start, width = 0, len(Column)
-    for place, (topic, table) in enumerate(zip(chunk.topics, tables, strict=True)):
+    for position, (topic, table) in enumerate(zip(chunk.topics, tables, strict=True)):
         end = start + len(table) // width
-        fresh = with_leaders_and_isr(table, leaders_now[start:end], in_sync_now[start:end])
-        if fresh != table:
-            places.append((place, topic.with_table(fresh, None)))
+        updated = with_leaders_and_isr(table, leaders_now[start:end], in_sync_now[start:end])
+        if updated != table:
+            replacements.append((position, topic.with_table(updated, None)))
         start = end
-    return chunk.with_topics(places) if places else chunk
+    return chunk.with_topics(replacements) if replacements else chunk

@@ -33,8 +33,8 @@ class SourcesHeld:
         if event.reason is None:
             self.faults.pop(key, None)
             return
-        held = self.faults.get(key)
-        since = held.since if held else event.stamp.seen_at
+        previous = self.faults.get(key)
+        since = previous.since if previous else event.stamp.seen_at
         self.faults[key] = Fault(
             event.what, event.where, event.reason, since, event.blocks, event.until, event.is_urgent
         )
@@ -48,8 +48,8 @@ class SourcesHeld:
     @property
     def is_unanswered(self) -> bool:
         """Return whether no broker is responding, in which case their last reports may be out of date."""
-        silence = self.faults.get((SourceName.POLL, *NO_BROKER))
-        return silence is not None and silence.blocks
+        failure = self.faults.get((SourceName.POLL, *NO_BROKER))
+        return failure is not None and failure.blocks
 
     @property
     def loaded(self) -> list[SourceName]:
@@ -58,20 +58,20 @@ class SourcesHeld:
 
     def topics_owner(self, holders: Iterable[SourceName]) -> SourceName | None:
         """Return the source among `holders` whose topics should be shown, or None if there is none."""
-        return self._owner(holders, "topics", BEST_FIRST)
+        return self._best_source(holders, "topics", BEST_FIRST)
 
     def brokers_owner(self, mode: Mode) -> SourceName | None:
         """Return the source whose brokers should be shown. During a migration, ZooKeeper knows only some of them."""
         order = BEST_FIRST
         if mode is Mode.MIGRATING:
             order = (SourceName.METADATA_LOG, SourceName.POLL, SourceName.ZOOKEEPER)
-        return self._owner(self.registered, "brokers", order)
+        return self._best_source(self.registered, "brokers", order)
 
-    def _owner(
+    def _best_source(
         self, holders: Iterable[SourceName], what: str, order: tuple[SourceName, ...]
     ) -> SourceName | None:
         """Return the first of `holders` in `order` that is not stale, or the first one if all are stale."""
-        held = set(holders)
-        candidates = [source for source in order if source in held]
+        available = set(holders)
+        candidates = [source for source in order if source in available]
         fresh = [source for source in candidates if not self.is_stale(source, what)]
         return next(iter(fresh or candidates), None)

@@ -31,18 +31,18 @@ def name_fault(name: str) -> str | None:
         return f"The topic name is {len(name)} characters long, but the limit is {MAX_LENGTH}."
     illegal = list(dict.fromkeys(_ILLEGAL.findall(name)))
     if illegal:
-        shown = " ".join("space" if char == " " else ascii(char) for char in illegal[:5])
-        return f"Topic names can contain only ASCII letters, digits, '.', '_' and '-'. Found: {shown}."
+        examples = " ".join("space" if char == " " else ascii(char) for char in illegal[:5])
+        return f"Topic names can contain only ASCII letters, digits, '.', '_' and '-'. Found: {examples}."
     return None
 
 
 def collision_fault(name: str, existing: Iterable[str]) -> str | None:
     """Return an error message if the name collides with an existing topic in Kafka's metric names, otherwise None."""
-    folded = _folded(name)
-    if "_" not in folded:
+    normalized = _metric_name(name)
+    if "_" not in normalized:
         return None
     for other in existing:
-        if other != name and _folded(other) == folded:
+        if other != name and _metric_name(other) == normalized:
             return f"{name} collides with existing topic {other}: Kafka's metric names treat '.' and '_' as the same."
     return None
 
@@ -52,6 +52,6 @@ def is_internal_name(name: str) -> bool:
     return name in INTERNAL_TOPICS
 
 
-def _folded(name: str) -> str:
+def _metric_name(name: str) -> str:
     """Return the topic name as it appears in metric names, with dots replaced by underscores."""
     return name.replace(".", "_")

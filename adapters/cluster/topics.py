@@ -84,9 +84,9 @@ class Topic:
         health = self._health
         if health is None:
             # A topic being deleted loses its leaders on purpose. Kafka's own metrics exclude it too.
-            health, rule = ALL_WELL, self.settings
+            health, settings = ALL_WELL, self.settings
             if not self.is_deleting:
-                health = health_of(self.table, rule.min_isr, len(self.moving), rule.is_strict)
+                health = health_of(self.table, settings.min_isr, len(self.moving), settings.is_strict)
             object.__setattr__(self, "_health", health)
         return health
 
@@ -106,7 +106,7 @@ class Topic:
 
     def with_table(self, table: bytes, health: Health | None) -> Topic:
         """Return a copy with another partition table. If `health` is None, it is computed on first use."""
-        return self._with(table, self.settings, health)
+        return self._copy_with(table, self.settings, health)
 
     def with_settings(self, settings: TopicSettings) -> Topic:
         """Return a copy with other settings, or this topic if they are unchanged.
@@ -114,28 +114,30 @@ class Topic:
         The cached health is kept where possible: unless it is strict, min.insync.replicas only affects
         incomplete ISRs.
         """
-        held = self.settings
-        if settings == held:
+        previous = self.settings
+        if settings == previous:
             return self
         health = self._health
-        is_other_rule = (settings.min_isr, settings.is_strict) != (held.min_isr, held.is_strict)
-        may_matter = settings.is_strict or held.is_strict or (health is not None and health.under_replicated)
-        if is_other_rule and may_matter:
+        has_min_isr_changed = (settings.min_isr, settings.is_strict) != (previous.min_isr, previous.is_strict)
+        may_matter = (
+            settings.is_strict or previous.is_strict or (health is not None and health.under_replicated)
+        )
+        if has_min_isr_changed and may_matter:
             health = None
-        return self._with(self.table, settings, health)
+        return self._copy_with(self.table, settings, health)
 
-    def _with(self, table: bytes, settings: TopicSettings, health: Health | None) -> Topic:
+    def _copy_with(self, table: bytes, settings: TopicSettings, health: Health | None) -> Topic:
         """Return a copy with the given table, settings and cached health, without running `__init__`."""
-        fresh, put = object.__new__(Topic), object.__setattr__
-        put(fresh, "name", self.name)
-        put(fresh, "id", self.id)
-        put(fresh, "is_internal", self.is_internal)
-        put(fresh, "table", table)
-        put(fresh, "settings", settings)
-        put(fresh, "moving", self.moving)
-        put(fresh, "is_deleting", self.is_deleting)
-        put(fresh, "_health", health)
-        return fresh
+        topic, set_field = object.__new__(Topic), object.__setattr__
+        set_field(topic, "name", self.name)
+        set_field(topic, "id", self.id)
+        set_field(topic, "is_internal", self.is_internal)
+        set_field(topic, "table", table)
+        set_field(topic, "settings", settings)
+        set_field(topic, "moving", self.moving)
+        set_field(topic, "is_deleting", self.is_deleting)
+        set_field(topic, "_health", health)
+        return topic
 
     @property
     def partition_count(self) -> int:
@@ -151,23 +153,23 @@ class Topic:
 
 def judge(topics: Iterable[Topic]) -> None:
     """Compute and cache the health counts of many topics in bulk, skipping those that already have them."""
-    waiting: dict[tuple[int | None, bool], list[Topic]] = {}
+    pending: dict[tuple[int | None, bool], list[Topic]] = {}
     for topic in topics:
         if topic._health is None and not (topic.moving or topic.is_deleting):
-            rule = topic.settings
-            waiting.setdefault((rule.min_isr, rule.is_strict), []).append(topic)
-    for (min_isr, is_strict), alike in waiting.items():
-        counts = healths_of([topic.table for topic in alike], min_isr, is_strict)
-        for topic, health in zip(alike, counts, strict=True):
+            settings = topic.settings
+            pending.setdefault((settings.min_isr, settings.is_strict), []).append(topic)
+    for (min_isr, is_strict), group in pending.items():
+        counts = healths_of([topic.table for topic in group], min_isr, is_strict)
+        for topic, health in zip(group, counts, strict=True):
             object.__setattr__(topic, "_health", health)
 
 
-_HEALTH: Final = attrgetter("health")
-_TABLE: Final = attrgetter("table")
+_GET_HEALTH: Final = attrgetter("health")
+_GET_TABLE: Final = attrgetter("table")
 
 
-def _sizes(topics: Iterable[Topic]) -> list[int]:
-    return list(map(len, map(_TABLE, topics)))
+def _table_sizes(topics: Iterable[Topic]) -> list[int]:
+    return list(map(len, map(_GET_TABLE, topics)))
 
 
 @dataclass(frozen=True, eq=False)
@@ -209,27 +211,29 @@ class Chunk:
     @property
     def tables(self) -> tuple[Sequence[bytes], bool]:
         """Return all partition tables, and whether every partition is fully in sync and has its preferred leader."""
-        return list(map(_TABLE, self.topics)), self.health is ALL_WELL and not self.deleting
+        return list(map(_GET_TABLE, self.topics)), self.health is ALL_WELL and not self.deleting
 
     def with_topics(self, places: Iterable[tuple[int, Topic]]) -> Chunk:
         """Return a copy in which the topics at the given indexes are replaced by topics with the same names.
 
         Cached totals are updated incrementally.
         """
-        topics, gone, come = list(self.topics), [], []
-        for place, topic in places:
-            gone.append(topics[place])
-            come.append(topic)
-            topics[place] = topic
-        fresh = Chunk(tuple(topics))
-        known, held = fresh.__dict__, self.__dict__
-        known["names"] = self.names
-        if "partition_ends" in held and _sizes(gone) == _sizes(come):
-            known["partition_ends"] = self.partition_ends
-        if "health" in held:
-            judge(come)
-            known["health"] = health_with(self.health, map(_HEALTH, gone), map(_HEALTH, come))
-        return fresh
+        topics, old_topics, new_topics = list(self.topics), [], []
+        for index, topic in places:
+            old_topics.append(topics[index])
+            new_topics.append(topic)
+            topics[index] = topic
+        chunk = Chunk(tuple(topics))
+        new_cache, old_cache = chunk.__dict__, self.__dict__
+        new_cache["names"] = self.names
+        if "partition_ends" in old_cache and _table_sizes(old_topics) == _table_sizes(new_topics):
+            new_cache["partition_ends"] = self.partition_ends
+        if "health" in old_cache:
+            judge(new_topics)
+            new_cache["health"] = health_with(
+                self.health, map(_GET_HEALTH, old_topics), map(_GET_HEALTH, new_topics)
+            )
+        return chunk
 
 
 @dataclass(frozen=True, eq=False)
@@ -242,10 +246,12 @@ class TopicMap:
     def of(topics: Iterable[Topic]) -> TopicMap:
         """Build a map from topics in any order. If two topics have the same name, the later one wins."""
         by_name = {topic.name: topic for topic in topics}
-        return TopicMap(tuple(_cut([by_name[name] for name in _in_order(list(by_name))])))
+        return TopicMap(
+            tuple(_split_into_chunks([by_name[name] for name in _sort_in_batches(list(by_name))]))
+        )
 
     @cached_property
-    def _firsts(self) -> tuple[str, ...]:
+    def _first_names(self) -> tuple[str, ...]:
         return tuple(chunk.topics[0].name for chunk in self.chunks)
 
     @cached_property
@@ -289,20 +295,20 @@ class TopicMap:
         return "shares" in self.__dict__
 
     def get(self, name: str) -> Topic | None:
-        position, inside = self.place_of(name)
-        return self.chunks[position].topics[inside] if inside >= 0 else None
+        position, index_in_chunk = self.place_of(name)
+        return self.chunks[position].topics[index_in_chunk] if index_in_chunk >= 0 else None
 
     def place_of(self, name: str) -> tuple[int, int]:
         """Return the index of a topic's chunk and the topic's index within it.
 
         If the topic does not exist, the second index is -1 and the chunk is the one that it would belong to.
         """
-        position = bisect_right(self._firsts, name) - 1
+        position = bisect_right(self._first_names, name) - 1
         if position < 0:
             return 0, -1
         names = self.chunks[position].names
-        inside = bisect_right(names, name) - 1
-        return position, inside if names[inside] == name else -1
+        index_in_chunk = bisect_right(names, name) - 1
+        return position, index_in_chunk if names[index_in_chunk] == name else -1
 
     def topic_at(self, row: int) -> Topic:
         """Return the topic at this position in name order."""
@@ -315,24 +321,26 @@ class TopicMap:
         position = bisect_right(self._partition_ends, row)
         rest = row - (self._partition_ends[position - 1] if position else 0)
         chunk = self.chunks[position]
-        inside = bisect_right(chunk.partition_ends, rest)
-        return chunk.topics[inside], rest - (chunk.partition_ends[inside - 1] if inside else 0)
+        index_in_chunk = bisect_right(chunk.partition_ends, rest)
+        return chunk.topics[index_in_chunk], rest - (
+            chunk.partition_ends[index_in_chunk - 1] if index_in_chunk else 0
+        )
 
     def row_of(self, name: str, index: int = 0) -> int | None:
         """Return a partition's row, with all partitions ordered by topic name and index, or None if it does not
         exist.
         """
-        position = bisect_right(self._firsts, name) - 1
+        position = bisect_right(self._first_names, name) - 1
         if position < 0:
             return None
         chunk = self.chunks[position]
-        inside = bisect_right(chunk.names, name) - 1
-        if inside < 0 or chunk.names[inside] != name:
+        index_in_chunk = bisect_right(chunk.names, name) - 1
+        if index_in_chunk < 0 or chunk.names[index_in_chunk] != name:
             return None
-        if not 0 <= index < chunk.topics[inside].partition_count:
+        if not 0 <= index < chunk.topics[index_in_chunk].partition_count:
             return None
         before = self._partition_ends[position - 1] if position else 0
-        return before + (chunk.partition_ends[inside - 1] if inside else 0) + index
+        return before + (chunk.partition_ends[index_in_chunk - 1] if index_in_chunk else 0) + index
 
     def updated(
         self, replaced: Iterable[Topic] = (), removed: Iterable[str] = (), *, shares: Shares | None = None
@@ -341,16 +349,16 @@ class TopicMap:
 
         Pass the new map's `shares` if they are already known.
         """
-        put = {topic.name: topic for topic in replaced}
+        replacements = {topic.name: topic for topic in replaced}
         if not self.chunks:
-            return TopicMap.of(put.values())
+            return TopicMap.of(replacements.values())
         touched: dict[int, set[str]] = {}
-        for name in put.keys() | set(removed):
+        for name in replacements.keys() | set(removed):
             touched.setdefault(self.place_of(name)[0], set()).add(name)
         chunks: list[Chunk] = []
         for position, chunk in enumerate(self.chunks):
             names = touched.get(position)
-            chunks.extend((chunk,) if names is None else _rebuilt(chunk, names, put))
+            chunks.extend((chunk,) if names is None else _rebuild_chunk(chunk, names, replacements))
         return TopicMap(tuple(chunks))._with_shares(shares)
 
     def swapped(
@@ -361,11 +369,11 @@ class TopicMap:
         Pass the new map's `shares` if they are already known.
         """
         by_chunk: dict[int, list[tuple[int, Topic]]] = {}
-        for (position, inside), topic in places:
-            held = by_chunk.get(position)
-            if held is None:
-                held = by_chunk[position] = []
-            held.append((inside, topic))
+        for (position, index_in_chunk), topic in places:
+            replacements = by_chunk.get(position)
+            if replacements is None:
+                replacements = by_chunk[position] = []
+            replacements.append((index_in_chunk, topic))
         chunks = list(self.chunks)
         for position, topics in by_chunk.items():
             chunks[position] = chunks[position].with_topics(topics)
@@ -385,46 +393,50 @@ class TopicMap:
 
 def changed_topics(before: TopicMap, after: TopicMap) -> Iterator[tuple[Topic | None, Topic | None]]:
     """Yield an (old, new) pair for each topic that was added, removed or replaced. The missing side is None."""
-    held, fresh = {id(chunk): chunk for chunk in before.chunks}, {id(chunk): chunk for chunk in after.chunks}
-    gone = [chunk for key, chunk in held.items() if key not in fresh]
-    come = [chunk for key, chunk in fresh.items() if key not in held]
-    if [chunk.names for chunk in gone] == [chunk.names for chunk in come]:
-        for one, other in zip(gone, come, strict=True):
+    old_chunks, new_chunks = (
+        {id(chunk): chunk for chunk in before.chunks},
+        {id(chunk): chunk for chunk in after.chunks},
+    )
+    removed = [chunk for key, chunk in old_chunks.items() if key not in new_chunks]
+    added = [chunk for key, chunk in new_chunks.items() if key not in old_chunks]
+    if [chunk.names for chunk in removed] == [chunk.names for chunk in added]:
+        for old_chunk, new_chunk in zip(removed, added, strict=True):
             yield from compress(
-                zip(one.topics, other.topics, strict=True), map(is_not, one.topics, other.topics)
+                zip(old_chunk.topics, new_chunk.topics, strict=True),
+                map(is_not, old_chunk.topics, new_chunk.topics),
             )
         return
-    left = {topic.name: topic for chunk in gone for topic in chunk.topics}
-    for topic in (topic for chunk in come for topic in chunk.topics):
-        old = left.pop(topic.name, None)
+    unmatched = {topic.name: topic for chunk in removed for topic in chunk.topics}
+    for topic in (topic for chunk in added for topic in chunk.topics):
+        old = unmatched.pop(topic.name, None)
         if old is not topic:
             yield old, topic
-    for old in left.values():
+    for old in unmatched.values():
         yield old, None
 
 
-def _rebuilt(chunk: Chunk, names: set[str], put: Mapping[str, Topic]) -> Iterator[Chunk]:
+def _rebuild_chunk(chunk: Chunk, names: set[str], replacements: Mapping[str, Topic]) -> Iterator[Chunk]:
     """Yield the chunks that result from replacing or removing the named topics, splitting a chunk that grew too
     large.
     """
     topics = {topic.name: topic for topic in chunk.topics}
     for name in names:
-        topic = put.get(name)
+        topic = replacements.get(name)
         if topic is None:
             topics.pop(name, None)
         else:
             topics[name] = topic
     ordered = [topics[name] for name in sorted(topics)]
     if len(ordered) > 2 * CHUNK:
-        yield from _cut(ordered)
+        yield from _split_into_chunks(ordered)
     elif ordered:
         yield Chunk(tuple(ordered))
 
 
-def _in_order(names: list[str]) -> Iterator[str]:
+def _sort_in_batches(names: list[str]) -> Iterator[str]:
     """Sort names in batches and merge them, because one long sort would block every other thread."""
     return merge(*(sorted(names[i : i + SORTED_AT_ONCE]) for i in range(0, len(names), SORTED_AT_ONCE)))
 
 
-def _cut(ordered: list[Topic]) -> list[Chunk]:
+def _split_into_chunks(ordered: list[Topic]) -> list[Chunk]:
     return [Chunk(tuple(ordered[i : i + CHUNK])) for i in range(0, len(ordered), CHUNK)]

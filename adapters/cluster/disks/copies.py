@@ -30,15 +30,15 @@ class MoveProgress:
         their last progress.
         """
         now = max(told_at.values(), default=0.0)
-        recent = (broker for broker, at in told_at.items() if now - at <= SILENT_S)
+        recent = (broker for broker, timestamp in told_at.items() if now - timestamp <= SILENT_S)
         # Brokers that are only queried for their volumes report no replicas.
-        heard = {broker: sizes[broker] for broker in recent if sizes[broker]}
+        reported = {broker: sizes[broker] for broker in recent if sizes[broker]}
         seen: dict[str, tuple[tuple[int, ...], float]] = {}
         for topic in moving_topics(topics):
-            copied = _copied(topic, heard)
+            progress = _catching_up_sizes(topic, reported)
             before = self._seen.get(topic.name)
-            if copied:
-                seen[topic.name] = before if before is not None and before[0] == copied else (copied, now)
+            if progress:
+                seen[topic.name] = before if before is not None and before[0] == progress else (progress, now)
         self._seen = seen
         return {name: since for name, (_, since) in seen.items() if now - since >= STUCK_S}
 
@@ -50,7 +50,7 @@ def moving_topics(topics: TopicMap) -> Iterator[Topic]:
             yield from (topic for topic in chunk.topics if topic.moving)
 
 
-def _copied(topic: Topic, sizes: ReplicaBytes) -> tuple[int, ...]:
+def _catching_up_sizes(topic: Topic, sizes: ReplicaBytes) -> tuple[int, ...]:
     """Return the partition, broker and size of each reassigning replica outside the ISR, as one flat tuple.
 
     The tuple is empty if none of their brokers has reported sizes.

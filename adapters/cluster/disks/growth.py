@@ -25,7 +25,7 @@ Looks = deque[tuple[float, int]]
 class DiskGrowth:
     """A history of the free space in each log directory, used to predict when it will be full."""
 
-    _looks: dict[int, dict[str, Looks]] = field(default_factory=dict)
+    _samples: dict[int, dict[str, Looks]] = field(default_factory=dict)
     """The samples by broker and path, about a dozen for each at most."""
 
     def judged(self, broker: int, told: Sequence[DirectoryUse], at: float) -> tuple[DirectoryUse, ...]:
@@ -33,38 +33,44 @@ class DiskGrowth:
 
         A reported estimate is kept until there is enough history.
         """
-        before = self._looks.get(broker, {})
-        held = self._looks[broker] = {one.path: before.get(one.path, deque()) for one in told}
-        return tuple(self._judged(one, held[one.path], at) for one in told)
+        before = self._samples.get(broker, {})
+        by_path = self._samples[broker] = {
+            directory.path: before.get(directory.path, deque()) for directory in told
+        }
+        return tuple(self._forecast_directory(directory, by_path[directory.path], at) for directory in told)
 
-    def _judged(self, told: DirectoryUse, looks: Looks, at: float) -> DirectoryUse:
+    def _forecast_directory(self, directory: DirectoryUse, samples: Looks, now: float) -> DirectoryUse:
         """Add a sample if one is due, and return the directory with `full_in_s` estimated if there is enough history."""
-        free = told.usable_bytes
+        free = directory.usable_bytes
         if free is None:
-            return told
-        if looks and looks[-1][0] > at:
-            looks.clear()  # the clock was set back, or a recording was rewound
-        if not looks or at - looks[-1][0] >= STEP_S:
-            looks.append((at, free))
-        while len(looks) > 1 and looks[1][0] <= at - WINDOW_S:
-            looks.popleft()
-        begin = max(looks[0][0], at - WINDOW_S)
-        return told if at - begin < LEAST_S else replace(told, full_in_s=_full_in_s(looks, begin, at, free))
+            return directory
+        if samples and samples[-1][0] > now:
+            samples.clear()  # the clock was set back, or a recording was rewound
+        if not samples or now - samples[-1][0] >= STEP_S:
+            samples.append((now, free))
+        while len(samples) > 1 and samples[1][0] <= now - WINDOW_S:
+            samples.popleft()
+        start = max(samples[0][0], now - WINDOW_S)
+        return (
+            directory
+            if now - start < LEAST_S
+            else replace(directory, full_in_s=_seconds_until_full(samples, start, now, free))
+        )
 
 
-def _full_in_s(looks: Looks, begin: float, at: float, free: int) -> float | None:
+def _seconds_until_full(samples: Looks, start: float, now: float, free: int) -> float | None:
     """Return the seconds until the disk is full, rounded to whole hours, or None if that is beyond the horizon.
 
     The estimate uses the half of the window in which usage grew more slowly.
     """
-    half_s = (at - begin) / 2
-    first, middle = _free_at(looks, begin), _free_at(looks, begin + half_s)
-    per_s = min(first - middle, middle - free) / half_s
-    if per_s <= 0 or free / per_s >= SOON_S:
+    half_s = (now - start) / 2
+    first, middle = _free_bytes_at(samples, start), _free_bytes_at(samples, start + half_s)
+    bytes_per_s = min(first - middle, middle - free) / half_s
+    if bytes_per_s <= 0 or free / bytes_per_s >= SOON_S:
         return None
-    return max(1.0, free / per_s // _HOUR_S) * _HOUR_S
+    return max(1.0, free / bytes_per_s // _HOUR_S) * _HOUR_S
 
 
-def _free_at(looks: Looks, at: float) -> int:
+def _free_bytes_at(samples: Looks, timestamp: float) -> int:
     """Return the free bytes in the last sample at or before the timestamp, or in the first sample if there is none."""
-    return next((free for seen_at, free in reversed(looks) if seen_at <= at), looks[0][1])
+    return next((free for seen_at, free in reversed(samples) if seen_at <= timestamp), samples[0][1])

@@ -31,11 +31,13 @@ AWAY: Final = {
 
 A broker that is shutting down leaves on purpose and has handed over its leaderships, so it is not listed.
 """
-_STALE: Final = "its replicas are stale: if it starts first, an unclean leader election would lose records"
-_MAYBE_STALE: Final = (
+_STALE_WARNING: Final = (
+    "its replicas are stale: if it starts first, an unclean leader election would lose records"
+)
+_MAYBE_STALE_WARNING: Final = (
     "start with the broker that stopped last, or an unclean leader election could lose records"
 )
-_ALL_STALE: Final = (
+_ALL_STALE_WARNING: Final = (
     "no start order avoids stale replicas: make sure that unclean.leader.election.enable is false, "
     "or records may be lost"
 )
@@ -45,26 +47,30 @@ UNREACHABLE: Final = key_of(Kind.CLUSTER_UNREACHABLE, About())
 def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem if no broker responds, so that nothing can be read or written from this machine."""
     if (fault := snapshot.listener_fault) is not None:
-        yield _unreachable_listeners(snapshot, fault)
+        yield _unreachable_listeners_problem(snapshot, fault)
         return
     since, reason = None, "no broker is registered"
     if snapshot.is_unanswered:
-        silence = next(fault for fault in snapshot.faults if (fault.what, fault.where) == NO_BROKER)
-        has_answered = SourceName.POLL in snapshot.sources
-        since, reason = silence.since if has_answered else None, silence.reason
-    elif not snapshot.brokers_loaded or any(one.state is not BrokerState.MISSING for one in snapshot.brokers):
+        failure = next(fault for fault in snapshot.faults if (fault.what, fault.where) == NO_BROKER)
+        has_responded = SourceName.POLL in snapshot.sources
+        since, reason = failure.since if has_responded else None, failure.reason
+    elif not snapshot.brokers_loaded or any(
+        broker.state is not BrokerState.MISSING for broker in snapshot.brokers
+    ):
         return  # with no address to query, the registrations show whether any broker is up
     effect = Effect(offline=snapshot.topics.partition_count, count=len(snapshot.brokers) or None)
     yield Problem(Kind.CLUSTER_UNREACHABLE, About(), Severity.RED, since, effect, Act.START, reason)
 
 
-def _unreachable_listeners(snapshot: ClusterSnapshot, fault: Fault) -> Problem:
+def _unreachable_listeners_problem(snapshot: ClusterSnapshot, fault: Fault) -> Problem:
     """Return the problem for unreachable advertised listeners.
 
     The cluster may still serve other clients, so no partition is counted as offline.
     """
     up = (broker for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    addresses = (str(Address(one.host, one.port)) for one in up if one.host and one.port is not None)
+    addresses = (
+        str(Address(broker.host, broker.port)) for broker in up if broker.host and broker.port is not None
+    )
     about = About(advertised=next(addresses, None))
     return Problem(
         Kind.CLUSTER_UNREACHABLE, about, Severity.RED, next=Act.CHECK_LISTENERS, reason=fault.reason
@@ -81,52 +87,60 @@ def mismatched(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each missing or fenced broker, with its effect on partitions and a safe start order."""
-    gone = [broker for broker in snapshot.brokers if broker.state in AWAY]
-    lacks = _by_broker(lacks_of(snapshot.topics), frozenset(broker.id for broker in gone)) if gone else {}
-    order = {broker.id: _start_first(broker.id, lacks[broker.id], lacks.keys()) for broker in gone}
-    for broker in gone:
-        harmed = lacks[broker.id]
-        harm = replace(effect_of(harmed), topic=_stopped_topic(snapshot.topics, harmed))
-        severity, act = Severity.AMBER, Act.START if broker.state is BrokerState.MISSING else Act.LOOK
-        if harm.offline or harm.refuse_writes:
+    down = [broker for broker in snapshot.brokers if broker.state in AWAY]
+    deficits = (
+        _deficits_by_broker(lacks_of(snapshot.topics), frozenset(broker.id for broker in down))
+        if down
+        else {}
+    )
+    order = {
+        broker.id: _brokers_to_start_first(broker.id, deficits[broker.id], deficits.keys()) for broker in down
+    }
+    for broker in down:
+        affected = deficits[broker.id]
+        effect = replace(effect_of(affected), topic=_only_unavailable_topic(snapshot.topics, affected))
+        severity, action = Severity.AMBER, Act.START if broker.state is BrokerState.MISSING else Act.LOOK
+        if effect.offline or effect.refuse_writes:
             severity = Severity.RED
-        elif _is_emptied(snapshot, broker.id):
+        elif _is_drained(snapshot, broker.id):
             # ZooKeeper removes a broker's registration automatically.
-            severity, act = Severity.NOTE, act if snapshot.mode is Mode.ZOOKEEPER else Act.UNREGISTER
-        first = order[broker.id] if act is Act.START else None
-        reason = None if first is None else _STALE if first else _MAYBE_STALE
-        if first and _waits_for_itself(broker.id, order):
-            first, reason = (), _ALL_STALE
+            severity, action = Severity.NOTE, action if snapshot.mode is Mode.ZOOKEEPER else Act.UNREGISTER
+        first = order[broker.id] if action is Act.START else None
+        reason = None if first is None else _STALE_WARNING if first else _MAYBE_STALE_WARNING
+        if first and _has_start_order_cycle(broker.id, order):
+            first, reason = (), _ALL_STALE_WARNING
         yield Problem(
             AWAY[broker.state],
             About(broker=broker.id),
             severity,
             broker.since,
-            harm,
-            act,
+            effect,
+            action,
             reason,
             may_follow_from=(UNREACHABLE,),
             start_first=first,
         )
 
 
-def _start_first(broker: int, harmed: Lacks, gone: Collection[int]) -> tuple[int, ...] | None:
+def _brokers_to_start_first(broker: int, affected: Lacks, down: Collection[int]) -> tuple[int, ...] | None:
     """Return the down brokers that have newer data than this broker for its offline partitions.
 
     The result is None if starting this broker cannot lose records, and empty if it is unknown which replica was
     in sync last.
     """
     stale = [
-        lack
-        for lack in harmed
-        if lack.which is PartitionClass.OFFLINE and len(lack.out) > 1 and broker not in lack.last_in_sync
+        deficit
+        for deficit in affected
+        if deficit.which is PartitionClass.OFFLINE
+        and len(deficit.out) > 1
+        and broker not in deficit.last_in_sync
     ]
     if not stale:
         return None
-    return tuple(sorted({other for lack in stale for other in lack.last_in_sync if other in gone}))
+    return tuple(sorted({other for deficit in stale for other in deficit.last_in_sync if other in down}))
 
 
-def _waits_for_itself(broker: int, order: Mapping[int, tuple[int, ...] | None]) -> bool:
+def _has_start_order_cycle(broker: int, order: Mapping[int, tuple[int, ...] | None]) -> bool:
     """Check for a cycle in the start order, as when each broker was the last in-sync replica of some partition."""
     seen: set[int] = set()
     pending = {*(order[broker] or ())}
@@ -136,7 +150,7 @@ def _waits_for_itself(broker: int, order: Mapping[int, tuple[int, ...] | None]) 
     return bool(pending)
 
 
-def _is_emptied(snapshot: ClusterSnapshot, broker: int) -> bool:
+def _is_drained(snapshot: ClusterSnapshot, broker: int) -> bool:
     """Return whether the broker is known to hold no replicas while other brokers do, so that its absence is harmless."""
     knows_all = snapshot.knows_topics and not snapshot.hides_topics
     return knows_all and bool(snapshot.shares) and broker not in snapshot.shares
@@ -148,29 +162,32 @@ def keys_of_away(brokers: Collection[Broker], among: Collection[int]) -> tuple[s
     The first key is that of an unreachable cluster. One follows for each of these brokers that is down.
     """
     kinds = {broker.id: AWAY.get(broker.state) for broker in brokers}
-    told = ((kinds.get(broker), broker) for broker in among)
-    return (UNREACHABLE, *(key_of(kind, About(broker=broker)) for kind, broker in told if kind is not None))
+    candidates = ((kinds.get(broker), broker) for broker in among)
+    return (
+        UNREACHABLE,
+        *(key_of(kind, About(broker=broker)) for kind, broker in candidates if kind is not None),
+    )
 
 
-def _by_broker(lacks: Lacks, gone: frozenset[int]) -> Mapping[int, Lacks]:
+def _deficits_by_broker(deficits: Lacks, down: frozenset[int]) -> Mapping[int, Lacks]:
     """Group the replica deficits by each down broker that is out of sync in them.
 
     There are thousands of distinct deficits if a third of a large cluster is down.
     """
-    found: dict[int, dict[Lack, int]] = {broker: {} for broker in gone}
-    for lack, times in lacks.items():
-        for broker in gone.intersection(lack.out):
-            found[broker][lack] = times
+    found: dict[int, dict[Lack, int]] = {broker: {} for broker in down}
+    for deficit, count in deficits.items():
+        for broker in down.intersection(deficit.out):
+            found[broker][deficit] = count
     return found
 
 
-def _stopped_topic(topics: TopicMap, harmed: Lacks) -> str | None:
+def _only_unavailable_topic(topics: TopicMap, affected: Lacks) -> str | None:
     """Return the only topic that these deficits take offline, or failing that below min ISR.
 
     The result is None if there is no such topic or more than one.
     """
-    for which in (PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR):
-        if worst := {lack for lack in harmed if lack.which is which}:
+    for partition_class in (PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR):
+        if worst := {deficit for deficit in affected if deficit.which is partition_class}:
             return only_topic_with(topics, worst)
     return None
 
@@ -178,8 +195,8 @@ def _stopped_topic(topics: TopicMap, harmed: Lacks) -> str | None:
 def effect_of(lacks: Lacks) -> Effect:
     """Return an `Effect` that counts the affected partitions by consequence, such as offline or rejecting writes."""
     counts: Counter[str] = Counter()
-    for lack, times in lacks.items():
-        counts[_consequence(lack)] += times
+    for deficit, count in lacks.items():
+        counts[_effect_field(deficit)] += count
     return Effect(
         offline=counts["offline"],
         refuse_writes=counts["refuse_writes"],
@@ -189,12 +206,12 @@ def effect_of(lacks: Lacks) -> Effect:
     )
 
 
-def _consequence(lack: Lack) -> str:
+def _effect_field(deficit: Lack) -> str:
     """Return the name of the `Effect` field that counts partitions with this deficit."""
-    if lack.which is PartitionClass.OFFLINE:
+    if deficit.which is PartitionClass.OFFLINE:
         return "offline"
-    if lack.which is PartitionClass.UNDER_MIN_ISR:
+    if deficit.which is PartitionClass.UNDER_MIN_ISR:
         return "refuse_writes"
-    if lack.in_sync == 1:
+    if deficit.in_sync == 1:
         return "one_from_offline"
-    return "one_from_refusing" if lack.which is PartitionClass.AT_MIN_ISR else "lack_a_copy"
+    return "one_from_refusing" if deficit.which is PartitionClass.AT_MIN_ISR else "lack_a_copy"

@@ -28,29 +28,29 @@ _RECORDED_PREFIX: Final = "ZooKeeper does not answer; "
 def controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield the problems with ZooKeeper, the active controller and the voters of the KRaft quorum."""
     if snapshot.mode is not Mode.KRAFT:
-        yield from _zookeeper(snapshot)
+        yield from _check_zookeeper(snapshot)
     if not snapshot.has_no_controller:
-        yield from _behind(snapshot)
+        yield from _check_voters(snapshot)
     elif snapshot.mode is Mode.ZOOKEEPER:
         reason = snapshot.controller_reason
         causes = (ZOOKEEPER, UNREACHABLE)
         yield Problem(Kind.NO_CONTROLLER, About(), Severity.RED, reason=reason, may_follow_from=causes)
     else:
-        yield _leaderless(snapshot)
-        for asked in silent(snapshot.controllers):
-            yield _missing(snapshot, asked)
+        yield _no_leader_problem(snapshot)
+        for probe in silent(snapshot.controllers):
+            yield _missing_controller_problem(snapshot, probe)
 
 
-def _zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def _check_zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem if ZooKeeper is unreachable."""
-    has_answered = SourceName.ZOOKEEPER in snapshot.sources
+    has_responded = SourceName.ZOOKEEPER in snapshot.sources
     for fault in snapshot.faults:
         if (fault.what, fault.where) == NO_ZOOKEEPER and fault.blocks:
             yield Problem(
                 Kind.ZOOKEEPER_UNREACHABLE,
                 About(),
                 Severity.RED,
-                fault.since if has_answered else None,
+                fault.since if has_responded else None,
                 next=Act.START,
                 reason=fault.reason.removeprefix(ZOOKEEPER_IS_SILENT).removeprefix(_RECORDED_PREFIX),
             )
@@ -58,7 +58,7 @@ def _zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def silent(asked: Sequence[AskedController]) -> list[AskedController]:
     """Return the controllers that do not respond, although they should be reachable from this machine."""
-    return [each for each in asked if each.answers is False]
+    return [probe for probe in asked if probe.answers is False]
 
 
 def surely_gone(asked: Sequence[AskedController]) -> list[AskedController]:
@@ -66,7 +66,7 @@ def surely_gone(asked: Sequence[AskedController]) -> list[AskedController]:
 
     In that case a firewall between this machine and the controllers would look the same.
     """
-    return silent(asked) if len(asked) == 1 or any(each.answers for each in asked) else []
+    return silent(asked) if len(asked) == 1 or any(probe.answers for probe in asked) else []
 
 
 def majority(voters: int) -> int:
@@ -74,73 +74,75 @@ def majority(voters: int) -> int:
     return voters // 2 + 1
 
 
-def _leaderless(snapshot: ClusterSnapshot) -> Problem:
+def _no_leader_problem(snapshot: ClusterSnapshot) -> Problem:
     """Return the problem for a KRaft quorum without a leader, including how many voters it lacks for a majority."""
-    asked = snapshot.controllers
-    gone = silent(asked)
-    answering = sum(1 for each in asked if each.answers)
-    lacking = majority(len(asked)) - answering if asked else 0
+    probes = snapshot.controllers
+    down = silent(probes)
+    responding = sum(1 for probe in probes if probe.answers)
+    shortfall = majority(len(probes)) - responding if probes else 0
     return Problem(
         Kind.NO_CONTROLLER,
-        About(controllers=tuple(each.id for each in gone if each.id is not None)),
+        About(controllers=tuple(probe.id for probe in down if probe.id is not None)),
         Severity.RED,
-        _lost_at(asked, gone),
-        Effect(may_fail=-lacking if gone and lacking > 0 else None, count=len(asked) or None),
-        Act.START if gone and lacking > 0 else Act.WAIT if asked and lacking <= 0 else Act.LOOK,
+        _majority_lost_at(probes, down),
+        Effect(may_fail=-shortfall if down and shortfall > 0 else None, count=len(probes) or None),
+        Act.START if down and shortfall > 0 else Act.WAIT if probes and shortfall <= 0 else Act.LOOK,
         snapshot.controller_reason,
-        () if answering else (UNREACHABLE,),  # no node is left to report a leader
+        () if responding else (UNREACHABLE,),  # no node is left to report a leader
     )
 
 
-def _lost_at(asked: Sequence[AskedController], gone: Sequence[AskedController]) -> float | None:
+def _majority_lost_at(probes: Sequence[AskedController], down: Sequence[AskedController]) -> float | None:
     """Return the time of the controller failure that cost the quorum its majority, or None if it has one or
     that is unknown.
     """
-    spare = len(asked) - majority(len(asked))
-    if not gone or len(gone) <= spare:
+    spare = len(probes) - majority(len(probes))
+    if not down or len(down) <= spare:
         return None
-    return sorted(gone, key=lambda each: each.since or 0.0)[spare].since
+    return sorted(down, key=lambda probe: probe.since or 0.0)[spare].since
 
 
-def _missing(snapshot: ClusterSnapshot, asked: AskedController, effect: Effect | None = None) -> Problem:
+def _missing_controller_problem(
+    snapshot: ClusterSnapshot, probe: AskedController, effect: Effect | None = None
+) -> Problem:
     """Return the problem for a controller that does not respond."""
-    about = About(controller=asked.id, place=asked.address if asked.id is None else None)
+    about = About(controller=probe.id, place=probe.address if probe.id is None else None)
     return Problem(
         Kind.CONTROLLER_MISSING,
         about,
         Severity.AMBER,
-        asked.since,
+        probe.since,
         effect or Effect(),
         Act.START,
-        asked.reason,
-        (NO_CONTROLLER, *_of_its_broker(snapshot, asked.id)),
+        probe.reason,
+        (NO_CONTROLLER, *_combined_node_keys(snapshot, probe.id)),
     )
 
 
-def _of_its_broker(snapshot: ClusterSnapshot, controller: int | None) -> tuple[str, ...]:
+def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tuple[str, ...]:
     """Return the key of the down broker with the same node ID, if any, so that a combined node counts as one failure."""
-    is_both = controller is not None and snapshot.broker(controller) is not None
-    return keys_of_away(snapshot.brokers, (controller,))[1:] if is_both and controller is not None else ()
+    is_combined = controller is not None and snapshot.broker(controller) is not None
+    return keys_of_away(snapshot.brokers, (controller,))[1:] if is_combined and controller is not None else ()
 
 
-def _behind(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each voter that is unresponsive or lagging while the quorum has a leader."""
-    quorum, lacked = snapshot.quorum, behind(snapshot)
-    if quorum is None or not lacked:
+    quorum, lagging = snapshot.quorum, behind(snapshot)
+    if quorum is None or not lagging:
         return
-    able = sum(1 for voter in quorum.voters if voter.id == quorum.leader_id or has_log(snapshot, voter))
-    effect = Effect(may_fail=max(0, able - majority(len(quorum.voters))))
-    for voter in lacked:
-        gone = _said_nothing(snapshot, voter)
-        if gone is not None:
-            yield _missing(snapshot, gone, effect)
+    caught_up = sum(1 for voter in quorum.voters if voter.id == quorum.leader_id or has_log(snapshot, voter))
+    effect = Effect(may_fail=max(0, caught_up - majority(len(quorum.voters))))
+    for voter in lagging:
+        probe = _failed_probe(snapshot, voter)
+        if probe is not None:
+            yield _missing_controller_problem(snapshot, probe, effect)
         else:
-            about, causes = About(controller=voter.id), _of_its_broker(snapshot, voter.id)
+            about, causes = About(controller=voter.id), _combined_node_keys(snapshot, voter.id)
             yield Problem(
                 Kind.CONTROLLER_MISSING, about, Severity.AMBER, effect=effect, may_follow_from=causes
             )
 
 
-def _said_nothing(snapshot: ClusterSnapshot, voter: QuorumReplica) -> AskedController | None:
+def _failed_probe(snapshot: ClusterSnapshot, voter: QuorumReplica) -> AskedController | None:
     """Return the voter's failed direct query, or None if it responds or no controller is reachable from this machine."""
-    return next((asked for asked in surely_gone(snapshot.controllers) if asked.id == voter.id), None)
+    return next((probe for probe in surely_gone(snapshot.controllers) if probe.id == voter.id), None)

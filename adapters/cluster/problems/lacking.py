@@ -37,32 +37,34 @@ Lacks: TypeAlias = Mapping[Lack, int]
 STOPPED: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR})
 """The classes in which some producers cannot write. They count even during a reassignment."""
 
-_REMEMBERED_KINDS: Final = 65_536
+_MAX_CACHE_ENTRIES: Final = 65_536
 
 _by_chunk: Final[WeakKeyDictionary[Chunk, Lacks]] = WeakKeyDictionary()
-_together: Final[WeakKeyDictionary[TopicMap, Counter[Lack]]] = WeakKeyDictionary()
+_by_topic_map: Final[WeakKeyDictionary[TopicMap, Counter[Lack]]] = WeakKeyDictionary()
 
 
 def lacks_of(topics: TopicMap) -> Lacks:
     """Return the number of partitions with each replica deficit, across all topics. Unchanged chunks are not
     recounted.
     """
-    known = _together.get(topics)
-    if known is None:
-        known = Counter[Lack]()
+    counts = _by_topic_map.get(topics)
+    if counts is None:
+        counts = Counter[Lack]()
         for chunk in topics.chunks:
             if chunk.health.troubled:
-                known.update(lacks_among(chunk))
-        _together[topics] = known  # cached last, so that no other thread sees a partial count
-    return known
+                counts.update(lacks_among(chunk))
+        _by_topic_map[topics] = counts  # cached last, so that no other thread sees a partial count
+    return counts
 
 
 def lacks_among(chunk: Chunk) -> Lacks:
     """Return the number of partitions with each replica deficit in one chunk. The result is cached."""
-    known = _by_chunk.get(chunk)
-    if known is None:
-        known = _by_chunk[chunk] = _counted(topic for topic in chunk.topics if topic.health.troubled)
-    return known
+    counts = _by_chunk.get(chunk)
+    if counts is None:
+        counts = _by_chunk[chunk] = _count_topic_deficits(
+            topic for topic in chunk.topics if topic.health.troubled
+        )
+    return counts
 
 
 def lacks_in(topic: Topic) -> Iterator[tuple[int, Lack]]:
@@ -70,12 +72,12 @@ def lacks_in(topic: Topic) -> Iterator[tuple[int, Lack]]:
 
     A partition that is being reassigned is skipped unless it rejects writes.
     """
-    rule, moving = topic.settings, frozenset(topic.moving)
-    by_kind = _lacks_by_kind(rule.min_isr, rule.is_strict)
-    for index, kind in enumerate(_kinds([topic.table])):
-        lack = by_kind[kind]
-        if lack is not None and (index not in moving or lack.which in STOPPED):
-            yield index, lack
+    settings, moving = topic.settings, frozenset(topic.moving)
+    cache = _deficit_cache(settings.min_isr, settings.is_strict)
+    for index, key in enumerate(_health_keys([topic.table])):
+        deficit = cache[key]
+        if deficit is not None and (index not in moving or deficit.which in STOPPED):
+            yield index, deficit
 
 
 def only_topic_with(topics: TopicMap, wanted: Collection[Lack]) -> str | None:
@@ -86,35 +88,37 @@ def only_topic_with(topics: TopicMap, wanted: Collection[Lack]) -> str | None:
     for chunk in topics.chunks:
         if chunk.health.troubled and not lacks_among(chunk).keys().isdisjoint(wanted):
             for topic in chunk.topics:
-                if topic.health.troubled and any(lack in wanted for _, lack in lacks_in(topic)):
+                if topic.health.troubled and any(deficit in wanted for _, deficit in lacks_in(topic)):
                     if found is not None:
                         return None
                     found = topic.name
     return found
 
 
-def _counted(topics: Iterable[Topic]) -> Lacks:
+def _count_topic_deficits(topics: Iterable[Topic]) -> Lacks:
     """Count the partitions of these topics by replica deficit."""
-    found: Counter[Lack] = Counter()
-    alike: dict[tuple[int | None, bool], list[bytes]] = {}
+    counts: Counter[Lack] = Counter()
+    by_min_isr: dict[tuple[int | None, bool], list[bytes]] = {}
     for topic in topics:
         if topic.moving:
-            found.update(lack for _, lack in lacks_in(topic))
+            counts.update(deficit for _, deficit in lacks_in(topic))
         else:
-            alike.setdefault((topic.settings.min_isr, topic.settings.is_strict), []).append(topic.table)
-    for rule, tables in alike.items():
-        _, kinds = kinds_to_judge(tables, is_strict=rule[1])
-        found.update(filter(None, map(_lacks_by_kind(*rule).__getitem__, kinds)))
-    return found
+            by_min_isr.setdefault((topic.settings.min_isr, topic.settings.is_strict), []).append(topic.table)
+    for min_isr_settings, tables in by_min_isr.items():
+        _, keys = kinds_to_judge(tables, is_strict=min_isr_settings[1])
+        counts.update(filter(None, map(_deficit_cache(*min_isr_settings).__getitem__, keys)))
+    return counts
 
 
-def _kinds(tables: Sequence[bytes]) -> Iterator[tuple[int, int, int]]:
+def _health_keys(tables: Sequence[bytes]) -> Iterator[tuple[int, int, int]]:
     """Return the leader, replica set number and ISR number of each partition in the tables."""
-    columns = (joined_columns(tables, which) for which in (Column.LEADER, Column.REPLICAS, Column.ISR))
+    columns = (
+        joined_columns(tables, column_id) for column_id in (Column.LEADER, Column.REPLICAS, Column.ISR)
+    )
     return zip(*columns, strict=True)
 
 
-class _LacksByKind(dict[Kind, Lack | None]):
+class _DeficitCache(dict[Kind, Lack | None]):
     """A cache of the replica deficit for each combination of leader, replicas and ISR.
 
     An outage affects every partition, so this is a dict that `map` can read without running Python code.
@@ -122,26 +126,26 @@ class _LacksByKind(dict[Kind, Lack | None]):
 
     def __init__(self, min_isr: int | None, is_strict: bool) -> None:
         super().__init__()
-        self._rule = min_isr, is_strict
+        self._min_isr_settings = min_isr, is_strict
 
-    def __missing__(self, kind: Kind) -> Lack | None:
-        if len(self) >= _REMEMBERED_KINDS:
+    def __missing__(self, key: Kind) -> Lack | None:
+        if len(self) >= _MAX_CACHE_ENTRIES:
             self.clear()
-        lack = self[kind] = _lack(*kind, *self._rule)
-        return lack
+        deficit = self[key] = _compute_deficit(*key, *self._min_isr_settings)
+        return deficit
 
 
-_lacks_by_kind: Callable[[int | None, bool], _LacksByKind] = lru_cache(maxsize=16)(_LacksByKind)
+_deficit_cache: Callable[[int | None, bool], _DeficitCache] = lru_cache(maxsize=16)(_DeficitCache)
 
 
-def _lack(
+def _compute_deficit(
     leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
 ) -> Lack | None:
     """Return a partition's replica deficit from its raw column values, or None if it is healthy."""
-    which = class_by_numbers(leader, replicas_number, isr_number, min_isr, is_strict)
-    if which is PartitionClass.OK:
+    partition_class = class_by_numbers(leader, replicas_number, isr_number, min_isr, is_strict)
+    if partition_class is PartitionClass.OK:
         return None
     replicas, in_sync = replicas_of(replicas_number), replicas_of(isr_number)
-    if which is PartitionClass.OFFLINE:
-        return Lack(which, 0, tuple(sorted(replicas)), tuple(sorted(in_sync)))
-    return Lack(which, len(in_sync), tuple(sorted(set(replicas) - set(in_sync))))
+    if partition_class is PartitionClass.OFFLINE:
+        return Lack(partition_class, 0, tuple(sorted(replicas)), tuple(sorted(in_sync)))
+    return Lack(partition_class, len(in_sync), tuple(sorted(set(replicas) - set(in_sync))))

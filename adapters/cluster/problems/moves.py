@@ -13,7 +13,9 @@ from ktui.adapters.problems.model import About, Effect, Kind, Problem, Severity
 
 def moves(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
     """Yield a problem for each topic with a stalled reassignment. Topics beyond `MOST_TOPICS` share one problem."""
-    told = ((snapshot.topics.get(name), since) for name, since in sorted(snapshot.sizes.stuck_moves.items()))
+    stalled = (
+        (snapshot.topics.get(name), since) for name, since in sorted(snapshot.sizes.stuck_moves.items())
+    )
     found = (
         Problem(
             Kind.MOVE_STUCK,
@@ -21,11 +23,11 @@ def moves(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[
             Severity.AMBER,
             since,
         )
-        for topic, since in told
+        for topic, since in stalled
         if topic is not None and topic.moving
     )
     stuck = [problem for problem in found if not limits.ignores(problem)]
     yield from stuck[:MOST_TOPICS]
-    if left := stuck[MOST_TOPICS:]:
-        since, effect = min(problem.since or inf for problem in left), Effect(count=len(left))
+    if overflow := stuck[MOST_TOPICS:]:
+        since, effect = min(problem.since or inf for problem in overflow), Effect(count=len(overflow))
         yield Problem(Kind.MOVE_STUCK, About(place="*"), Severity.AMBER, since, effect)

@@ -19,7 +19,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
 
 _note: Final = partial(Problem, severity=Severity.NOTE)
-_alone: Final[WeakKeyDictionary[Chunk, tuple[str, ...]]] = WeakKeyDictionary()
+_single_replica_cache: Final[WeakKeyDictionary[Chunk, tuple[str, ...]]] = WeakKeyDictionary()
 
 
 def one_copy(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
@@ -31,15 +31,15 @@ def one_copy(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterat
         return
     found = [with_one_copy(chunk) for chunk in snapshot.topics.chunks]
     if limits.chooses_among(Kind.ONE_COPY):
-        found = [_not_ignored(names, limits) for names in found]
+        found = [_drop_ignored_topics(names, limits) for names in found]
     for name in islice(chain.from_iterable(found), MOST_TOPICS):
         topic = snapshot.topics.get(name)
         assert topic is not None
         factor = safe_replication_factor(topic)
-        act = Act.REASSIGN if factor <= len(snapshot.brokers) else Act.LOOK
-        yield _note(Kind.ONE_COPY, About(topic=name), next=act, replication_factor=factor)
-    if (left := sum(map(len, found)) - MOST_TOPICS) > 0:
-        yield _note(Kind.ONE_COPY, About(place="*"), effect=Effect(count=left), next=Act.REASSIGN)
+        action = Act.REASSIGN if factor <= len(snapshot.brokers) else Act.LOOK
+        yield _note(Kind.ONE_COPY, About(topic=name), next=action, replication_factor=factor)
+    if (overflow := sum(map(len, found)) - MOST_TOPICS) > 0:
+        yield _note(Kind.ONE_COPY, About(place="*"), effect=Effect(count=overflow), next=Act.REASSIGN)
 
 
 def safe_replication_factor(topic: Topic) -> int:
@@ -53,23 +53,25 @@ def safe_replication_factor(topic: Topic) -> int:
 
 
 @lru_cache(maxsize=4_096)
-def _not_ignored(names: tuple[str, ...], limits: OwnLimits) -> tuple[str, ...]:
+def _drop_ignored_topics(names: tuple[str, ...], limits: OwnLimits) -> tuple[str, ...]:
     """Return the topic names whose single-replica note the user does not ignore."""
     return tuple(name for name in names if not limits.ignores_key(f"{Kind.ONE_COPY}:{name}"))
 
 
 def with_one_copy(chunk: Chunk) -> tuple[str, ...]:
     """Return the names of the chunk's topics that have a partition with only one replica. The result is cached."""
-    known = _alone.get(chunk)
-    if known is None:
+    names = _single_replica_cache.get(chunk)
+    if names is None:
         replicas = joined_columns([topic.table for topic in chunk.topics], Column.REPLICAS)
         sets = set(replicas) if may_have_one_copy(replicas) else ()
-        alone = {number for number in sets if len(replicas_of(number)) == 1}
-        topics = chunk.topics if alone else ()
-        known = _alone[chunk] = tuple(
-            topic.name for topic in topics if not alone.isdisjoint(column(topic.table, Column.REPLICAS))
+        single_replica_sets = {number for number in sets if len(replicas_of(number)) == 1}
+        topics = chunk.topics if single_replica_sets else ()
+        names = _single_replica_cache[chunk] = tuple(
+            topic.name
+            for topic in topics
+            if not single_replica_sets.isdisjoint(column(topic.table, Column.REPLICAS))
         )
-    return known
+    return names
 
 
 def versions_differ(snapshot: ClusterSnapshot) -> Iterator[Problem]:
@@ -79,8 +81,10 @@ def versions_differ(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         if broker.version is not None and broker.state is BrokerState.UP:
             by_version.setdefault(broker.version, []).append(broker.id)
     if len(by_version) > 1:
-        told = (f"{version} on {', '.join(map(str, ids))}" for version, ids in sorted(by_version.items()))
-        yield _note(Kind.VERSIONS_DIFFER, About(), reason="; ".join(told))
+        descriptions = (
+            f"{version} on {', '.join(map(str, ids))}" for version, ids in sorted(by_version.items())
+        )
+        yield _note(Kind.VERSIONS_DIFFER, About(), reason="; ".join(descriptions))
 
 
 def deletion_waits(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
@@ -89,17 +93,17 @@ def deletion_waits(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> 
     Other deletions finish within moments and are not reported.
     """
     waiting = (
-        (topic, found)
+        (topic, blockers)
         for topic in snapshot.topics.deleting
-        if (found := obstacles(topic, snapshot))
+        if (blockers := obstacles(topic, snapshot))
         and not limits.ignores_key(f"{Kind.DELETION_WAITS}:{topic.name}")
     )
-    for number, (topic, found) in enumerate(waiting):
+    for number, (topic, blockers) in enumerate(waiting):
         if number == MOST_TOPICS:
             yield _note(Kind.DELETION_WAITS, About(place="*"), next=Act.WAIT)
             return
-        causes = (*keys_of_away(snapshot.brokers, found.brokers), key_of(Kind.NO_CONTROLLER, About()))
-        reason = "a reassignment is in progress" if found.moving else None
+        causes = (*keys_of_away(snapshot.brokers, blockers.brokers), key_of(Kind.NO_CONTROLLER, About()))
+        reason = "a reassignment is in progress" if blockers.moving else None
         yield _note(
             Kind.DELETION_WAITS, About(topic=topic.name), next=Act.WAIT, reason=reason, may_follow_from=causes
         )

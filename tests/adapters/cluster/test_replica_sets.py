@@ -99,7 +99,7 @@ def test_a_column_is_right_whatever_another_thread_adds_meanwhile() -> None:
     turns = random.Random(1)
 
     def add(frame: FrameType, event: str, argument: object) -> Any:
-        if frame.f_code.co_filename == replica_sets.__file__ and not replica_sets._adding.locked():
+        if frame.f_code.co_filename == replica_sets.__file__ and not replica_sets._lock.locked():
             number_of((turns.choice(TWINS), turns.randrange(100_000, 10**9)))
         return add
 

@@ -50,6 +50,6 @@ def test_little_is_remembered_and_a_clock_that_is_set_back_begins_anew() -> None
     growth = DiskGrowth()
     for at in range(0, 100_000, 30):
         growth.judged(1, [DirectoryUse("/a", None, 100, 50)], at)
-    assert len(growth._looks[1]["/a"]) <= WINDOW_S / STEP_S + 1
+    assert len(growth._samples[1]["/a"]) <= WINDOW_S / STEP_S + 1
     growth.judged(1, [DirectoryUse("/b", None, 100, 50)], 10.0)
-    assert {path: len(looks) for path, looks in growth._looks[1].items()} == {"/b": 1}
+    assert {path: len(looks) for path, looks in growth._samples[1].items()} == {"/b": 1}

@@ -21,14 +21,14 @@ from tests.tui.builders import NOW, large, quorum, without_broker_2
 @pytest.fixture
 def counted(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Topics of each count."""
-    calls, original = list[int](), lacking._counted
+    calls, original = list[int](), lacking._count_topic_deficits
 
     def count(topics: object) -> lacking.Lacks:
         some: list[Topic] = list(topics)  # type: ignore[call-overload]
         calls.append(len(some))
         return original(some)
 
-    monkeypatch.setattr(lacking, "_counted", count)
+    monkeypatch.setattr(lacking, "_count_topic_deficits", count)
     return calls
 
 
