@@ -1,4 +1,4 @@
-"""What to try when a connection fails."""
+"""Suggests fixes for connection failures."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ _OF_ROUTES: Final = (
     ("is not a valid host name, so", "fix advertised.listeners on this broker"),
     ("the proxy", "check the --via proxy, and that it is allowed to connect to this address"),
 )
-"""Where the hop before the server failed."""
+"""The suggestions for failures of the SSH tunnel, proxy or command in front of the server."""
 _ADVERTISED: Final = (
     "if this address is only reachable inside the cluster's network, connect through a host there with --via "
     "ssh:HOST"
@@ -79,7 +79,7 @@ _BY_WORDS: Final = (
     ("cannot get a token", "check the token endpoint, the client ID and the client secret"),
     ("token", "check that the token comes from an issuer that the brokers trust"),
 )
-"""Pairs of words in a reason and what helps then; the first match counts."""
+"""Pairs of an error text fragment and the suggested fix. The first match wins."""
 
 
 _ZOOKEEPER_BY_STEP: Final = {
@@ -113,9 +113,9 @@ _ZOOKEEPER_BY_WORDS: Final = (
 
 
 def advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> str:
-    """Return what to do about a failed connection to a broker, as a clause that follows the error.
+    """Return a suggested fix for a failed broker connection, as a clause that follows the error.
 
-    `is_advertised`: the address is what the cluster says of itself.
+    Set `is_advertised` if the address came from the cluster's advertised listeners.
     """
     if is_advertised and step in (ConnectStep.NAME, ConnectStep.CONNECT):
         return _by_words(reason) or _ADVERTISED
@@ -123,12 +123,12 @@ def advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> st
 
 
 def zookeeper_advice(error: ZooKeeperFailed) -> str:
-    """What to try when the connection to ZooKeeper failed."""
+    """Return a suggested fix for a failed ZooKeeper connection."""
     return _by_words(error.reason, _ZOOKEEPER_BY_WORDS) or _ZOOKEEPER_BY_STEP[error.step]
 
 
 def with_advice(error: AdapterError) -> str:
-    """The error's sentence, and for a connection that failed what to try."""
+    """Return the error message, followed by a suggested fix if it is a known connection failure."""
     if isinstance(error, ZooKeeperFailed):
         return f"ZooKeeper {error}; {zookeeper_advice(error)}"
     if isinstance(error, ConnectFailed):
@@ -141,4 +141,5 @@ def with_advice(error: AdapterError) -> str:
 
 
 def _by_words(reason: str, known: Sequence[tuple[str, str]] = _BY_WORDS) -> str | None:
+    """Return the suggestion for the first text fragment found in `reason`, or None if none matches."""
     return next((what for words, what in known if words in reason), None)

@@ -1,4 +1,7 @@
-"""The way to the brokers of a cluster: all that is needed of it to read records, and what `connect` begins with."""
+"""Sets up the broker connection pool, and finds broker addresses through ZooKeeper if necessary.
+
+This is all that reading records requires, and it is the first step of `make_cluster`.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class BrokerLookup:
-    """The connections to the brokers, and the way to find their addresses."""
+    """A broker connection pool, with an optional ZooKeeper lookup for its bootstrap addresses."""
 
     def __init__(self, target: ConnectionConfig, pool: BrokerPool, zookeeper: ZooKeeperEntry | None) -> None:
         self.target = target
@@ -28,23 +31,28 @@ class BrokerLookup:
 
     @property
     def find(self) -> Callable[[], Awaitable[tuple[Address, ...]]] | None:
-        """Where the first addresses come from when none were given."""
+        """Return a function that finds bootstrap addresses in ZooKeeper, or None if they were given or there is
+        no ZooKeeper.
+        """
         if self.zookeeper is None or self.target.bootstrap_servers:
             return None
         return partial(self.zookeeper.find_brokers, self.pool.identity)
 
     async def find_once(self) -> None:
-        """Make sure that the brokers' addresses are known. Raises AdapterError."""
+        """Look up the bootstrap addresses in ZooKeeper if none were given. Raises AdapterError if that fails."""
         if self.find is not None:
             self.pool.set_bootstrap(await self.find())
 
     async def close(self) -> None:
-        """Close every connection, in well under a second whatever hangs."""
+        """Close every connection. This takes well under a second, even if a connection hangs."""
         await self.pool.close()
 
 
 def reach(target: ConnectionConfig, pool: BrokerPool | None = None) -> BrokerLookup:
-    """No network is touched; ConfigError for files and values that cannot be used."""
+    """Create the broker pool and ZooKeeper lookup for a connection config, without connecting.
+
+    Raises ConfigError if a file or value is invalid.
+    """
     pool = pool or verified_pool(target)
     if target.zookeeper is None and not target.bootstrap_servers:
         raise ConfigError(
@@ -57,7 +65,7 @@ def reach(target: ConnectionConfig, pool: BrokerPool | None = None) -> BrokerLoo
 
 
 class ZooKeeperEntry:
-    """What `--zookeeper` and its options say."""
+    """The parsed `--zookeeper` options, with methods that read brokers from that ensemble or create a source for it."""
 
     def __init__(self, target: ConnectionConfig, protocol: str) -> None:
         from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -69,6 +77,7 @@ class ZooKeeperEntry:
         self._timeout_s = target.timeout_s
 
     def source(self, expected_cluster_id: Callable[[], str | None]) -> ZooKeeperSource:
+        """Create a metadata source that watches this ZooKeeper ensemble."""
         from ktui.adapters.zookeeper.source import ZooKeeperSource
 
         return ZooKeeperSource(
@@ -79,7 +88,10 @@ class ZooKeeperEntry:
         )
 
     async def registrations(self) -> Registrations:
-        """Read from ZooKeeper in a new session, for commands that keep none. Raises AdapterError."""
+        """Read the broker registrations in a temporary session, for commands that keep none open.
+
+        Raises AdapterError if that fails.
+        """
         from ktui.adapters.zookeeper.cluster_lookup import read_registrations
         from ktui.adapters.zookeeper.connection.session import KazooSession
 
@@ -91,9 +103,10 @@ class ZooKeeperEntry:
             await session.close()
 
     async def find_brokers(self, identity: ClusterIdentity | None = None) -> tuple[Address, ...]:
-        """Return the addresses of the brokers that are registered with a listener that we can use.
+        """Return the addresses of the brokers that are registered with a listener for our security protocol.
 
-        These are advertised addresses, so `identity` is pinned to the cluster id that ZooKeeper holds.
+        These are advertised addresses, so `identity` is pinned to the cluster ID stored in ZooKeeper. Raises
+        ConnectFailed if there is no such broker.
         """
         from ktui.adapters.zookeeper.cluster_lookup import look_up
 

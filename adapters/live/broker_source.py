@@ -1,4 +1,4 @@
-"""The source that polls: all questions of one cluster, side by side."""
+"""Provides the polling source, which runs all pollers of one cluster concurrently."""
 
 from __future__ import annotations
 
@@ -37,15 +37,18 @@ if TYPE_CHECKING:
     from ktui.adapters.rates.view import RatesView
 
 FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
-"""Where the first addresses come from when none were given."""
+"""A function that finds bootstrap addresses when none were given."""
 SETTLED_S: Final = 3.0
-"""A broker is reported as up a moment before it takes connections."""
+"""The delay before a new broker is polled again, because it is reported as up just before it accepts connections."""
 LEAST_PACE: Final = 0.25
 MOST_PACE: Final = 60.0
 
 
 class PollSource:
-    """Asks brokers and controllers. `run` ends by cancellation only: an unreachable cluster is a fault."""
+    """A metadata source that polls brokers and controllers.
+
+    `run` ends only when it is cancelled. An unreachable cluster is reported as a read failure.
+    """
 
     name = SourceName.POLL
 
@@ -64,7 +67,11 @@ class PollSource:
         counts_hidden: bool = False,
         ahead: HeadStart | None = None,
     ) -> None:
-        """Without settings: only those that say how bad a problem is. `counts_hidden`: as for `TopicsPoller`."""
+        """Create the pollers.
+
+        Without `with_settings`, only the topic configs that determine a problem's severity are read. See
+        `TopicsPoller` for `counts_hidden`.
+        """
         self._find_brokers = find_brokers
         self._find_error: AdapterError | None = None
         log = LogStanding(is_wanted=target.live_log, on_change=self._on_log_change)
@@ -99,7 +106,9 @@ class PollSource:
             self._add_rates()
 
     def _ask_seldom(self, *, with_log_dirs: bool, counts_hidden: bool) -> None:
-        """Poll what changes only over hours, if it is wanted at all."""
+        """Create the pollers for slowly changing data, such as certificates and disks, and enable those that
+        are needed.
+        """
         self.certificates = CertificatesPoller(self.state)
         pool, controllers = self.state.pool, self.state.controllers
         if any(each.security.protocol.has_tls for each in (pool, controllers)):
@@ -113,19 +122,23 @@ class PollSource:
         self._questions += [DefaultsPoller(self.state)] if self.state.target.live_log else []
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
-        """When more topics are short of copies, a broker is probably gone: ask for the brokers at once."""
+        """Pass changed topic names to the settings poller, and poll the brokers at once if more topics are
+        under-replicated.
+
+        Newly under-replicated topics usually mean that a broker is down.
+        """
         before, self._short = self._short, frozenset(short)
         if self._short - before:
             self.brokers.hurry()
         self.settings.on_names(fresh, removed, short)
 
     def _topic_names(self) -> Collection[str]:
-        """As the brokers told them, or else a better source."""
+        """Return the polled topic names, or those in the snapshot if a better source supplies the topics."""
         return self.topics.names or [topic.name for topic in self._snapshot().topics]
 
     @cached_property
     def rates(self) -> RatesPoller:
-        """Made on first use, so that commands without rates load next to nothing."""
+        """Return the rates poller. It is created on first use, so that commands without rates avoid its imports."""
         from ktui.adapters.rates.sampling.poller import RatesPoller
 
         return RatesPoller(
@@ -146,6 +159,7 @@ class PollSource:
             self._questions.append(MetricsPoller(self.state, self.rates.store.exact))
 
     async def run(self, sink: Sink) -> None:
+        """Find the bootstrap addresses if necessary, then run every poller until cancelled."""
         self.state.sink = sink
         if self.state.target.bootstrap_controllers:
             self.state.mode = Mode.KRAFT
@@ -156,7 +170,7 @@ class PollSource:
                 group.create_task(question.keep_asking(), name=f"ask for {question.what}")
 
     async def first_round(self) -> None:
-        """Wait until every question has been answered or refused once, and every topic's settings asked for."""
+        """Wait until every poller has succeeded or failed once, and every topic's settings have been requested."""
         first = [self.brokers, self.kind, self.topics, self.controller, self.mismatches]
         await asyncio.gather(*(question.first_round.wait() for question in first))
         await asyncio.gather(
@@ -176,7 +190,10 @@ class PollSource:
         self.mismatches.report()
 
     def awaited(self) -> Mapping[tuple[str, str], str]:
-        """What the first round has not brought yet: what and where, as in a fault, and how much is left."""
+        """Return the reads that the first poll cycle has not finished.
+
+        Each key is the `what` and `where` of a read failure, and each value is text that says how much is left.
+        """
         waiting: dict[tuple[str, str], str] = {}
         for question in (self.brokers, self.kind, self.topics, self.moving, self.log_dirs):
             if question in self._questions and not question.first_round.is_set():
@@ -188,6 +205,7 @@ class PollSource:
         return waiting
 
     async def _found(self, find: FindBrokers) -> tuple[Address, ...]:
+        """Look up the bootstrap addresses, and remember any error for `last_error`."""
         try:
             addresses = await find()
         except AdapterError as error:
@@ -197,15 +215,18 @@ class PollSource:
         return addresses
 
     def look_at(self, topics: Collection[str]) -> None:
+        """Set the topics that are on screen, and poll them immediately."""
         self.state.watched = frozenset(topics)
         self.visible.hurry()
 
     def refresh(self) -> None:
+        """Run every poller immediately."""
         self.settings.ask_all()
         for question in self._questions:
             question.hurry()
 
     def tell_all(self) -> None:
+        """Discard the cached responses and poll again, so that the full state is reported."""
         self.topics.forget()
         self.visible.forget()
         self.controller.forget()
@@ -217,25 +238,29 @@ class PollSource:
         self.refresh()
 
     def heard_at(self) -> float | None:
+        """Return the `time.monotonic()` of the last response, or None if there has been none."""
         return self.state.heard_at
 
     def last_error(self) -> AdapterError | None:
-        """Why the cluster cannot be reached now; None: it can."""
+        """Return the error that makes the cluster unreachable, or None if it is reachable."""
         return self._find_error or self.brokers.last_error
 
     def period_s(self) -> float:
-        """The period of the quick questions."""
+        """Return the interval between broker polls, in seconds."""
         return self.brokers.period_s() * self.state.pace
 
     def _on_log_change(self) -> None:
-        """The metadata log has begun or ceased to cover these questions."""
+        """Poll topics, settings and reassignments at once when the metadata log starts or stops covering them."""
         if self.state.log.covers:
             self.topics.forget()
         for question in (self.topics, self.settings, self.visible, self.moving):
             question.hurry()
 
     def _on_brokers(self, were_known: bool) -> None:
-        """Membership changed: everything else may have. Topics are asked for from the beginning, by whoever answers."""
+        """Poll everything that may have changed along with the set of brokers.
+
+        Topics are not polled again for the first list of brokers, because they are requested from the start.
+        """
         for question in (self.controller, self.kind, self.log_dirs):
             question.hurry()
         if were_known:
@@ -243,7 +268,11 @@ class PollSource:
         asyncio.get_running_loop().call_later(SETTLED_S, self._ask_the_silent)
 
     def _ask_the_silent(self) -> None:
-        """A broker that came back and was asked too early would count as silent until the next round."""
+        """Poll versions and log directories again if they failed.
+
+        Otherwise a restarted broker that was queried too early would count as unresponsive until the next
+        cycle.
+        """
         for question in (self.kind, self.log_dirs):
             if self.state.troubled(question.what):
                 question.hurry()

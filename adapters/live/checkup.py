@@ -1,4 +1,4 @@
-"""Reaching a cluster step by step, for people who want to know which step fails."""
+"""Tests a cluster connection step by step, so that `ktui doctor` can show which step fails."""
 
 from __future__ import annotations
 
@@ -45,15 +45,15 @@ _IN_ORDER: Final = (
     ConnectStep.PROTOCOL,
     ConnectStep.SASL,
 )
-"""A node tells its versions before a client logs in."""
+"""The connection steps in order. A node reports its API versions before the client authenticates."""
 
 
 @frozen
 class Reached:
-    """How far one address was reached."""
+    """The result of testing the connection to one address, including the step that failed, if any."""
 
     what: str
-    """`BOOTSTRAP`, `CONTROLLER`, or "broker 3"."""
+    """The role of the address: `BOOTSTRAP`, `CONTROLLER`, or a label such as "broker 3"."""
     address: Address
     steps: tuple[ConnectStep, ...]
     """The steps that succeeded, in order."""
@@ -61,47 +61,53 @@ class Reached:
     reason: str | None = None
     seconds: float = 0.0
     release: str | None = None
-    """The Kafka release or a range of them, inferred from the requests that it supports."""
+    """The Kafka release or range of releases, inferred from the supported API versions."""
     mode: Mode = Mode.UNKNOWN
     certificate: Lifetime | None = None
-    """When the certificate at this address is valid."""
+    """The validity period of the certificate at this address."""
     cluster_id: str | None = None
     mismatch: ClusterMismatch | None = None
     """Set if all steps succeeded, but the address leads to another cluster."""
 
     @property
     def is_well(self) -> bool:
+        """Return whether every step succeeded and the address leads to the expected cluster."""
         return self.failed is None and self.mismatch is None
 
     @property
     def is_advertised(self) -> bool:
-        """Whether the address is what the cluster says, and nobody typed it."""
+        """Return whether the address was advertised by the cluster, as opposed to given by the user."""
         return self.what not in (BOOTSTRAP, CONTROLLER)
 
 
 @frozen
 class Rights:
-    """What the principal may do with the cluster itself; None: the brokers do not tell."""
+    """The result of describing the cluster, including the operations that the principal may perform on it.
+
+    `operations` is None if the brokers do not report them.
+    """
 
     cluster_id: str | None
     brokers: int
     operations: frozenset[AclOperation] | None
     reason: str | None = None
-    """Why the rights are not known."""
+    """The reason why the permissions are unknown."""
 
     @property
     def is_well(self) -> bool:
+        """Return whether the cluster could be described."""
         return self.reason is None
 
 
 @frozen
 class OwnCertificate:
-    """How long the client's certificate is good."""
+    """The validity period of the client certificate."""
 
     lifetime: Lifetime
 
     @property
     def is_well(self) -> bool:
+        """Return whether the client certificate is currently valid."""
         return self.lifetime.is_good(time.time())
 
 
@@ -109,10 +115,10 @@ Finding = Reached | Rights | OwnCertificate
 
 
 async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> AsyncIterator[Finding]:
-    """Each bootstrap address, then what the cluster says, then each broker that it advertises. ConfigError.
+    """Yield checks of the client certificate, bootstrap addresses, cluster permissions and advertised brokers.
 
-    Before all that the client's own certificate, if it has one. All addresses must lead to the expected cluster,
-    else to `cluster_id` (from ZooKeeper), else to the cluster of the first bootstrap address that reports one.
+    All addresses must lead to the same cluster: the configured one, else `cluster_id` (from ZooKeeper), else
+    that of the first bootstrap address that reports an ID. Raises ConfigError if the settings are invalid.
     """
     security = target.security_for_brokers()
     opener = ConnectionOpener(security)
@@ -152,6 +158,7 @@ async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> A
 
 
 def _compared(reached: Reached, identity: ClusterIdentity) -> Reached:
+    """Return the check with `mismatch` set if its address leads to another cluster."""
     mismatch = identity.mismatch(reached.address, reached.cluster_id)
     return reached if mismatch is None else replace(reached, mismatch=mismatch)
 
@@ -159,7 +166,7 @@ def _compared(reached: Reached, identity: ClusterIdentity) -> Reached:
 async def _foreign_controllers(
     target: ConnectionConfig, pool: BrokerPool, identity: ClusterIdentity
 ) -> list[Reached]:
-    """Return the controllers that the user named and that belong to another cluster."""
+    """Return the checks of the configured controllers that belong to another cluster."""
     if not target.bootstrap_controllers:
         return []
     opener = pool.opener_for(target.security_for_controllers() or pool.security)
@@ -175,7 +182,10 @@ async def reach(
     timeout_s: float,
     opener: ConnectionOpener | None = None,
 ) -> Reached:
-    """One address, with a connection of its own that is closed again. `opener`: knows of logins that were refused."""
+    """Test one address on a temporary connection, and return which steps succeeded.
+
+    Pass a shared `opener` so that rejected credentials are not retried.
+    """
     pool = BrokerPool((address,), security, connector=opener)
     client, began = KafkaClient(pool, timeout_s=timeout_s), perf_counter()
     try:
@@ -207,8 +217,9 @@ async def reach(
 
 
 def _applies(step: ConnectStep, security: Security) -> bool:
+    """Return whether a connection step occurs with these security settings."""
     if step is ConnectStep.NAME:
-        return security.via is None  # otherwise it is resolved elsewhere
+        return security.via is None  # otherwise the tunnel resolves the name
     if step is ConnectStep.TLS:
         return security.protocol.has_tls
     return step is not ConnectStep.SASL or security.protocol.has_sasl
@@ -217,12 +228,14 @@ def _applies(step: ConnectStep, security: Security) -> bool:
 async def _all(
     what: str, addresses: Sequence[Address], opener: ConnectionOpener, timeout_s: float
 ) -> list[Reached]:
+    """Test the connections to all addresses concurrently."""
     return await asyncio.gather(
         *(reach(what, address, opener.security, timeout_s=timeout_s, opener=opener) for address in addresses)
     )
 
 
 async def _described(pool: BrokerPool, timeout_s: float) -> ClusterDescription | AdapterError:
+    """Return the cluster description with its authorized operations, or the error if the request fails."""
     describe = partial(describe_cluster, include_operations=True)
     try:
         return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
@@ -231,4 +244,5 @@ async def _described(pool: BrokerPool, timeout_s: float) -> ClusterDescription |
 
 
 def _why(error: AdapterError) -> str:
+    """Return the error's message, prefixed with "permission:" for an authorization error."""
     return f"permission: {error}" if isinstance(error, AuthorizationError) else str(error)

@@ -1,4 +1,4 @@
-"""From a target to one running cluster, its connections and sources, whichever kind it is of."""
+"""Builds a live cluster, with its connections and metadata sources, from a connection config."""
 
 from __future__ import annotations
 
@@ -43,7 +43,10 @@ else:  # defaults of type variables need Python 3.13
 
 @dataclass
 class Cluster(Generic[Maker]):
-    """Connections and sources of one cluster, used from one event loop, and the picture that they make."""
+    """The connections and metadata sources of one cluster, and the publisher (`pictures`) of its state.
+
+    Use it from one event loop only.
+    """
 
     target: ConnectionConfig
     pool: BrokerPool
@@ -53,20 +56,20 @@ class Cluster(Generic[Maker]):
     zookeeper: ZooKeeperSource | None = None
     sources: list[Source] = field(default_factory=list)
     knows_sizes: bool = False
-    """Whether the brokers are asked for bytes on disk anyway."""
+    """Whether sizes on disk are already being polled."""
 
     def __post_init__(self) -> None:
         self.lock = Lock.of(self.target)
         self.pictures.on_lost = self._tell_all
 
     def _tell_all(self) -> None:
-        """Have the sources report everything again: they report only changes, and one was lost."""
+        """Make all sources report their full state again after an event was lost, since they report only changes."""
         for source in self.sources:
             source.tell_all()
 
     @cached_property
     def operator(self) -> Operator:
-        """The one gate for changes."""
+        """Return the executor through which all changes to this cluster are made."""
         from ktui.adapters.changes.kafka_admin import BrokerAdmin
         from ktui.adapters.changes.operator import Operator
 
@@ -88,24 +91,28 @@ class Cluster(Generic[Maker]):
         )
 
     async def _verify_addresses(self) -> None:
-        """Raise WrongCluster if any address leads to another cluster: a change could be planned or applied in part."""
+        """Raise WrongCluster if any address leads to another cluster, where a change could be partly planned or
+        applied.
+        """
         await self.pool.verify_addresses(with_brokers=self.poll.state.up, timeout_s=QUICK_S)
         require_one_cluster(self.poll, self.zookeeper)
         for mismatch in self.pool.mismatches(self.poll.state.up).values():
             raise mismatch
 
     def _note_change(self, change: Change) -> None:
+        """Remove a broker from the cluster state after ktui has unregistered it."""
         from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 
         if isinstance(change, UnregisterBroker):
             self.pictures.between_pictures(partial(self.pictures.reducer.forget_broker, change.broker))
 
     def _known_size(self, topic: str) -> int | None:
+        """Return the topic's size in bytes from the latest snapshot, or None if it is unknown."""
         return self.pictures.snapshot().sizes.by_topic.get(topic)
 
     @cached_property
     def groups(self) -> GroupWatch:
-        """Asks for groups while somebody looks at them."""
+        """Return the group watcher, which polls consumer groups while they are being viewed."""
         from ktui.adapters.groups.past.habits import HabitReader
         from ktui.adapters.groups.watcher import GroupWatch
 
@@ -114,7 +121,7 @@ class Cluster(Generic[Maker]):
 
     @cached_property
     def connectors(self) -> ConnectorWatches | None:
-        """None: no worker of Kafka Connect was named."""
+        """Return the connector watcher, or None if no Connect worker is configured."""
         if not self.target.connect:
             return None
         from ktui.adapters.connectors.clusters import workers_of
@@ -127,7 +134,7 @@ class Cluster(Generic[Maker]):
         )
 
     async def _state_times(self, connectors: Sequence[Connector]) -> Mapping[Part, float] | None:
-        """None before it is known which topics there are."""
+        """Read when each connector and task entered its current state, or return None until the topics are loaded."""
         from ktui.adapters.connectors.status_log import states_since
 
         snapshot = self.pictures.snapshot()
@@ -145,7 +152,7 @@ class Cluster(Generic[Maker]):
                 tasks.create_task(watch, name="connectors")
 
     def set_pace(self, pace: float) -> None:
-        """Multiply every polling period by `pace`; 1 restores the usual ones."""
+        """Multiply every polling period by `pace`. A value of 1 restores the defaults."""
         self.poll.set_pace(pace)
         self.groups.pace = pace
         if self.connectors is not None:
@@ -154,17 +161,22 @@ class Cluster(Generic[Maker]):
             self.zookeeper.pace(pace)
 
     def heard_at(self) -> float | None:
-        """`time.monotonic()` of the last answer of a source that knows brokers and partitions; None: none yet."""
+        """Return the `time.monotonic()` of the last response from a source of broker and partition metadata.
+
+        The result is None if there has been no response yet.
+        """
         telling = [source for source in self.sources if source is not self.zookeeper or self._is_in_zookeeper]
         return max((at for source in telling if (at := source.heard_at()) is not None), default=None)
 
     @property
     def _is_in_zookeeper(self) -> bool:
-        """Whether ZooKeeper has the metadata, as far as is known: from a migration on it has a copy at most."""
+        """Return whether ZooKeeper holds the metadata, as far as is known. Once a migration starts, it has at
+        most a copy.
+        """
         return self.poll.state.mode in (Mode.ZOOKEEPER, Mode.UNKNOWN)
 
     def last_error(self) -> str | None:
-        """Why nothing is heard now, in one sentence; None while any source works."""
+        """Return a message that explains why the cluster cannot be read, or None while any source works."""
         error = self.poll.last_error()
         if isinstance(error, WrongCluster):
             return with_advice(error)
@@ -172,18 +184,21 @@ class Cluster(Generic[Maker]):
             return None if error is None else with_advice(error)
         lost = self.zookeeper.last_error()
         if isinstance(error, ZooKeeperFailed) and (lost or error.step is ConnectStep.PERMISSION):
-            return with_advice(error)  # the brokers are looked up there: it is one failure
+            return with_advice(error)  # the brokers are looked up in ZooKeeper, so this is one failure
         if lost is None:
             return None
         return lost if error is None else f"{with_advice(error)}; {lost}"
 
     def login_wait_s(self) -> float:
-        """Seconds until a refused login is tried again; 0: none was refused, inf: not before `wish`."""
+        """Return the seconds until failed authentication is retried.
+
+        The result is 0 if authentication has not failed, and infinite if only `retry_now` triggers a retry.
+        """
         return self.pool.login_wait_s
 
     def wish(self) -> None:
-        """Retry everything now, even a login that was refused."""
-        # Only its own: one process may ask many clusters, and their refused logins stay held back.
+        """Retry all of this cluster's connections immediately, even after failed authentication."""
+        # Only this cluster's addresses: a process may serve many clusters, whose rejected credentials stay on hold.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
         own = parse_web_addresses(urls, "must be an http or https URL")
         login_turns.wish_all((*self.target.connect, *own))
@@ -205,17 +220,18 @@ class Cluster(Generic[Maker]):
         return True
 
     def period_s(self) -> float:
+        """Return the interval between broker polls, in seconds."""
         return self.poll.period_s()
 
     async def close(self) -> None:
-        """Close every connection, in well under a second whatever hangs."""
+        """Close every connection. This takes well under a second, even if a connection hangs."""
         await self.pool.close()
         if self.controllers is not self.pool:
             await self.controllers.close()
 
 
 async def _run_source(cluster: Cluster[Maker], source: Source) -> None:
-    """Give the brokers a moment to report their cluster id first, so that the other sources can be checked."""
+    """Run a source under supervision, first waiting briefly for the brokers' cluster ID so that it can be verified."""
     target = cluster.target
     if source is not cluster.poll and target.bootstrap_servers and not target.expect_cluster_id:
         with suppress(TimeoutError):
@@ -225,7 +241,7 @@ async def _run_source(cluster: Cluster[Maker], source: Source) -> None:
 
 
 def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> None:
-    """Raise WrongCluster if the brokers, a controller that the user named or ZooKeeper belong to another cluster."""
+    """Raise WrongCluster if the brokers, a configured controller or ZooKeeper belong to another cluster."""
     if isinstance(error := poll.last_error(), WrongCluster):
         raise error
     for address, sentence in poll.controller.foreign.items():
@@ -245,10 +261,11 @@ def make_cluster(
     ahead: HeadStart | None = None,
     follows_replacement: bool = False,
 ) -> Cluster[Maker]:
-    """No network is touched; ConfigError for files and values that cannot be used. The rest is as for `PollSource`.
+    """Create a cluster's connection pools and metadata sources, without connecting.
 
-    `follows_replacement`: continue with another cluster that takes over the bootstrap address. Only for unattended
-    callers that change nothing.
+    With `follows_replacement`, it switches to another cluster that takes over the bootstrap address. That is
+    only for unattended callers that change nothing. See `PollSource` for the other options. Raises ConfigError
+    if a file or value is invalid.
     """
     pictures = pictures or cast("Maker", _new_picture_maker())
     pictures.set_limits(target.limits)

@@ -1,4 +1,4 @@
-"""What an address wants of a client, found by asking there: TLS, a login, or ZooKeeper's protocol."""
+"""Probes an address to detect whether it needs TLS or SASL, or belongs to ZooKeeper."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ _NOT_TLS: Final = "does not use TLS"
 
 @frozen
 class DetectedSecurity:
-    """How clients get into a cluster."""
+    """The broker addresses and security requirements that were detected for a cluster."""
 
     brokers: tuple[Address, ...]
     has_tls: bool = False
     mechanisms: tuple[str, ...] = ()
-    """The SASL mechanisms on offer; empty: no login is needed."""
+    """The enabled SASL mechanisms. It is empty if no SASL authentication is required."""
     zookeeper: str | None = None
-    """Where the brokers were found, if not by their own addresses."""
+    """The ZooKeeper address at which the brokers were found, if they were not given directly."""
 
     @property
     def protocol(self) -> SecurityProtocol:
@@ -41,14 +41,18 @@ class DetectedSecurity:
 
 
 def has_chroot(text: str) -> bool:
-    """Only addresses of ZooKeeper have one."""
+    """Return whether an address has a chroot path, which only ZooKeeper addresses do."""
     return "/" in text.replace("://", "")
 
 
 async def find_entrance(
     text: str, tls: TlsSettings, via: Route | None = None, *, timeout_s: float
 ) -> DetectedSecurity:
-    """At addresses of brokers, or of ZooKeeper, with a chroot or without. ConfigError, ConnectFailed."""
+    """Detect the brokers and their security protocol from broker addresses or a ZooKeeper address.
+
+    A ZooKeeper address may have a chroot. Raises ConfigError for an invalid address, and ConnectFailed if
+    probing fails.
+    """
     if has_chroot(text):
         return await _by_zookeeper(text, tls, via, timeout_s)
     brokers = parse_addresses(text, "address")
@@ -64,6 +68,7 @@ async def find_entrance(
 
 
 async def _by_zookeeper(text: str, tls: TlsSettings, via: Route | None, timeout_s: float) -> DetectedSecurity:
+    """Find the brokers registered in ZooKeeper, and detect their security protocol."""
     from ktui.adapters.zookeeper.cluster_lookup import look_up
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
     from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
@@ -84,7 +89,7 @@ async def _by_zookeeper(text: str, tls: TlsSettings, via: Route | None, timeout_
 async def _at_brokers(
     brokers: Sequence[Address], tls: TlsSettings, via: Route | None, timeout_s: float
 ) -> DetectedSecurity:
-    """The first address that answers decides."""
+    """Probe the brokers with staggered starts, and return the security settings of the first one that responds."""
     attempts = [partial(_at, broker, tls, via, timeout_s) for broker in brokers]
     try:
         has_tls, mechanisms = await first_success(
@@ -98,6 +103,7 @@ async def _at_brokers(
 async def _at(
     broker: Address, tls: TlsSettings, via: Route | None, timeout_s: float
 ) -> tuple[bool, tuple[str, ...]]:
+    """Return whether a broker uses TLS and which SASL mechanisms it offers, trying plaintext first."""
     try:
         return False, await _mechanisms(broker, Security(via=via), timeout_s)
     except ConnectFailed as failure:
@@ -112,6 +118,7 @@ async def _at(
 
 
 async def _mechanisms(broker: Address, security: Security, timeout_s: float) -> tuple[str, ...]:
+    """Return the SASL mechanisms that a broker offers, or an empty tuple if it does not use SASL."""
     pool = BrokerPool((broker,), security)
     client = KafkaClient(pool, timeout_s=timeout_s)
     try:
@@ -123,5 +130,5 @@ async def _mechanisms(broker: Address, security: Security, timeout_s: float) -> 
 
 
 def _most_telling(failures: Sequence[Exception]) -> Exception:
-    """The failure of the attempt that came furthest."""
+    """Return the failure of the attempt that got furthest."""
     return max(failures, key=lambda each: isinstance(each, ConnectFailed) and each.step in _BEYOND_CONNECT)

@@ -1,6 +1,7 @@
-"""One cluster, live, on a thread of its own.
+"""Runs a live cluster on its own thread.
 
-The terminal may stall; Kafka and ZooKeeper must not notice. What is known crosses as one frozen picture.
+A stalled terminal must not affect the connections to Kafka and ZooKeeper. Data crosses to the UI thread as one
+immutable `ClusterPicture`.
 """
 
 from __future__ import annotations
@@ -27,40 +28,41 @@ T = TypeVar("T")
 
 
 class Feed:
-    """One cluster, live. Made and used by the thread of the terminal; works on its own."""
+    """A live cluster that runs on a background thread. The UI thread creates and controls it."""
 
     def __init__(self, target: ConnectionConfig) -> None:
-        """ConfigError for files and values that cannot be used; nothing is connected yet."""
+        """Set up the cluster without connecting. Raises ConfigError if a file or value is invalid."""
         self.screen = ScreenPriority()
         pictures = PictureMaker(self._hand_on, screen=self.screen, is_beside=True)
-        pictures.problems.unclean.keep_s = inf  # in the console, a person dismisses it
+        pictures.problems.unclean.keep_s = inf  # in the console, the user dismisses it
         self.cluster: Cluster = make_cluster(target, pictures)
         self._on_picture: OnPicture = lambda picture: None
         self.witness: OnPicture = lambda picture: None
-        """Is told of every picture on the feed's thread, whoever shows them."""
+        """A callback that receives every cluster state on the feed's thread, regardless of who displays it."""
         self._loop: asyncio.AbstractEventLoop | None = None
         self._task: asyncio.Task[None] | None = None
         self._is_ready = threading.Event()
         self._thread: threading.Thread | None = None
         self._waiting: list[Callable[[], None]] = []
-        """Work that was submitted before the start."""
+        """The calls that were submitted before the thread started."""
 
     @property
     def lock(self) -> Lock:
-        """The lock on changes to this cluster; the terminal's thread turns it."""
+        """Return the lock that prevents changes to this cluster. The UI thread locks and unlocks it."""
         return self.cluster.lock
 
     @property
     def picture(self) -> ClusterPicture:
-        """The newest."""
+        """Return the latest cluster state."""
         return self.cluster.pictures.picture
 
     def begin(self) -> None:
-        """Ask the cluster while the screens are still being loaded, which come first; `start` shows what it said."""
+        """Start polling early, while the UI is still loading and has priority. `start` then delivers the results."""
         self.screen.is_taken = True
         self._start_thread()
 
     def _start_thread(self) -> None:
+        """Start the feed's thread, wait for its event loop, and run the calls submitted so far."""
         self._thread = threading.Thread(target=self._run, name="ktui-feed", daemon=True)
         self._thread.start()
         self._is_ready.wait()
@@ -69,7 +71,9 @@ class Feed:
             ask()
 
     def start(self, on_picture: OnPicture, say: Callable[[str], None] = lambda sentence: None) -> None:
-        """`on_picture` is called on the feed's thread, at most about twenty times a second."""
+        """Start delivering cluster states to `on_picture`, on the feed's thread and at most about twenty times
+        a second.
+        """
         self._on_picture = on_picture
         if self._thread is None:
             self._start_thread()
@@ -77,7 +81,7 @@ class Feed:
             self._call(lambda: on_picture(self.picture))
 
     def stop(self, limit_s: float = 1.0) -> None:
-        """Cancel everything and wait for the end, but not longer than the limit."""
+        """Cancel all work, and wait up to `limit_s` seconds for the thread to end."""
         loop, task, thread = self._loop, self._task, self._thread
         if loop is None or task is None or thread is None:
             return
@@ -88,51 +92,58 @@ class Feed:
                 thread.join(limit_s)
 
     def look_at(self, topics: Collection[str]) -> None:
-        """Poll the topics on screen more often."""
+        """Set the topics that are on screen, which are polled more often."""
         wanted = frozenset(topics)
         for source in self.cluster.sources:
             self._call(source.look_at, wanted)
 
     def look_at_groups(self, wanted: Wanted) -> None:
-        """Poll the groups on screen, and no others."""
+        """Set the groups that are on screen. No other groups are polled."""
         self._call(self.cluster.groups.look_at, wanted)
 
     def pin(self, topics: Sequence[str]) -> None:
-        """Partitions of these topics keep a history of their own, on screen or not; the most important first."""
+        """Keep a per-partition rate history for these topics even when they are not visible. List the most
+        important first.
+        """
         self._call(self.cluster.poll.rates.pin, topics)
 
     def refresh(self) -> None:
-        """Ask for everything now."""
+        """Poll everything immediately."""
         for source in self.cluster.sources:
             self._call(source.refresh)
         self._call(self.cluster.groups.refresh)
 
     def wish(self) -> None:
-        """Connect now, and try a refused login once more."""
+        """Reconnect immediately, and retry failed authentication."""
         self._call(self.cluster.wish)
 
     def login_wait_s(self) -> float:
-        """Seconds until a refused login is retried; 0: none was refused, inf: never."""
+        """Return the seconds until failed authentication is retried: 0 if it has not failed, or infinity for never."""
         return self.cluster.login_wait_s()
 
     def pace(self, factor: float) -> None:
-        """Make all periods this many times the usual ones, whatever was set before."""
+        """Set all polling periods to `factor` times their defaults."""
         self._call(self.cluster.set_pace, factor)
 
     def heard_at(self) -> float | None:
-        """`time.monotonic()` of the last answer that told of brokers and partitions; None: none yet."""
+        """Return the `time.monotonic()` of the last response with broker and partition metadata, or None if
+        there was none.
+        """
         return self.cluster.heard_at()
 
     def last_error(self) -> str | None:
-        """Why nothing can be read at the moment, in one sentence."""
+        """Return a message that explains why the cluster cannot be read, or None if it can."""
         return self.cluster.last_error()
 
     def period_s(self) -> float:
-        """The period in which the main source asks."""
+        """Return the polling interval of the main source, in seconds."""
         return self.cluster.period_s()
 
     def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> concurrent.futures.Future[T]:
-        """Run a coroutine with the cluster's connections on the feed's thread; before the start it waits for that."""
+        """Run a coroutine with the cluster on the feed's thread, and return its future.
+
+        Work that is submitted before the thread starts is queued until then.
+        """
         loop = self._loop
         outcome: concurrent.futures.Future[T] = concurrent.futures.Future()
         if self._thread is None:
@@ -148,10 +159,12 @@ class Feed:
         return asyncio.run_coroutine_threadsafe(on_the_loop(), loop)
 
     def _hand_on(self, picture: ClusterPicture) -> None:
+        """Pass a new cluster state to `witness` and to the subscriber."""
         self.witness(picture)
         self._on_picture(picture)
 
     def _call(self, function: Callable[..., object], *arguments: object) -> None:
+        """Schedule a call on the feed's event loop, or queue it if the thread has not started yet."""
         loop = self._loop
         if self._thread is None:
             self._waiting.append(lambda: self._call(function, *arguments))
@@ -159,6 +172,7 @@ class Feed:
             loop.call_soon_threadsafe(function, *arguments)
 
     def _run(self) -> None:
+        """Run the feed's event loop until it is cancelled, and log any unexpected error."""
         try:
             with asyncio.Runner(loop_factory=lambda: yielding_loop(self.screen)) as runner:
                 runner.run(self._main())
@@ -170,6 +184,7 @@ class Feed:
             self._is_ready.set()
 
     async def _main(self) -> None:
+        """Run the cluster's sources until cancelled, then close its connections."""
         self._loop = asyncio.get_running_loop()
         self._task = asyncio.current_task()
         self._is_ready.set()
@@ -180,6 +195,8 @@ class Feed:
 
 
 def _pass_result(asked: concurrent.futures.Future[T], outcome: concurrent.futures.Future[T]) -> None:
+    """Copy the result, exception or cancellation of `source` to `target` when it completes."""
+
     def over(_: object) -> None:
         if asked.cancelled() or not outcome.set_running_or_notify_cancel():
             outcome.cancel()

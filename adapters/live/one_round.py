@@ -1,4 +1,4 @@
-"""One complete picture, for commands: the same sources as the console, for one round."""
+"""Reads a complete cluster snapshot for one-shot commands, using the same sources as the console."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ if TYPE_CHECKING:
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 GRACE_S: Final = 0.5
-"""A question that runs into its own time-out has then said which address it was, and at which step."""
+"""The extra time that lets a request hit its own timeout first, so that its error names the address and step."""
 LOOK_S: Final = 0.05
 TOPICS: Final = "topics"
-"""The fault of a cluster whose topics could not be read."""
+"""The `what` of the failure reported when the topics could not be read."""
 
 
 class OpenCluster:
-    """A cluster whose sources run as long as it is open."""
+    """A cluster opened for a command. Its sources run until it is closed."""
 
     def __init__(
         self,
@@ -42,7 +42,7 @@ class OpenCluster:
         with_connectors: bool = False,
         for_change: bool = False,
     ) -> None:
-        """`changed` is set whenever there is a new picture."""
+        """Start the cluster's sources. `changed` must be set whenever there is a new cluster state."""
         self._for_change = for_change
         self._cluster = cluster
         self._pictures: SnapshotMaker = cluster.pictures
@@ -66,10 +66,11 @@ class OpenCluster:
         return self._cluster.operator
 
     async def snapshot(self) -> ClusterSnapshot:
-        """The newest picture, once every question has been answered or refused.
+        """Return the latest snapshot, once every poller has succeeded or failed.
 
-        When time is up before, it is partial, and faults name what is missing. ConnectFailed when no broker (nor
-        ZooKeeper) can be reached, WrongCluster, NoResponseError when time is up and not even the brokers are known.
+        After a timeout, the snapshot is partial and its faults name the missing parts. Raises ConnectFailed if
+        neither a broker nor ZooKeeper is reachable, WrongCluster if an address leads to another cluster, and
+        NoResponseError if not even the brokers are known by the timeout.
         """
         is_late = False
         first_round = asyncio.create_task(self._cluster.poll.first_round())
@@ -79,7 +80,7 @@ class OpenCluster:
                     self._raise_if_hopeless()
                     await self._wait_for_change(first_round)
         except TimeoutError:
-            self._pictures.flush()  # a question that hangs holds back what others brought
+            self._pictures.flush()  # a hanging request holds back the events of the others
             self._raise_if_hopeless()
             if not self._pictures.snapshot().brokers_loaded:
                 silence = NoResponseError(f"no complete response within {self.target.timeout_s:g} s")
@@ -94,9 +95,10 @@ class OpenCluster:
         return self._partial(snapshot) if is_late or lacks_settings else snapshot
 
     async def as_reached(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """Add what direct connections show: that no advertised address is reachable, or that some brokers are gone.
+        """Return the snapshot corrected by direct connection attempts to the brokers.
 
-        Brokers that refuse connections are marked as missing, because the cluster takes seconds to notice that.
+        A fault is added if no advertised address is reachable. Brokers that refuse connections are marked as
+        missing, because the cluster takes seconds to notice that.
         """
         if (fault := await self._listener_fault()) is not None:
             return (
@@ -120,7 +122,10 @@ class OpenCluster:
         return replace(snapshot, faults=(*others, *found))
 
     async def _listener_fault(self) -> Fault | None:
-        """Wait for the check of the advertised addresses. Other commands can work without them and do not wait."""
+        """Wait for the check of the advertised addresses, and return its failure, or None if there is none.
+
+        Other commands can work without those addresses and do not wait.
+        """
         if self._cluster.poll.state.is_oriented.is_set():
             await self._cluster.poll.advertised.first_round.wait()
         fault = self.newest().listener_fault
@@ -128,7 +133,7 @@ class OpenCluster:
         return fault
 
     def _partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """Add a fault for each part that was not read in time."""
+        """Return the snapshot marked as partial, with a fault for each part that was not read in time."""
         waiting = dict(self._cluster.poll.awaited())
         zookeeper = self._cluster.zookeeper
         if zookeeper is not None and zookeeper.last_error() is None and not zookeeper.has_read_members:
@@ -146,26 +151,34 @@ class OpenCluster:
 
     @property
     def silence(self) -> AdapterError | None:
-        """Why nobody answers now: the newest picture is an old one then."""
+        """Return the error if no source is responding, in which case the latest snapshot is stale. Otherwise
+        return None.
+        """
         has_another = self._cluster.zookeeper is not None and self._cluster.last_error() is None
         return None if has_another else self._cluster.poll.last_error()
 
     @property
     def timeline(self) -> Timeline:
-        """What happens while it is open."""
+        """Return the timeline of changes since the cluster was opened."""
         timeline = self._pictures.timeline
         assert timeline is not None, "the cluster was opened without a timeline"
         return timeline
 
     async def reached(self) -> None:
-        """Wait until a broker of the right cluster has answered, but not for the topics. Errors as for `snapshot`."""
+        """Wait until a broker of the expected cluster has responded, but not for the topics.
+
+        Raises the same errors as `snapshot`.
+        """
         if self._cluster.zookeeper is not None or self.target.bootstrap_controllers:
-            await self.snapshot()  # They too must turn out to be of this cluster.
+            await self.snapshot()  # These must also be verified to belong to this cluster.
         else:
             await self.connected(with_names=False)
 
     async def connected(self, *, with_names: bool = True) -> ClusterSnapshot:
-        """The first picture with brokers and topics; without topics when time is up. Errors as for `snapshot`."""
+        """Wait for the first snapshot with brokers and topics, and return it. After a timeout it may lack the topics.
+
+        Without `with_names`, only the brokers are awaited. Raises the same errors as `snapshot`.
+        """
         try:
             async with asyncio.timeout(self.target.timeout_s + GRACE_S):
                 while not self._knows_enough(with_names=with_names):
@@ -179,7 +192,7 @@ class OpenCluster:
         return self._pictures.snapshot()
 
     def newest(self) -> ClusterSnapshot:
-        """The picture as it is now, complete or not."""
+        """Return the current snapshot without waiting, whether or not it is complete."""
         self._pictures.flush()
         return self._pictures.snapshot()
 
@@ -189,11 +202,13 @@ class OpenCluster:
         await self._cluster.close()
 
     def _knows_enough(self, *, with_names: bool) -> bool:
+        """Return whether the brokers are loaded, and also the topics if `with_names` is set."""
         self._pictures.flush()
         snapshot = self._pictures.snapshot()
         return snapshot.brokers_loaded and (snapshot.is_loaded or not with_names)
 
     def _is_whole(self) -> bool:
+        """Return whether the brokers, topics and mode are known, and every working source has reported."""
         self._pictures.flush()
         snapshot = self._pictures.snapshot()
         is_kind_told = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_kind_told
@@ -206,6 +221,7 @@ class OpenCluster:
         return is_told and zookeeper.has_read_members and "zookeeper" in snapshot.sources
 
     def _has_only_zookeeper(self) -> bool:
+        """Return whether ZooKeeper is reachable while the brokers are not."""
         zookeeper = self._cluster.zookeeper
         return (
             zookeeper is not None
@@ -214,17 +230,20 @@ class OpenCluster:
         )
 
     def _refuse_wrong_cluster(self) -> None:
+        """Raise WrongCluster if a source belongs to another cluster, or if any address does and no change is planned."""
         require_one_cluster(self._cluster.poll, self._cluster.zookeeper)
         if not self._for_change:
             for problem in mismatched(self._pictures.snapshot()):
                 raise WrongCluster(problem.reason)
 
     def _raise_if_hopeless(self) -> None:
+        """Raise an error if this is the wrong cluster, or if no source responds and no brokers are known."""
         self._refuse_wrong_cluster()
         if (silence := self.silence) is not None and not self._pictures.snapshot().brokers_loaded:
             raise silence
 
     async def _wait_for_change(self, first_round: asyncio.Task[None]) -> None:
+        """Wait up to 50 ms for a new snapshot or for the first poll cycle to finish."""
         self._changed.clear()
         waiting: list[asyncio.Task[Any]] = [asyncio.create_task(self._changed.wait())]
         if not first_round.done():
@@ -234,7 +253,10 @@ class OpenCluster:
 
 
 def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
-    """Raise NoResponseError if the topics were not read, so that the caller does not conclude that there are none."""
+    """Return the snapshot, or raise NoResponseError if its topics were not read.
+
+    This keeps the caller from concluding that there are no topics.
+    """
     if snapshot.is_loaded:
         return snapshot
     reasons = [f": {fault.reason}" for fault in snapshot.faults if fault.what == TOPICS]
@@ -242,6 +264,7 @@ def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
 
 
 def _picture_maker(changed: asyncio.Event) -> SnapshotMaker:
+    """Create a state publisher that sets `changed` for each new cluster state."""
     from ktui.adapters.live.picture import PictureMaker
 
     return PictureMaker(lambda picture: changed.set())
@@ -261,12 +284,17 @@ async def open_cluster(
     follows_replacement: bool = False,
     with_timeline: bool = True,
 ) -> AsyncIterator[OpenCluster]:
-    """Connect, and close again whatever happens. Without settings only those of topics with problems are known.
+    """Open a cluster for a command, and always close it on exit.
 
-    `counts_hidden`: also how many topics may not be described, where that can be told; in a large cluster only
-    with `at_any_size`, as every broker then lists all of its replicas.
-    `for_change`: leave an address that leads to another cluster to the operator, which audits its refusal.
-    `with_timeline`: track what changes while the cluster is open, including unclean leader elections. A command that
+    Without `with_settings`, configs are read only for topics with problems.
+
+    `counts_hidden` also counts the topics that the principal may not describe, where possible. In a large
+    cluster this needs `at_any_size`, because every broker must list all its replicas.
+
+    `for_change` leaves an address that leads to another cluster to the change executor, which audits its
+    refusal.
+
+    `with_timeline` tracks changes while the cluster is open, including unclean leader elections. A command that
     reads a single snapshot starts faster without it.
     """
     changed = asyncio.Event()
@@ -283,7 +311,7 @@ async def open_cluster(
     )
     made.poll.topics.hidden.counts_at_any_size = at_any_size
     made.poll.internal_topics.is_on_demand = True
-    # A broker thinks about the next question while we take in what was answered before.
+    # Send the next request first, so that the broker works on it while earlier responses are reduced.
     pictures.is_held = lambda: made.poll.settings.has_more_to_ask
     cluster = OpenCluster(made, changed, with_connectors=with_connectors, for_change=for_change)
     try:

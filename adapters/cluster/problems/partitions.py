@@ -1,4 +1,4 @@
-"""Partitions that are not well although every broker is there that they need, topic by topic."""
+"""Detects, topic by topic, unhealthy partitions that no down broker explains."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import About, Act, Kind, Problem, Severity
 
 MOST_TOPICS: Final = 50
-"""That have a row of their own; the others are one problem together."""
+"""The maximum number of topics that get their own problem. The rest are combined into one."""
 MOST_PARTITIONS: Final = 20
-"""That are named of a topic."""
+"""The maximum number of partitions listed for a topic."""
 _ACTS: Final = {
     Kind.PARTITIONS_OFFLINE: Act.LOOK,
     Kind.UNDER_MIN_ISR: Act.LOOK,
@@ -27,6 +27,10 @@ _ACTS: Final = {
 
 
 def unexplained(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
+    """Yield a problem for each topic with unhealthy partitions that no down broker explains, worst first.
+
+    Topics beyond `MOST_TOPICS` share one problem.
+    """
     is_left = _left_over(snapshot, limits)
     left = {lack: times for lack, times in lacks_of(snapshot.topics).items() if is_left(lack)}
     if not left:
@@ -52,6 +56,7 @@ def unexplained(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Ite
 def _of_topic(
     snapshot: ClusterSnapshot, topic: Topic, indexes: Sequence[int], lacks: Lacks, disks: Mapping[int, str]
 ) -> Problem:
+    """Return the problem for one topic's unhealthy partitions, dated from the earliest if all start times are known."""
     first = tuple(indexes[:MOST_PARTITIONS])
     times = [snapshot.problem_since.get((topic.name, index)) for index in first]
     known = [since for since in times if since is not None]
@@ -60,7 +65,11 @@ def _of_topic(
 
 
 def _problem(about: About, lacks: Lacks, since: float | None, disks: Mapping[int, str]) -> Problem:
-    """`disks`: the lost one of each broker that has one; it explains what lacks nothing elsewhere."""
+    """Return an offline, under min ISR or under-replicated problem, depending on the worst deficit.
+
+    `failed_dirs` maps each broker with a failed log directory to that problem's key. It is a possible cause if
+    the broker is out of sync in every deficit.
+    """
     effect = effect_of(lacks)
     if effect.offline:
         kind = Kind.PARTITIONS_OFFLINE
@@ -74,7 +83,9 @@ def _problem(about: About, lacks: Lacks, since: float | None, disks: Mapping[int
 def _topics(
     snapshot: ClusterSnapshot, is_left: Callable[[Lack], bool]
 ) -> Iterator[tuple[Topic, list[tuple[int, Lack]]]]:
-    """The worst first: not all of them have a row with their name."""
+    """Yield each topic with its unexplained partitions, worst first, because only the first topics are listed
+    by name.
+    """
     chunks = [
         chunk
         for chunk in snapshot.topics.chunks
@@ -90,7 +101,10 @@ def _topics(
 
 
 def _left_over(snapshot: ClusterSnapshot, limits: OwnLimits) -> Callable[[Lack], bool]:
-    """What no broker that is away explains. One that the user ignores must not hide that clients are stopped."""
+    """Return a predicate that is true for replica deficits that no down broker explains.
+
+    A broker that the user ignores must not hide partitions that clients cannot write to.
+    """
     gone = {broker.id: AWAY[broker.state] for broker in snapshot.brokers if broker.state in AWAY}
     listed = {
         broker
@@ -101,4 +115,5 @@ def _left_over(snapshot: ClusterSnapshot, limits: OwnLimits) -> Callable[[Lack],
 
 
 def _less(lacks: Lacks, told: Lacks) -> Lacks:
+    """Subtract the reported deficit counts, and keep only the positive remainders."""
     return {lack: times - told.get(lack, 0) for lack, times in lacks.items() if times > told.get(lack, 0)}

@@ -1,4 +1,4 @@
-"""Which controllers have the leader's log, and which are behind."""
+"""Determines which KRaft controllers are caught up with the leader's log, and which are lagging."""
 
 from __future__ import annotations
 
@@ -7,20 +7,24 @@ from typing import Final
 from ktui.adapters.cluster.model import ClusterSnapshot, QuorumReplica
 
 FRESH_S: Final = 5.0
-"""A replica that had all of the log within this time counts as caught up."""
+"""The time within which a replica must have had the whole log to count as caught up."""
 FRESH_RECORDS: Final = 100
-"""The same where its age is not known."""
+"""The maximum lag in records for a replica to count as caught up, used if its time lag is unknown."""
 
 
 def is_caught_up(replica: QuorumReplica) -> bool | None:
-    """None: not known."""
+    """Return whether a quorum replica is caught up with the leader's log, or None if that is unknown."""
     if replica.caught_up_age_s is not None:
         return replica.caught_up_age_s <= FRESH_S
     return None if replica.lag_records is None else replica.lag_records <= FRESH_RECORDS
 
 
 def has_log(snapshot: ClusterSnapshot, replica: QuorumReplica) -> bool | None:
-    """As `is_caught_up`; one of which the leader has heard nothing since it was elected has not."""
+    """Return whether a quorum replica is caught up, or None if that is unknown.
+
+    Unlike `is_caught_up`, this returns False if the leader has not heard from the replica since it was elected,
+    unless the election was very recent.
+    """
     caught_up = is_caught_up(replica)
     leader = snapshot.controller
     if caught_up is None and replica.log_end_offset is None and leader is not None:
@@ -30,7 +34,7 @@ def has_log(snapshot: ClusterSnapshot, replica: QuorumReplica) -> bool | None:
 
 
 def behind(snapshot: ClusterSnapshot) -> tuple[QuorumReplica, ...]:
-    """The voters that lack a part of the leader's log: gone, cut off, or too slow."""
+    """Return the voters that lag behind the leader's log, because they are down, cut off or too slow."""
     quorum = snapshot.quorum
     if quorum is None:
         return ()

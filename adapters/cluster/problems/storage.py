@@ -1,4 +1,4 @@
-"""Log directories that failed, and disks that are nearly full."""
+"""Detects failed log directories and disks that are nearly full."""
 
 from __future__ import annotations
 
@@ -12,10 +12,11 @@ from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Seve
 
 AMBER_FROM: Final = 0.85
 RED_FROM: Final = 0.95
-"""Of a disk that is used."""
+"""The used fraction of a disk at which the problem becomes critical."""
 
 
 def storage(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem for each log directory that has failed, is nearly full or is predicted to fill up soon."""
     held = _held(snapshot)
     for broker, directories in snapshot.sizes.directories.items():
         causes = keys_of_away(snapshot.brokers, (broker,))
@@ -46,7 +47,10 @@ def storage(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def failed_directories(snapshot: ClusterSnapshot) -> Mapping[int, str]:
-    """The problem of each broker that is there and has lost one: what lacks its copy there lay on it."""
+    """Return the problem key of the failed log directory for each running broker that has one.
+
+    That broker's out-of-sync replicas are assumed to be in the failed directory.
+    """
     away = _away(snapshot)
     return {
         broker: key_of(Kind.LOG_DIRECTORY_FAILED, About(broker=broker, place=directory.path))
@@ -57,7 +61,10 @@ def failed_directories(snapshot: ClusterSnapshot) -> Mapping[int, str]:
 
 
 def _lost_with(snapshot: ClusterSnapshot, broker: int) -> Effect:
-    """What a missing broker harms is told with that broker."""
+    """Return the effect of the broker's out-of-sync replicas.
+
+    Partitions that a down broker also affects are left out, because they are reported with that broker.
+    """
     away, lacks = _away(snapshot), lacks_of(snapshot.topics)
     return effect_of(
         {lack: times for lack, times in lacks.items() if broker in lack.out and away.isdisjoint(lack.out)}
@@ -69,12 +76,16 @@ def _away(snapshot: ClusterSnapshot) -> set[int]:
 
 
 def used_share(directory: DirectoryUse) -> float | None:
+    """Return the used fraction of a log directory's volume, or None if the broker does not report its size."""
     if not directory.total_bytes or directory.usable_bytes is None:
         return None
     return 1 - directory.usable_bytes / directory.total_bytes
 
 
 def _held(snapshot: ClusterSnapshot) -> set[int]:
-    """Without brokers that were taken away; what a missing one with replicas told last may be why it is missing."""
+    """Return the brokers whose disks matter, which excludes missing brokers that hold no replicas.
+
+    The last report of a missing broker with replicas may explain why it is missing.
+    """
     there = {broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING}
     return there | snapshot.shares.keys()

@@ -1,4 +1,7 @@
-"""Unclean leader elections. The partition looks healthy afterwards, so the problem is the event and not a state."""
+"""Reports unclean leader elections as problems.
+
+The partition looks healthy afterwards, so the problem describes the event and not a current state.
+"""
 
 from __future__ import annotations
 
@@ -12,20 +15,23 @@ from ktui.adapters.problems.limits import OwnLimits
 from ktui.adapters.problems.model import About, Effect, Kind, Problem, Severity
 
 UNATTENDED_S: Final = 900.0
-"""How long an election is listed where nobody can dismiss it. Its alert must end, or it would hide the next one."""
+"""The time for which an election is listed when no user can dismiss it. Its alert must end, or it would hide
+the next.
+"""
 
 
 class UncleanProblems:
-    """Lists one problem per topic, and recomputes the list only after an election or an expiry."""
+    """A cache of one problem per topic with recent unclean elections, recomputed only after an election or an expiry."""
 
     def __init__(self) -> None:
         self.keep_s = UNATTENDED_S
         self.changes_at = inf
-        """When the next election expires, in seconds since the epoch."""
+        """The time when the next election expires, in seconds since the epoch."""
         self._elections: UncleanByTopic | None = None
         self._problems: Sequence[Problem] = ()
 
     def current(self, elections: UncleanByTopic, limits: OwnLimits, now: float) -> Sequence[Problem]:
+        """Return the problems for the unclean elections that have not expired yet."""
         if elections is not self._elections or now >= self.changes_at:
             recent = {
                 topic: {index: one for index, one in partitions.items() if now < one.seen_at + self.keep_s}
@@ -38,7 +44,7 @@ class UncleanProblems:
 
 
 def _problems(elections: UncleanByTopic, limits: OwnLimits) -> list[Problem]:
-    """Give the most recently affected topics a problem each, and combine the rest into one."""
+    """Return one problem for each of the most recently affected topics, and one for all remaining topics."""
     found = [
         (_of_topic(topic, partitions), partitions) for topic, partitions in elections.items() if partitions
     ]
@@ -51,12 +57,13 @@ def _problems(elections: UncleanByTopic, limits: OwnLimits) -> list[Problem]:
 
 
 def _of_topic(topic: str, partitions: Mapping[int, UncleanElection]) -> Problem:
+    """Return the problem for one topic's unclean elections."""
     about = About(topic=topic, partitions=tuple(sorted(partitions)[:MOST_PARTITIONS]))
     return _problem(about, list(partitions.values()))
 
 
 def _problem(about: About, elections: Sequence[UncleanElection]) -> Problem:
-    """Date the problem from its latest election, so that dismissing one election does not hide the next."""
+    """Return one problem for these elections, dated from the latest so that dismissing one does not hide the next."""
     severity = Severity.RED if any(one.is_certain for one in elections) else Severity.AMBER
     since = max(one.seen_at for one in elections)
     return Problem(Kind.UNCLEAN_ELECTION, about, severity, since, Effect(may_have_lost=len(elections)))

@@ -1,4 +1,4 @@
-"""What sources warn of although all works: certificates that are about to end, and throttles that were left behind."""
+"""Turns warnings from sources into problems: expiring certificates and leftover replication throttles."""
 
 from __future__ import annotations
 
@@ -10,12 +10,15 @@ from ktui.adapters.cluster.model import CERTIFICATE, OWN_CERTIFICATE, THROTTLE, 
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
 
 MOST_SHOWN: Final = 20
-"""Brokers that are named of those that show a certificate."""
+"""The maximum number of brokers listed for an expiring certificate."""
 _HOUR_S: Final = 3600.0
 
 
 def certificates(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """One for each day on which some end: many brokers show the same, or were given theirs together."""
+    """Yield one problem for each day on which certificates expire.
+
+    Brokers often share a certificate, or have certificates that were issued together.
+    """
     by_place: dict[str, list[Fault]] = {}
     for fault in snapshot.faults:
         if fault.what == CERTIFICATE:
@@ -34,16 +37,19 @@ def certificates(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _place(fault: Fault) -> str:
-    """The day, in UTC: it stays while the brokers are given new ones one after the other."""
+    """Return the key that groups a certificate warning: the UTC expiry date, or else the warning's `where`.
+
+    The client certificate always uses `where`. The date stays the same while brokers are renewed one by one.
+    """
     if fault.where == OWN_CERTIFICATE or fault.until is None:
         return fault.where
     return datetime.fromtimestamp(fault.until, UTC).date().isoformat()
 
 
 def throttles(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """One for all brokers: the same command takes them off."""
+    """Yield one problem for all brokers with a leftover replication throttle, since one command clears them all."""
     count = sum(fault.what == THROTTLE for fault in snapshot.faults)
-    # The faults can be older than a reassignment, whose throttle must stay.
+    # The warnings may predate a running reassignment, whose throttle must stay.
     if count and not snapshot.topics.health.moving:
         effect = Effect(count=count)
         yield Problem(Kind.THROTTLE_LEFT, About(), Severity.AMBER, effect=effect, next=Act.CLEAR_THROTTLE)
