@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import (
     ZooKeeperFailed,
 )
 
-_BY_STEP: Final = {
+_ADVICE_BY_STEP: Final = {
     ConnectStep.NAME: "check the host name and this machine's DNS settings",
     ConnectStep.CONNECT: "check the port and the firewall, and that the broker is running",
     ConnectStep.TLS: "check security.protocol and the CA certificates (ssl.truststore.*, PEM)",
@@ -24,7 +24,7 @@ _BY_STEP: Final = {
     ConnectStep.SASL: "check sasl.mechanism, the username and the password",
     ConnectStep.PERMISSION: "ask an administrator for this permission",
 }
-_OF_ROUTES: Final = (
+_TUNNEL_ADVICE: Final = (
     (
         "Host key verification failed",
         "connect once with ssh to verify and accept the host key",
@@ -43,12 +43,12 @@ _OF_ROUTES: Final = (
     ("the proxy", "check the --via proxy, and that it is allowed to connect to this address"),
 )
 """The suggestions for failures of the SSH tunnel, proxy or command in front of the server."""
-_ADVERTISED: Final = (
+_ADVERTISED_ADDRESS_ADVICE: Final = (
     "if this address is only reachable inside the cluster's network, connect through a host there with --via "
     "ssh:HOST"
 )
-_BY_WORDS: Final = (
-    *_OF_ROUTES,
+_ADVICE_BY_TEXT: Final = (
+    *_TUNNEL_ADVICE,
     (
         "belongs to cluster",
         "check advertised.listeners, any port forwarding, and which server listens at this address",
@@ -82,8 +82,8 @@ _BY_WORDS: Final = (
 """Pairs of an error text fragment and the suggested fix. The first match wins."""
 
 
-_ZOOKEEPER_BY_STEP: Final = {
-    ConnectStep.NAME: _BY_STEP[ConnectStep.NAME],
+_ZOOKEEPER_ADVICE_BY_STEP: Final = {
+    ConnectStep.NAME: _ADVICE_BY_STEP[ConnectStep.NAME],
     ConnectStep.CONNECT: "check the port and the firewall, and that ZooKeeper is running",
     ConnectStep.TLS: "check zookeeper.ssl.* in the --zk-config file",
     ConnectStep.PROTOCOL: "check the port, and that a majority of the ZooKeeper servers are running",
@@ -92,8 +92,8 @@ _ZOOKEEPER_BY_STEP: Final = {
         "set zookeeper.auth or zookeeper.sasl.jaas.config in the --zk-config file to credentials with read access"
     ),
 }
-_ZOOKEEPER_BY_WORDS: Final = (
-    *_OF_ROUTES,
+_ZOOKEEPER_ADVICE_BY_TEXT: Final = (
+    *_TUNNEL_ADVICE,
     ("chroot", "use the chroot path from the end of the brokers' zookeeper.connect"),
     ("client certificate", "set zookeeper.ssl.keystore.location (PEM) in the --zk-config file"),
     (
@@ -118,13 +118,13 @@ def advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> st
     Set `is_advertised` if the address came from the cluster's advertised listeners.
     """
     if is_advertised and step in (ConnectStep.NAME, ConnectStep.CONNECT):
-        return _by_words(reason) or _ADVERTISED
-    return _by_words(reason) or _BY_STEP[step]
+        return _match_advice(reason) or _ADVERTISED_ADDRESS_ADVICE
+    return _match_advice(reason) or _ADVICE_BY_STEP[step]
 
 
 def zookeeper_advice(error: ZooKeeperFailed) -> str:
     """Return a suggested fix for a failed ZooKeeper connection."""
-    return _by_words(error.reason, _ZOOKEEPER_BY_WORDS) or _ZOOKEEPER_BY_STEP[error.step]
+    return _match_advice(error.reason, _ZOOKEEPER_ADVICE_BY_TEXT) or _ZOOKEEPER_ADVICE_BY_STEP[error.step]
 
 
 def with_advice(error: AdapterError) -> str:
@@ -136,10 +136,10 @@ def with_advice(error: AdapterError) -> str:
         return f"{error}; {advice(error.step, error.reason, is_advertised=is_advertised)}"
     if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; use -b for a broker's address and --bootstrap-controller for a controller's"
-    helps = _by_words(str(error)) if isinstance(error, NoResponseError | WrongCluster) else None
-    return f"{str(error).rstrip('.')}; {helps}" if helps else str(error)
+    suggestion = _match_advice(str(error)) if isinstance(error, NoResponseError | WrongCluster) else None
+    return f"{str(error).rstrip('.')}; {suggestion}" if suggestion else str(error)
 
 
-def _by_words(reason: str, known: Sequence[tuple[str, str]] = _BY_WORDS) -> str | None:
+def _match_advice(reason: str, table: Sequence[tuple[str, str]] = _ADVICE_BY_TEXT) -> str | None:
     """Return the suggestion for the first text fragment found in `reason`, or None if none matches."""
-    return next((what for words, what in known if words in reason), None)
+    return next((suggestion for fragment, suggestion in table if fragment in reason), None)

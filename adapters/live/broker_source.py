@@ -77,7 +77,7 @@ class PollSource:
         log = LogStanding(is_wanted=target.live_log, on_change=self._on_log_change)
         self.state = PollState(target, pool, controllers, sink=lambda events: None, log=log)
         self.settings = SettingsPoller(self.state, is_thorough=with_settings)
-        self._short: frozenset[str] = frozenset()
+        self._under_replicated: frozenset[str] = frozenset()
         self.topics = TopicsPoller(
             self.state,
             self.on_names,
@@ -101,17 +101,17 @@ class PollSource:
         ]  # fmt: skip
         if with_settings:
             self._questions.append(EligibleLeadersPoller(self.state, snapshot))
-        self._ask_seldom(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
+        self._add_slow_pollers(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
         if with_rates:
-            self._add_rates()
+            self._add_rate_pollers()
 
-    def _ask_seldom(self, *, with_log_dirs: bool, counts_hidden: bool) -> None:
+    def _add_slow_pollers(self, *, with_log_dirs: bool, counts_hidden: bool) -> None:
         """Create the pollers for slowly changing data, such as certificates and disks, and enable those that
         are needed.
         """
         self.certificates = CertificatesPoller(self.state)
         pool, controllers = self.state.pool, self.state.controllers
-        if any(each.security.protocol.has_tls for each in (pool, controllers)):
+        if any(broker_pool.security.protocol.has_tls for broker_pool in (pool, controllers)):
             self._questions.append(self.certificates)
         self.throttles = ThrottlesPoller(self.state, (self.moving, self.topics), self._topic_names)
         self.disks = DisksPoller(self.state)
@@ -127,8 +127,8 @@ class PollSource:
 
         Newly under-replicated topics usually mean that a broker is down.
         """
-        before, self._short = self._short, frozenset(short)
-        if self._short - before:
+        before, self._under_replicated = self._under_replicated, frozenset(short)
+        if self._under_replicated - before:
             self.brokers.hurry()
         self.settings.on_names(fresh, removed, short)
 
@@ -149,7 +149,7 @@ class PollSource:
             look_at_sizes=lambda: self.log_dirs.hurry(),
         )
 
-    def _add_rates(self) -> None:
+    def _add_rate_pollers(self) -> None:
         from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 
         self._questions += [self.rates, IdleTopicsPoller(self.rates)]
@@ -164,15 +164,15 @@ class PollSource:
         if self.state.target.bootstrap_controllers:
             self.state.mode = Mode.KRAFT
         if self._find_brokers is not None:
-            self.state.pool.set_bootstrap(await self._found(self._find_brokers))
+            self.state.pool.set_bootstrap(await self._find_bootstrap_addresses(self._find_brokers))
         async with asyncio.TaskGroup() as group:
-            for question in self._questions:
-                group.create_task(question.keep_asking(), name=f"ask for {question.what}")
+            for poller in self._questions:
+                group.create_task(poller.keep_asking(), name=f"ask for {poller.what}")
 
     async def first_round(self) -> None:
         """Wait until every poller has succeeded or failed once, and every topic's settings have been requested."""
         first = [self.brokers, self.kind, self.topics, self.controller, self.mismatches]
-        await asyncio.gather(*(question.first_round.wait() for question in first))
+        await asyncio.gather(*(poller.first_round.wait() for poller in first))
         await asyncio.gather(
             self.settings.all_asked.wait(), self.moving.first_round.wait(), self.controller.is_decided.wait()
         )
@@ -182,9 +182,9 @@ class PollSource:
             await self.certificates.ask()
         if self.throttles in self._questions:
             await self.throttles.first_round.wait()
-        for question in (self.log_dirs, self.disks):
-            if question in self._questions:
-                await question.first_round.wait()
+        for poller in (self.log_dirs, self.disks):
+            if poller in self._questions:
+                await poller.first_round.wait()
         if self.log_dirs in self._questions and not self.topics.is_covered:
             await self.topics.hidden.look_again(self.topics.names, self.topics.bytes)
         self.mismatches.report()
@@ -194,17 +194,17 @@ class PollSource:
 
         Each key is the `what` and `where` of a read failure, and each value is text that says how much is left.
         """
-        waiting: dict[tuple[str, str], str] = {}
-        for question in (self.brokers, self.kind, self.topics, self.moving, self.log_dirs):
-            if question in self._questions and not question.first_round.is_set():
-                waiting[question.what, question.where] = ""
+        pending: dict[tuple[str, str], str] = {}
+        for poller in (self.brokers, self.kind, self.topics, self.moving, self.log_dirs):
+            if poller in self._questions and not poller.first_round.is_set():
+                pending[poller.what, poller.where] = ""
         if not self.controller.is_decided.is_set():
-            waiting[self.controller.what, self.controller.where] = ""
+            pending[self.controller.what, self.controller.where] = ""
         if self.topics.first_round.is_set() and not self.settings.all_asked.is_set():
-            waiting[self.settings.what, "topics"] = f" with {self.settings.left:,} topics left"
-        return waiting
+            pending[self.settings.what, "topics"] = f" with {self.settings.left:,} topics left"
+        return pending
 
-    async def _found(self, find: FindBrokers) -> tuple[Address, ...]:
+    async def _find_bootstrap_addresses(self, find: FindBrokers) -> tuple[Address, ...]:
         """Look up the bootstrap addresses, and remember any error for `last_error`."""
         try:
             addresses = await find()
@@ -222,8 +222,8 @@ class PollSource:
     def refresh(self) -> None:
         """Run every poller immediately."""
         self.settings.ask_all()
-        for question in self._questions:
-            question.hurry()
+        for poller in self._questions:
+            poller.hurry()
 
     def tell_all(self) -> None:
         """Discard the cached responses and poll again, so that the full state is reported."""
@@ -253,26 +253,26 @@ class PollSource:
         """Poll topics, settings and reassignments at once when the metadata log starts or stops covering them."""
         if self.state.log.covers:
             self.topics.forget()
-        for question in (self.topics, self.settings, self.visible, self.moving):
-            question.hurry()
+        for poller in (self.topics, self.settings, self.visible, self.moving):
+            poller.hurry()
 
     def _on_brokers(self, were_known: bool) -> None:
         """Poll everything that may have changed along with the set of brokers.
 
         Topics are not polled again for the first list of brokers, because they are requested from the start.
         """
-        for question in (self.controller, self.kind, self.log_dirs):
-            question.hurry()
+        for poller in (self.controller, self.kind, self.log_dirs):
+            poller.hurry()
         if were_known:
             self.topics.hurry()
-        asyncio.get_running_loop().call_later(SETTLED_S, self._ask_the_silent)
+        asyncio.get_running_loop().call_later(SETTLED_S, self._retry_failed_pollers)
 
-    def _ask_the_silent(self) -> None:
+    def _retry_failed_pollers(self) -> None:
         """Poll versions and log directories again if they failed.
 
         Otherwise a restarted broker that was queried too early would count as unresponsive until the next
         cycle.
         """
-        for question in (self.kind, self.log_dirs):
-            if self.state.troubled(question.what):
-                question.hurry()
+        for poller in (self.kind, self.log_dirs):
+            if self.state.troubled(poller.what):
+                poller.hurry()

@@ -38,7 +38,7 @@ from ktui.frozen import frozen
 
 BOOTSTRAP: Final = "bootstrap"
 CONTROLLER: Final = "controller"
-_IN_ORDER: Final = (
+_STEP_ORDER: Final = (
     ConnectStep.NAME,
     ConnectStep.CONNECT,
     ConnectStep.TLS,
@@ -127,40 +127,40 @@ async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> A
     try:
         if pool.own_certificate is not None:
             yield OwnCertificate(pool.own_certificate)
-        reached = await _all(BOOTSTRAP, target.bootstrap_servers, opener, target.timeout_s)
-        for reported in filter(None, (cluster_id, *(each.cluster_id for each in reached))):
+        checks = await _check_addresses(BOOTSTRAP, target.bootstrap_servers, opener, target.timeout_s)
+        for reported in filter(None, (cluster_id, *(check.cluster_id for check in checks))):
             identity.pin(reported)
-        reached = [_compared(each, identity) for each in reached]
-        for each in reached:
-            yield each
-        if not any(each.is_well for each in reached):
+        checks = [_with_mismatch(check, identity) for check in checks]
+        for check in checks:
+            yield check
+        if not any(check.is_well for check in checks):
             return
-        described = await _described(pool, target.timeout_s)
-        if isinstance(described, AdapterError):
-            yield Rights(None, 0, None, _why(described))
+        description = await _describe_or_error(pool, target.timeout_s)
+        if isinstance(description, AdapterError):
+            yield Rights(None, 0, None, _failure_reason(description))
             return
-        yield Rights(described.cluster_id, len(described.brokers), described.operations)
-        named: Mapping[str, Address] = {
+        yield Rights(description.cluster_id, len(description.brokers), description.operations)
+        advertised: Mapping[str, Address] = {
             f"broker {broker.id}": Address(broker.host, broker.port)
-            for broker in sorted(described.brokers, key=lambda broker: broker.id)
+            for broker in sorted(description.brokers, key=lambda broker: broker.id)
         }
-        for each in await asyncio.gather(
+        for check in await asyncio.gather(
             *(
                 reach(what, address, security, timeout_s=target.timeout_s, opener=opener)
-                for what, address in named.items()
+                for what, address in advertised.items()
             )
         ):
-            yield _compared(each, identity)
-        for each in await _foreign_controllers(target, pool, identity):
-            yield each
+            yield _with_mismatch(check, identity)
+        for check in await _foreign_controllers(target, pool, identity):
+            yield check
     finally:
         await pool.close()
 
 
-def _compared(reached: Reached, identity: ClusterIdentity) -> Reached:
+def _with_mismatch(check: Reached, identity: ClusterIdentity) -> Reached:
     """Return the check with `mismatch` set if its address leads to another cluster."""
-    mismatch = identity.mismatch(reached.address, reached.cluster_id)
-    return reached if mismatch is None else replace(reached, mismatch=mismatch)
+    mismatch = identity.mismatch(check.address, check.cluster_id)
+    return check if mismatch is None else replace(check, mismatch=mismatch)
 
 
 async def _foreign_controllers(
@@ -170,8 +170,10 @@ async def _foreign_controllers(
     if not target.bootstrap_controllers:
         return []
     opener = pool.opener_for(target.security_for_controllers() or pool.security)
-    reached = await _all(CONTROLLER, target.bootstrap_controllers, opener, target.timeout_s)
-    return [each for each in (_compared(each, identity) for each in reached) if each.mismatch is not None]
+    checks = await _check_addresses(CONTROLLER, target.bootstrap_controllers, opener, target.timeout_s)
+    return [
+        check for check in (_with_mismatch(check, identity) for check in checks) if check.mismatch is not None
+    ]
 
 
 async def reach(
@@ -187,7 +189,7 @@ async def reach(
     Pass a shared `opener` so that rejected credentials are not retried.
     """
     pool = BrokerPool((address,), security, connector=opener)
-    client, began = KafkaClient(pool, timeout_s=timeout_s), perf_counter()
+    client, started_at = KafkaClient(pool, timeout_s=timeout_s), perf_counter()
     try:
         versions = await client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
         cluster_id = await client.on_broker(ApiKey.METADATA, address, read_cluster_id)
@@ -195,20 +197,20 @@ async def reach(
         failure = (
             error if isinstance(error, ConnectFailed) else first_request_failed(str(address), str(error))
         )
-        before = _IN_ORDER.index(failure.step) if failure.step in _IN_ORDER else len(_IN_ORDER)
-        done = tuple(step for step in _IN_ORDER[:before] if _applies(step, security))
+        before = _STEP_ORDER.index(failure.step) if failure.step in _STEP_ORDER else len(_STEP_ORDER)
+        completed = tuple(step for step in _STEP_ORDER[:before] if _is_step_applicable(step, security))
         reason = failure.reason
         if isinstance(failure, LoginHeldBack) and failure.address != str(address):
             reason += f" (reported by {failure.address}; not retried here, to avoid locking the account)"
-        return Reached(what, address, done, failure.step, reason, perf_counter() - began)
+        return Reached(what, address, completed, failure.step, reason, perf_counter() - started_at)
     finally:
         await pool.close()
-    steps = tuple(step for step in _IN_ORDER if _applies(step, security))
+    steps = tuple(step for step in _STEP_ORDER if _is_step_applicable(step, security))
     return Reached(
         what,
         address,
         steps,
-        seconds=perf_counter() - began,
+        seconds=perf_counter() - started_at,
         release=release_of(versions.ranges),
         mode=mode_of(versions),
         certificate=pool.certificates().get(address),
@@ -216,7 +218,7 @@ async def reach(
     )
 
 
-def _applies(step: ConnectStep, security: Security) -> bool:
+def _is_step_applicable(step: ConnectStep, security: Security) -> bool:
     """Return whether a connection step occurs with these security settings."""
     if step is ConnectStep.NAME:
         return security.via is None  # otherwise the tunnel resolves the name
@@ -225,7 +227,7 @@ def _applies(step: ConnectStep, security: Security) -> bool:
     return step is not ConnectStep.SASL or security.protocol.has_sasl
 
 
-async def _all(
+async def _check_addresses(
     what: str, addresses: Sequence[Address], opener: ConnectionOpener, timeout_s: float
 ) -> list[Reached]:
     """Test the connections to all addresses concurrently."""
@@ -234,7 +236,7 @@ async def _all(
     )
 
 
-async def _described(pool: BrokerPool, timeout_s: float) -> ClusterDescription | AdapterError:
+async def _describe_or_error(pool: BrokerPool, timeout_s: float) -> ClusterDescription | AdapterError:
     """Return the cluster description with its authorized operations, or the error if the request fails."""
     describe = partial(describe_cluster, include_operations=True)
     try:
@@ -243,6 +245,6 @@ async def _described(pool: BrokerPool, timeout_s: float) -> ClusterDescription |
         return error
 
 
-def _why(error: AdapterError) -> str:
+def _failure_reason(error: AdapterError) -> str:
     """Return the error's message, prefixed with "permission:" for an authorization error."""
     return f"permission: {error}" if isinstance(error, AuthorizationError) else str(error)

@@ -60,9 +60,9 @@ class Cluster(Generic[Maker]):
 
     def __post_init__(self) -> None:
         self.lock = Lock.of(self.target)
-        self.pictures.on_lost = self._tell_all
+        self.pictures.on_lost = self._report_all
 
-    def _tell_all(self) -> None:
+    def _report_all(self) -> None:
         """Make all sources report their full state again after an event was lost, since they report only changes."""
         for source in self.sources:
             source.tell_all()
@@ -86,7 +86,7 @@ class Cluster(Generic[Maker]):
             principal=self.pool.security.principal,
             lock=self.lock,
             snapshot=self.pictures.snapshot,
-            on_done=self._note_change,
+            on_done=self._on_change_applied,
             verify_cluster=self._verify_addresses,
         )
 
@@ -99,7 +99,7 @@ class Cluster(Generic[Maker]):
         for mismatch in self.pool.mismatches(self.poll.state.up).values():
             raise mismatch
 
-    def _note_change(self, change: Change) -> None:
+    def _on_change_applied(self, change: Change) -> None:
         """Remove a broker from the cluster state after ktui has unregistered it."""
         from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
 
@@ -165,11 +165,18 @@ class Cluster(Generic[Maker]):
 
         The result is None if there has been no response yet.
         """
-        telling = [source for source in self.sources if source is not self.zookeeper or self._is_in_zookeeper]
-        return max((at for source in telling if (at := source.heard_at()) is not None), default=None)
+        authoritative = [
+            source
+            for source in self.sources
+            if source is not self.zookeeper or self._is_zookeeper_authoritative
+        ]
+        return max(
+            (timestamp for source in authoritative if (timestamp := source.heard_at()) is not None),
+            default=None,
+        )
 
     @property
-    def _is_in_zookeeper(self) -> bool:
+    def _is_zookeeper_authoritative(self) -> bool:
         """Return whether ZooKeeper holds the metadata, as far as is known. Once a migration starts, it has at
         most a copy.
         """
@@ -182,12 +189,12 @@ class Cluster(Generic[Maker]):
             return with_advice(error)
         if self.zookeeper is None:
             return None if error is None else with_advice(error)
-        lost = self.zookeeper.last_error()
-        if isinstance(error, ZooKeeperFailed) and (lost or error.step is ConnectStep.PERMISSION):
+        zookeeper_error = self.zookeeper.last_error()
+        if isinstance(error, ZooKeeperFailed) and (zookeeper_error or error.step is ConnectStep.PERMISSION):
             return with_advice(error)  # the brokers are looked up in ZooKeeper, so this is one failure
-        if lost is None:
+        if zookeeper_error is None:
             return None
-        return lost if error is None else f"{with_advice(error)}; {lost}"
+        return zookeeper_error if error is None else f"{with_advice(error)}; {zookeeper_error}"
 
     def login_wait_s(self) -> float:
         """Return the seconds until failed authentication is retried.
@@ -200,8 +207,8 @@ class Cluster(Generic[Maker]):
         """Retry all of this cluster's connections immediately, even after failed authentication."""
         # Only this cluster's addresses: a process may serve many clusters, whose rejected credentials stay on hold.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
-        own = parse_web_addresses(urls, "must be an http or https URL")
-        login_turns.wish_all((*self.target.connect, *own))
+        addresses = parse_web_addresses(urls, "must be an http or https URL")
+        login_turns.wish_all((*self.target.connect, *addresses))
         for pool in {self.pool, self.controllers}:
             pool.retry_now()
 
@@ -244,8 +251,8 @@ def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> 
     """Raise WrongCluster if the brokers, a configured controller or ZooKeeper belong to another cluster."""
     if isinstance(error := poll.last_error(), WrongCluster):
         raise error
-    for address, sentence in poll.controller.foreign.items():
-        raise WrongCluster(f"{address}: {sentence}")
+    for address, message in poll.controller.foreign.items():
+        raise WrongCluster(f"{address}: {message}")
     if zookeeper is not None and (wrong := zookeeper.wrong_cluster()):
         raise WrongCluster(wrong)
 
@@ -267,14 +274,14 @@ def make_cluster(
     only for unattended callers that change nothing. See `PollSource` for the other options. Raises ConfigError
     if a file or value is invalid.
     """
-    pictures = pictures or cast("Maker", _new_picture_maker())
+    pictures = pictures or cast("Maker", _create_state_publisher())
     pictures.set_limits(target.limits)
     brokers = reach(target, ahead.pool if ahead else None)
-    pool, entry = brokers.pool, brokers.zookeeper
-    of_controllers = target.security_for_controllers()
+    pool, zookeeper_access = brokers.pool, brokers.zookeeper
+    controller_security = target.security_for_controllers()
     controllers = pool
-    if of_controllers is not None:
-        controllers = BrokerPool((), connector=pool.opener_for(of_controllers), identity=pool.identity)
+    if controller_security is not None:
+        controllers = BrokerPool((), connector=pool.opener_for(controller_security), identity=pool.identity)
     poll = PollSource(
         target,
         pool,
@@ -289,21 +296,23 @@ def make_cluster(
         ahead=ahead,
     )
     poll.state.follows_replacement = follows_replacement
-    zookeeper = None if entry is None else entry.source(lambda: poll.state.expected_cluster_id)
+    zookeeper = (
+        None if zookeeper_access is None else zookeeper_access.source(lambda: poll.state.expected_cluster_id)
+    )
     if zookeeper is not None:
         pool.guard.read_registrations = zookeeper.registrations
-    log = _followed_log(poll) if target.live_log else None
+    log = _create_metadata_log_source(poll) if target.live_log else None
     sources: list[Source] = [source for source in (log, zookeeper, poll) if source is not None]
     return Cluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)
 
 
-def _new_picture_maker() -> PictureMaker:
+def _create_state_publisher() -> PictureMaker:
     from ktui.adapters.live.picture import PictureMaker
 
     return PictureMaker()
 
 
-def _followed_log(poll: PollSource) -> MetadataLogSource:
+def _create_metadata_log_source(poll: PollSource) -> MetadataLogSource:
     from ktui.adapters.metadata_log.source import MetadataLogSource
 
     return MetadataLogSource(poll.state)

@@ -18,7 +18,7 @@ from ktui.adapters.routes.route import Route
 from ktui.frozen import frozen
 
 _STAGGER_S: Final = 0.25
-_BEYOND_CONNECT: Final = (ConnectStep.TLS, ConnectStep.PROTOCOL)
+_STEPS_AFTER_CONNECT: Final = (ConnectStep.TLS, ConnectStep.PROTOCOL)
 _NOT_TLS: Final = "does not use TLS"
 
 
@@ -54,20 +54,22 @@ async def find_entrance(
     probing fails.
     """
     if has_chroot(text):
-        return await _by_zookeeper(text, tls, via, timeout_s)
+        return await _detect_via_zookeeper(text, tls, via, timeout_s)
     brokers = parse_addresses(text, "address")
     try:
-        return await _at_brokers(brokers, tls, via, timeout_s)
+        return await _probe_brokers(brokers, tls, via, timeout_s)
     except ConnectFailed as failure:
         if failure.step is not ConnectStep.PROTOCOL:
             raise
         try:
-            return await _by_zookeeper(text, tls, via, timeout_s)
+            return await _detect_via_zookeeper(text, tls, via, timeout_s)
         except AdapterError:
             raise failure from None
 
 
-async def _by_zookeeper(text: str, tls: TlsSettings, via: Route | None, timeout_s: float) -> DetectedSecurity:
+async def _detect_via_zookeeper(
+    text: str, tls: TlsSettings, via: Route | None, timeout_s: float
+) -> DetectedSecurity:
     """Find the brokers registered in ZooKeeper, and detect their security protocol."""
     from ktui.adapters.zookeeper.cluster_lookup import look_up
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -79,45 +81,45 @@ async def _by_zookeeper(text: str, tls: TlsSettings, via: Route | None, timeout_
             ensemble, zk_config_for(None, via), security_protocol=protocol, timeout_s=timeout_s
         )
         if found.brokers:
-            entrance = await _at_brokers(found.brokers, tls, via, timeout_s)
-            return DetectedSecurity(found.brokers, entrance.has_tls, entrance.mechanisms, str(ensemble))
+            detected = await _probe_brokers(found.brokers, tls, via, timeout_s)
+            return DetectedSecurity(found.brokers, detected.has_tls, detected.mechanisms, str(ensemble))
     raise ConnectFailed(
         str(ensemble), ConnectStep.CONNECT, "ZooKeeper is responding, but no broker is registered"
     )
 
 
-async def _at_brokers(
+async def _probe_brokers(
     brokers: Sequence[Address], tls: TlsSettings, via: Route | None, timeout_s: float
 ) -> DetectedSecurity:
     """Probe the brokers with staggered starts, and return the security settings of the first one that responds."""
-    attempts = [partial(_at, broker, tls, via, timeout_s) for broker in brokers]
+    attempts = [partial(_probe_broker, broker, tls, via, timeout_s) for broker in brokers]
     try:
         has_tls, mechanisms = await first_success(
             attempts, AdapterError, stagger_s=_STAGGER_S, discard=lambda _: None
         )
     except ExceptionGroup as group:
-        raise _most_telling(group.exceptions) from None
+        raise _most_informative_failure(group.exceptions) from None
     return DetectedSecurity(tuple(brokers), has_tls, mechanisms)
 
 
-async def _at(
+async def _probe_broker(
     broker: Address, tls: TlsSettings, via: Route | None, timeout_s: float
 ) -> tuple[bool, tuple[str, ...]]:
     """Return whether a broker uses TLS and which SASL mechanisms it offers, trying plaintext first."""
     try:
-        return False, await _mechanisms(broker, Security(via=via), timeout_s)
+        return False, await _fetch_sasl_mechanisms(broker, Security(via=via), timeout_s)
     except ConnectFailed as failure:
-        if failure.step not in _BEYOND_CONNECT:
+        if failure.step not in _STEPS_AFTER_CONNECT:
             raise
         try:
-            return True, await _mechanisms(
+            return True, await _fetch_sasl_mechanisms(
                 broker, Security(SecurityProtocol.SSL, tls=tls, via=via), timeout_s
             )
-        except ConnectFailed as with_tls:
-            raise failure if _NOT_TLS in with_tls.reason else with_tls from None
+        except ConnectFailed as tls_failure:
+            raise failure if _NOT_TLS in tls_failure.reason else tls_failure from None
 
 
-async def _mechanisms(broker: Address, security: Security, timeout_s: float) -> tuple[str, ...]:
+async def _fetch_sasl_mechanisms(broker: Address, security: Security, timeout_s: float) -> tuple[str, ...]:
     """Return the SASL mechanisms that a broker offers, or an empty tuple if it does not use SASL."""
     pool = BrokerPool((broker,), security)
     client = KafkaClient(pool, timeout_s=timeout_s)
@@ -129,6 +131,9 @@ async def _mechanisms(broker: Address, security: Security, timeout_s: float) -> 
         await pool.close()
 
 
-def _most_telling(failures: Sequence[Exception]) -> Exception:
+def _most_informative_failure(failures: Sequence[Exception]) -> Exception:
     """Return the failure of the attempt that got furthest."""
-    return max(failures, key=lambda each: isinstance(each, ConnectFailed) and each.step in _BEYOND_CONNECT)
+    return max(
+        failures,
+        key=lambda failure: isinstance(failure, ConnectFailed) and failure.step in _STEPS_AFTER_CONNECT,
+    )

@@ -33,7 +33,7 @@ class Feed:
     def __init__(self, target: ConnectionConfig) -> None:
         """Set up the cluster without connecting. Raises ConfigError if a file or value is invalid."""
         self.screen = ScreenPriority()
-        pictures = PictureMaker(self._hand_on, screen=self.screen, is_beside=True)
+        pictures = PictureMaker(self._publish, screen=self.screen, is_beside=True)
         pictures.problems.unclean.keep_s = inf  # in the console, the user dismisses it
         self.cluster: Cluster = make_cluster(target, pictures)
         self._on_picture: OnPicture = lambda picture: None
@@ -43,7 +43,7 @@ class Feed:
         self._task: asyncio.Task[None] | None = None
         self._is_ready = threading.Event()
         self._thread: threading.Thread | None = None
-        self._waiting: list[Callable[[], None]] = []
+        self._pending_calls: list[Callable[[], None]] = []
         """The calls that were submitted before the thread started."""
 
     @property
@@ -66,9 +66,9 @@ class Feed:
         self._thread = threading.Thread(target=self._run, name="ktui-feed", daemon=True)
         self._thread.start()
         self._is_ready.wait()
-        waiting, self._waiting = self._waiting, []
-        for ask in waiting:
-            ask()
+        pending, self._pending_calls = self._pending_calls, []
+        for call in pending:
+            call()
 
     def start(self, on_picture: OnPicture, say: Callable[[str], None] = lambda sentence: None) -> None:
         """Start delivering cluster states to `on_picture`, on the feed's thread and at most about twenty times
@@ -78,7 +78,7 @@ class Feed:
         if self._thread is None:
             self._start_thread()
         else:
-            self._call(lambda: on_picture(self.picture))
+            self._call_on_loop(lambda: on_picture(self.picture))
 
     def stop(self, limit_s: float = 1.0) -> None:
         """Cancel all work, and wait up to `limit_s` seconds for the thread to end."""
@@ -87,35 +87,35 @@ class Feed:
             return
         if thread.is_alive():
             # A second cancellation would interrupt the closing of the connections.
-            self._call(lambda: task.cancelling() or task.cancel())
+            self._call_on_loop(lambda: task.cancelling() or task.cancel())
             if thread is not threading.current_thread():
                 thread.join(limit_s)
 
     def look_at(self, topics: Collection[str]) -> None:
         """Set the topics that are on screen, which are polled more often."""
-        wanted = frozenset(topics)
+        visible = frozenset(topics)
         for source in self.cluster.sources:
-            self._call(source.look_at, wanted)
+            self._call_on_loop(source.look_at, visible)
 
     def look_at_groups(self, wanted: Wanted) -> None:
         """Set the groups that are on screen. No other groups are polled."""
-        self._call(self.cluster.groups.look_at, wanted)
+        self._call_on_loop(self.cluster.groups.look_at, wanted)
 
     def pin(self, topics: Sequence[str]) -> None:
         """Keep a per-partition rate history for these topics even when they are not visible. List the most
         important first.
         """
-        self._call(self.cluster.poll.rates.pin, topics)
+        self._call_on_loop(self.cluster.poll.rates.pin, topics)
 
     def refresh(self) -> None:
         """Poll everything immediately."""
         for source in self.cluster.sources:
-            self._call(source.refresh)
-        self._call(self.cluster.groups.refresh)
+            self._call_on_loop(source.refresh)
+        self._call_on_loop(self.cluster.groups.refresh)
 
     def wish(self) -> None:
         """Reconnect immediately, and retry failed authentication."""
-        self._call(self.cluster.wish)
+        self._call_on_loop(self.cluster.wish)
 
     def login_wait_s(self) -> float:
         """Return the seconds until failed authentication is retried: 0 if it has not failed, or infinity for never."""
@@ -123,7 +123,7 @@ class Feed:
 
     def pace(self, factor: float) -> None:
         """Set all polling periods to `factor` times their defaults."""
-        self._call(self.cluster.set_pace, factor)
+        self._call_on_loop(self.cluster.set_pace, factor)
 
     def heard_at(self) -> float | None:
         """Return the `time.monotonic()` of the last response with broker and partition metadata, or None if
@@ -147,7 +147,7 @@ class Feed:
         loop = self._loop
         outcome: concurrent.futures.Future[T] = concurrent.futures.Future()
         if self._thread is None:
-            self._waiting.append(lambda: _pass_result(self.submit(work), outcome))
+            self._pending_calls.append(lambda: _chain_future(self.submit(work), outcome))
             return outcome
         if loop is None or loop.is_closed():
             outcome.set_exception(NoResponseError("the console is closing"))
@@ -158,16 +158,16 @@ class Feed:
 
         return asyncio.run_coroutine_threadsafe(on_the_loop(), loop)
 
-    def _hand_on(self, picture: ClusterPicture) -> None:
+    def _publish(self, picture: ClusterPicture) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
         self.witness(picture)
         self._on_picture(picture)
 
-    def _call(self, function: Callable[..., object], *arguments: object) -> None:
+    def _call_on_loop(self, function: Callable[..., object], *arguments: object) -> None:
         """Schedule a call on the feed's event loop, or queue it if the thread has not started yet."""
         loop = self._loop
         if self._thread is None:
-            self._waiting.append(lambda: self._call(function, *arguments))
+            self._pending_calls.append(lambda: self._call_on_loop(function, *arguments))
         elif loop is not None and not loop.is_closed():
             loop.call_soon_threadsafe(function, *arguments)
 
@@ -194,15 +194,15 @@ class Feed:
             await self.cluster.close()
 
 
-def _pass_result(asked: concurrent.futures.Future[T], outcome: concurrent.futures.Future[T]) -> None:
+def _chain_future(source: concurrent.futures.Future[T], target: concurrent.futures.Future[T]) -> None:
     """Copy the result, exception or cancellation of `source` to `target` when it completes."""
 
     def over(_: object) -> None:
-        if asked.cancelled() or not outcome.set_running_or_notify_cancel():
-            outcome.cancel()
-        elif (error := asked.exception()) is not None:
-            outcome.set_exception(error)
+        if source.cancelled() or not target.set_running_or_notify_cancel():
+            target.cancel()
+        elif (error := source.exception()) is not None:
+            target.set_exception(error)
         else:
-            outcome.set_result(asked.result())
+            target.set_result(source.result())
 
-    asked.add_done_callback(over)
+    source.add_done_callback(over)

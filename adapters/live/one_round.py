@@ -45,7 +45,7 @@ class OpenCluster:
         """Start the cluster's sources. `changed` must be set whenever there is a new cluster state."""
         self._for_change = for_change
         self._cluster = cluster
-        self._pictures: SnapshotMaker = cluster.pictures
+        self._publisher: SnapshotMaker = cluster.pictures
         self._changed = changed
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
@@ -72,27 +72,27 @@ class OpenCluster:
         neither a broker nor ZooKeeper is reachable, WrongCluster if an address leads to another cluster, and
         NoResponseError if not even the brokers are known by the timeout.
         """
-        is_late = False
+        has_timed_out = False
         first_round = asyncio.create_task(self._cluster.poll.first_round())
         try:
             async with asyncio.timeout(self.target.timeout_s + GRACE_S):
-                while not ((first_round.done() or self._has_only_zookeeper()) and self._is_whole()):
-                    self._raise_if_hopeless()
+                while not ((first_round.done() or self._has_only_zookeeper()) and self._is_complete()):
+                    self._raise_if_failed()
                     await self._wait_for_change(first_round)
         except TimeoutError:
-            self._pictures.flush()  # a hanging request holds back the events of the others
-            self._raise_if_hopeless()
-            if not self._pictures.snapshot().brokers_loaded:
-                silence = NoResponseError(f"no complete response within {self.target.timeout_s:g} s")
-                raise self._cluster.poll.last_error() or silence from None
-            is_late = True
+            self._publisher.flush()  # a hanging request holds back the events of the others
+            self._raise_if_failed()
+            if not self._publisher.snapshot().brokers_loaded:
+                error = NoResponseError(f"no complete response within {self.target.timeout_s:g} s")
+                raise self._cluster.poll.last_error() or error from None
+            has_timed_out = True
         finally:
             first_round.cancel()
-        self._pictures.flush()
-        self._refuse_wrong_cluster()
-        snapshot = self._pictures.snapshot()
+        self._publisher.flush()
+        self._raise_if_wrong_cluster()
+        snapshot = self._publisher.snapshot()
         lacks_settings = self._cluster.poll.settings.has_failed and snapshot.topics.health.unjudged > 0
-        return self._partial(snapshot) if is_late or lacks_settings else snapshot
+        return self._mark_partial(snapshot) if has_timed_out or lacks_settings else snapshot
 
     async def as_reached(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot corrected by direct connection attempts to the brokers.
@@ -129,38 +129,38 @@ class OpenCluster:
         if self._cluster.poll.state.is_oriented.is_set():
             await self._cluster.poll.advertised.first_round.wait()
         fault = self.newest().listener_fault
-        self._refuse_wrong_cluster()
+        self._raise_if_wrong_cluster()
         return fault
 
-    def _partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    def _mark_partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Return the snapshot marked as partial, with a fault for each part that was not read in time."""
-        waiting = dict(self._cluster.poll.awaited())
+        pending = dict(self._cluster.poll.awaited())
         zookeeper = self._cluster.zookeeper
         if zookeeper is not None and zookeeper.last_error() is None and not zookeeper.has_read_members:
-            waiting["ZooKeeper", "cluster"] = ""
+            pending["ZooKeeper", "cluster"] = ""
         if self._cluster.poll.state.log.is_pending:
-            waiting["metadata log", "controllers"] = ""
-        told = {(fault.what, fault.where) for fault in snapshot.faults}
-        over = f"timed out after {self.target.timeout_s:g} s"
-        late = [
-            Fault(*place, f"{over}{left}; increase --timeout", time.time())
-            for place, left in waiting.items()
-            if place not in told
+            pending["metadata log", "controllers"] = ""
+        reported = {(fault.what, fault.where) for fault in snapshot.faults}
+        timeout_message = f"timed out after {self.target.timeout_s:g} s"
+        timeouts = [
+            Fault(*key, f"{timeout_message}{remaining}; increase --timeout", time.time())
+            for key, remaining in pending.items()
+            if key not in reported
         ]
-        return replace(snapshot, faults=(*snapshot.faults, *late), is_partial=True)
+        return replace(snapshot, faults=(*snapshot.faults, *timeouts), is_partial=True)
 
     @property
     def silence(self) -> AdapterError | None:
         """Return the error if no source is responding, in which case the latest snapshot is stale. Otherwise
         return None.
         """
-        has_another = self._cluster.zookeeper is not None and self._cluster.last_error() is None
-        return None if has_another else self._cluster.poll.last_error()
+        has_zookeeper = self._cluster.zookeeper is not None and self._cluster.last_error() is None
+        return None if has_zookeeper else self._cluster.poll.last_error()
 
     @property
     def timeline(self) -> Timeline:
         """Return the timeline of changes since the cluster was opened."""
-        timeline = self._pictures.timeline
+        timeline = self._publisher.timeline
         assert timeline is not None, "the cluster was opened without a timeline"
         return timeline
 
@@ -181,44 +181,44 @@ class OpenCluster:
         """
         try:
             async with asyncio.timeout(self.target.timeout_s + GRACE_S):
-                while not self._knows_enough(with_names=with_names):
-                    self._raise_if_hopeless()
+                while not self._has_basic_metadata(with_names=with_names):
+                    self._raise_if_failed()
                     await asyncio.sleep(LOOK_S)
         except TimeoutError:
-            self._raise_if_hopeless()
-            if not self._pictures.snapshot().brokers_loaded:
-                silence = NoResponseError(f"no response within {self.target.timeout_s:g} s")
-                raise self._cluster.poll.last_error() or silence from None
-        return self._pictures.snapshot()
+            self._raise_if_failed()
+            if not self._publisher.snapshot().brokers_loaded:
+                error = NoResponseError(f"no response within {self.target.timeout_s:g} s")
+                raise self._cluster.poll.last_error() or error from None
+        return self._publisher.snapshot()
 
     def newest(self) -> ClusterSnapshot:
         """Return the current snapshot without waiting, whether or not it is complete."""
-        self._pictures.flush()
-        return self._pictures.snapshot()
+        self._publisher.flush()
+        return self._publisher.snapshot()
 
     async def close(self) -> None:
         self._running.cancel()
         await asyncio.wait([self._running], timeout=0.5)
         await self._cluster.close()
 
-    def _knows_enough(self, *, with_names: bool) -> bool:
+    def _has_basic_metadata(self, *, with_names: bool) -> bool:
         """Return whether the brokers are loaded, and also the topics if `with_names` is set."""
-        self._pictures.flush()
-        snapshot = self._pictures.snapshot()
+        self._publisher.flush()
+        snapshot = self._publisher.snapshot()
         return snapshot.brokers_loaded and (snapshot.is_loaded or not with_names)
 
-    def _is_whole(self) -> bool:
+    def _is_complete(self) -> bool:
         """Return whether the brokers, topics and mode are known, and every working source has reported."""
-        self._pictures.flush()
-        snapshot = self._pictures.snapshot()
-        is_kind_told = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_kind_told
-        is_told = snapshot.is_loaded and snapshot.brokers_loaded and is_kind_told
+        self._publisher.flush()
+        snapshot = self._publisher.snapshot()
+        is_mode_known = snapshot.mode is not Mode.UNKNOWN or self._cluster.poll.state.is_kind_told
+        is_loaded = snapshot.is_loaded and snapshot.brokers_loaded and is_mode_known
         zookeeper = self._cluster.zookeeper
         if self._cluster.poll.state.log.is_pending:
             return False
         if zookeeper is None or zookeeper.last_error() is not None:
-            return is_told
-        return is_told and zookeeper.has_read_members and "zookeeper" in snapshot.sources
+            return is_loaded
+        return is_loaded and zookeeper.has_read_members and "zookeeper" in snapshot.sources
 
     def _has_only_zookeeper(self) -> bool:
         """Return whether ZooKeeper is reachable while the brokers are not."""
@@ -229,27 +229,27 @@ class OpenCluster:
             and isinstance(self._cluster.poll.last_error(), ConnectFailed)
         )
 
-    def _refuse_wrong_cluster(self) -> None:
+    def _raise_if_wrong_cluster(self) -> None:
         """Raise WrongCluster if a source belongs to another cluster, or if any address does and no change is planned."""
         require_one_cluster(self._cluster.poll, self._cluster.zookeeper)
         if not self._for_change:
-            for problem in mismatched(self._pictures.snapshot()):
+            for problem in mismatched(self._publisher.snapshot()):
                 raise WrongCluster(problem.reason)
 
-    def _raise_if_hopeless(self) -> None:
+    def _raise_if_failed(self) -> None:
         """Raise an error if this is the wrong cluster, or if no source responds and no brokers are known."""
-        self._refuse_wrong_cluster()
-        if (silence := self.silence) is not None and not self._pictures.snapshot().brokers_loaded:
-            raise silence
+        self._raise_if_wrong_cluster()
+        if (error := self.silence) is not None and not self._publisher.snapshot().brokers_loaded:
+            raise error
 
     async def _wait_for_change(self, first_round: asyncio.Task[None]) -> None:
         """Wait up to 50 ms for a new snapshot or for the first poll cycle to finish."""
         self._changed.clear()
-        waiting: list[asyncio.Task[Any]] = [asyncio.create_task(self._changed.wait())]
+        pending: list[asyncio.Task[Any]] = [asyncio.create_task(self._changed.wait())]
         if not first_round.done():
-            waiting.append(first_round)
-        await asyncio.wait(waiting, timeout=0.05, return_when=asyncio.FIRST_COMPLETED)
-        waiting[0].cancel()
+            pending.append(first_round)
+        await asyncio.wait(pending, timeout=0.05, return_when=asyncio.FIRST_COMPLETED)
+        pending[0].cancel()
 
 
 def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
@@ -263,7 +263,7 @@ def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     raise NoResponseError("the topics could not be read" + "".join(reasons[:1]))
 
 
-def _picture_maker(changed: asyncio.Event) -> SnapshotMaker:
+def _create_state_publisher(changed: asyncio.Event) -> SnapshotMaker:
     """Create a state publisher that sets `changed` for each new cluster state."""
     from ktui.adapters.live.picture import PictureMaker
 
@@ -298,10 +298,10 @@ async def open_cluster(
     reads a single snapshot starts faster without it.
     """
     changed = asyncio.Event()
-    pictures = _picture_maker(changed) if with_timeline else SnapshotMaker(changed.set)
-    made = make_cluster(
+    publisher = _create_state_publisher(changed) if with_timeline else SnapshotMaker(changed.set)
+    live_cluster = make_cluster(
         target,
-        pictures,
+        publisher,
         with_log_dirs=with_log_dirs,
         with_rates=False,
         with_settings=with_settings,
@@ -309,11 +309,11 @@ async def open_cluster(
         ahead=ahead,
         follows_replacement=follows_replacement,
     )
-    made.poll.topics.hidden.counts_at_any_size = at_any_size
-    made.poll.internal_topics.is_on_demand = True
+    live_cluster.poll.topics.hidden.counts_at_any_size = at_any_size
+    live_cluster.poll.internal_topics.is_on_demand = True
     # Send the next request first, so that the broker works on it while earlier responses are reduced.
-    pictures.is_held = lambda: made.poll.settings.has_more_to_ask
-    cluster = OpenCluster(made, changed, with_connectors=with_connectors, for_change=for_change)
+    publisher.is_held = lambda: live_cluster.poll.settings.has_more_to_ask
+    cluster = OpenCluster(live_cluster, changed, with_connectors=with_connectors, for_change=for_change)
     try:
         yield cluster
     finally:

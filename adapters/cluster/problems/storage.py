@@ -17,17 +17,17 @@ RED_FROM: Final = 0.95
 
 def storage(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield a problem for each log directory that has failed, is nearly full or is predicted to fill up soon."""
-    held = _held(snapshot)
+    relevant = _relevant_broker_ids(snapshot)
     for broker, directories in snapshot.sizes.directories.items():
         causes = keys_of_away(snapshot.brokers, (broker,))
-        for directory in directories if broker in held else ():
+        for directory in directories if broker in relevant else ():
             about = About(broker=broker, place=directory.path)
             if directory.error:
                 yield Problem(
                     Kind.LOG_DIRECTORY_FAILED,
                     about,
                     Severity.RED,
-                    effect=_lost_with(snapshot, broker),
+                    effect=_failed_directory_effect(snapshot, broker),
                     next=Act.LOOK,
                     reason=directory.error,
                     may_follow_from=causes,
@@ -51,27 +51,31 @@ def failed_directories(snapshot: ClusterSnapshot) -> Mapping[int, str]:
 
     That broker's out-of-sync replicas are assumed to be in the failed directory.
     """
-    away = _away(snapshot)
+    down = _down_broker_ids(snapshot)
     return {
         broker: key_of(Kind.LOG_DIRECTORY_FAILED, About(broker=broker, place=directory.path))
         for broker, directories in snapshot.sizes.directories.items()
         for directory in directories
-        if directory.error and broker not in away
+        if directory.error and broker not in down
     }
 
 
-def _lost_with(snapshot: ClusterSnapshot, broker: int) -> Effect:
+def _failed_directory_effect(snapshot: ClusterSnapshot, broker: int) -> Effect:
     """Return the effect of the broker's out-of-sync replicas.
 
     Partitions that a down broker also affects are left out, because they are reported with that broker.
     """
-    away, lacks = _away(snapshot), lacks_of(snapshot.topics)
+    down, deficits = _down_broker_ids(snapshot), lacks_of(snapshot.topics)
     return effect_of(
-        {lack: times for lack, times in lacks.items() if broker in lack.out and away.isdisjoint(lack.out)}
+        {
+            deficit: count
+            for deficit, count in deficits.items()
+            if broker in deficit.out and down.isdisjoint(deficit.out)
+        }
     )
 
 
-def _away(snapshot: ClusterSnapshot) -> set[int]:
+def _down_broker_ids(snapshot: ClusterSnapshot) -> set[int]:
     return {broker.id for broker in snapshot.brokers if broker.state in AWAY}
 
 
@@ -82,10 +86,10 @@ def used_share(directory: DirectoryUse) -> float | None:
     return 1 - directory.usable_bytes / directory.total_bytes
 
 
-def _held(snapshot: ClusterSnapshot) -> set[int]:
+def _relevant_broker_ids(snapshot: ClusterSnapshot) -> set[int]:
     """Return the brokers whose disks matter, which excludes missing brokers that hold no replicas.
 
     The last report of a missing broker with replicas may explain why it is missing.
     """
-    there = {broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING}
-    return there | snapshot.shares.keys()
+    present = {broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING}
+    return present | snapshot.shares.keys()

@@ -28,42 +28,48 @@ class UncleanProblems:
         self.changes_at = inf
         """The time when the next election expires, in seconds since the epoch."""
         self._elections: UncleanByTopic | None = None
-        self._problems: Sequence[Problem] = ()
+        self._election_problems: Sequence[Problem] = ()
 
     def current(self, elections: UncleanByTopic, limits: OwnLimits, now: float) -> Sequence[Problem]:
         """Return the problems for the unclean elections that have not expired yet."""
         if elections is not self._elections or now >= self.changes_at:
             recent = {
-                topic: {index: one for index, one in partitions.items() if now < one.seen_at + self.keep_s}
+                topic: {
+                    index: election
+                    for index, election in partitions.items()
+                    if now < election.seen_at + self.keep_s
+                }
                 for topic, partitions in elections.items()
             }
-            times = (one.seen_at for partitions in recent.values() for one in partitions.values())
+            times = (election.seen_at for partitions in recent.values() for election in partitions.values())
             self.changes_at = min(times, default=inf) + self.keep_s
-            self._elections, self._problems = elections, _problems(recent, limits)
-        return self._problems
+            self._elections, self._election_problems = elections, _election_problems(recent, limits)
+        return self._election_problems
 
 
-def _problems(elections: UncleanByTopic, limits: OwnLimits) -> list[Problem]:
+def _election_problems(elections: UncleanByTopic, limits: OwnLimits) -> list[Problem]:
     """Return one problem for each of the most recently affected topics, and one for all remaining topics."""
     found = [
-        (_of_topic(topic, partitions), partitions) for topic, partitions in elections.items() if partitions
+        (_topic_problem(topic, partitions), partitions)
+        for topic, partitions in elections.items()
+        if partitions
     ]
     found = [pair for pair in found if not limits.ignores(pair[0])]
     found.sort(key=lambda pair: pair[0].since or 0.0, reverse=True)
     problems = [problem for problem, _ in found[:MOST_TOPICS]]
-    if rest := [one for _, partitions in found[MOST_TOPICS:] for one in partitions.values()]:
-        problems.append(_problem(About(place="*"), rest))
+    if overflow := [election for _, partitions in found[MOST_TOPICS:] for election in partitions.values()]:
+        problems.append(_build_problem(About(place="*"), overflow))
     return problems
 
 
-def _of_topic(topic: str, partitions: Mapping[int, UncleanElection]) -> Problem:
+def _topic_problem(topic: str, partitions: Mapping[int, UncleanElection]) -> Problem:
     """Return the problem for one topic's unclean elections."""
     about = About(topic=topic, partitions=tuple(sorted(partitions)[:MOST_PARTITIONS]))
-    return _problem(about, list(partitions.values()))
+    return _build_problem(about, list(partitions.values()))
 
 
-def _problem(about: About, elections: Sequence[UncleanElection]) -> Problem:
+def _build_problem(about: About, elections: Sequence[UncleanElection]) -> Problem:
     """Return one problem for these elections, dated from the latest so that dismissing one does not hide the next."""
-    severity = Severity.RED if any(one.is_certain for one in elections) else Severity.AMBER
-    since = max(one.seen_at for one in elections)
+    severity = Severity.RED if any(election.is_certain for election in elections) else Severity.AMBER
+    since = max(election.seen_at for election in elections)
     return Problem(Kind.UNCLEAN_ELECTION, about, severity, since, Effect(may_have_lost=len(elections)))

@@ -19,24 +19,24 @@ def certificates(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
     Brokers often share a certificate, or have certificates that were issued together.
     """
-    by_place: dict[str, list[Fault]] = {}
+    by_key: dict[str, list[Fault]] = {}
     for fault in snapshot.faults:
         if fault.what == CERTIFICATE:
-            by_place.setdefault(_place(fault), []).append(fault)
-    for place, faults in by_place.items():
-        ends = [fault.until for fault in faults if fault.until is not None]
-        hours = (min(ends) - snapshot.taken_at) // _HOUR_S if ends else None
+            by_key.setdefault(_expiry_key(fault), []).append(fault)
+    for key, faults in by_key.items():
+        expiry_times = [fault.until for fault in faults if fault.until is not None]
+        hours = (min(expiry_times) - snapshot.taken_at) // _HOUR_S if expiry_times else None
         yield Problem(
             Kind.CERTIFICATE_ENDS,
-            About(place=place, shown_at=tuple(fault.where for fault in faults[:MOST_SHOWN])),
+            About(place=key, shown_at=tuple(fault.where for fault in faults[:MOST_SHOWN])),
             Severity.RED if any(fault.is_urgent for fault in faults) else Severity.AMBER,
             effect=Effect(left_s=None if hours is None else hours * _HOUR_S, count=len(faults)),
             next=Act.RENEW,
-            reason=None if ends else faults[0].reason,
+            reason=None if expiry_times else faults[0].reason,
         )
 
 
-def _place(fault: Fault) -> str:
+def _expiry_key(fault: Fault) -> str:
     """Return the key that groups a certificate warning: the UTC expiry date, or else the warning's `where`.
 
     The client certificate always uses `where`. The date stays the same while brokers are renewed one by one.

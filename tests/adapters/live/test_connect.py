@@ -119,7 +119,7 @@ async def test_what_was_lost_by_an_error_of_ours_is_told_once_more(
     monkeypatch.setattr(picture, "LOST_S", 0.0)
     with Foreign() as brokers, caplog.at_level(logging.CRITICAL):
         async with open_cluster(target(str(brokers.address))) as cluster:
-            reducer = cluster._pictures.reducer
+            reducer = cluster._publisher.reducer
             apply = reducer.apply
             failures: list[Sequence[ClusterEvent]] = []
 

@@ -127,7 +127,7 @@ async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
     cluster: Any = SimpleNamespace(sources=[SlowSettings()], zookeeper=None, poll=polling, target=target)
     cluster.close, cluster.last_error = _nothing, lambda: None
     opened = opened_by_hand(cluster)
-    opened._pictures.is_held = lambda: is_held
+    opened._publisher.is_held = lambda: is_held
     try:
         async with asyncio.timeout(PATIENCE_S):
             snapshot = await opened.snapshot()
