@@ -1,7 +1,8 @@
-"""From what the sources of a cluster tell to one picture of it; the newest wins.
+"""Combines the events of a cluster's sources into one `ClusterPicture`, of which only the latest is kept.
 
-A large cluster takes some tenths of a second. The console has that done on a thread beside the loop that asks: no
-answer waits for it, and nothing of it is cut in pieces. One picture is made at a time, of all that came until then.
+For a large cluster this takes a few tenths of a second. The console does it on a worker thread, so that no
+response has to wait and the work need not be split up. One state is built at a time, from all updates received
+so far.
 """
 
 from __future__ import annotations
@@ -36,13 +37,16 @@ from ktui.frozen import frozen
 log = logging.getLogger(__name__)
 
 LOST_S: Final = 2.0
-"""After an error of ours we wait this long and ask for everything again; each further failure doubles it."""
+"""The delay after an internal error before the full state is requested again. Each further failure doubles it."""
 MOST_LOST_S: Final = 60.0
 
 
 @frozen
 class ClusterPicture:
-    """Everything that the screens show of a cluster. A part that is not new is the same object as before."""
+    """Everything that the UI shows about a cluster: metadata, rates, groups, timeline, connectors and problems.
+
+    A part that has not changed is the same object as in the previous state.
+    """
 
     snapshot: ClusterSnapshot = field(default_factory=ClusterSnapshot)
     rates: RatesView = EMPTY_VIEW
@@ -50,9 +54,10 @@ class ClusterPicture:
     timeline: TimelineView = EMPTY_TIMELINE
     connectors: ConnectorsView = NOT_ASKED
     problems: ProblemsView = NOT_LOOKED
-    """All that is wrong: follows from the rest."""
+    """All current problems, derived from the other parts."""
 
     def is_same(self, other: ClusterPicture) -> bool:
+        """Return whether every part is the same object in both states."""
         return (
             self.snapshot is other.snapshot
             and self.rates is other.rates
@@ -63,7 +68,7 @@ class ClusterPicture:
         )
 
     def is_only_later(self, before: ClusterPicture) -> bool:
-        """Whether nothing moves: all but the snapshot is as before, or says the same of another second."""
+        """Return whether everything except the snapshot is unchanged, apart from the time of the rates."""
         return (
             self.groups is before.groups
             and self.timeline is before.timeline
@@ -77,19 +82,21 @@ OnPicture = Callable[[ClusterPicture], None]
 
 
 class PictureListener(Protocol):
-    """Receives every event that goes into a picture, after it was taken in."""
+    """A listener that receives the events and rates behind each cluster state, and then the state itself."""
 
-    def events(self, events: Sequence[ClusterEvent]) -> None: ...
+    def events(self, events: Sequence[ClusterEvent]) -> None:
+        """Receive a batch of events after it has been applied."""
 
-    def rates(self, view: RatesView) -> None: ...
+    def rates(self, view: RatesView) -> None:
+        """Receive new throughput rates."""
 
     def picture(self, picture: ClusterPicture) -> None:
-        """After the events that it was made of; it may be the one before."""
+        """Receive the cluster state after the events that produced it. It may be the same object as before."""
 
 
 @frozen
 class _News:
-    """What came since the last picture was begun."""
+    """The updates that have arrived since the last cluster state was started."""
 
     events: Sequence[ClusterEvent]
     rates: RatesView
@@ -99,7 +106,10 @@ class _News:
 
 
 class PictureMaker(SnapshotMaker):
-    """The sink of every source, on their loop; tells of a new picture at most every 50 ms."""
+    """An event sink for all sources that builds the cluster state and publishes it at most every 50 ms.
+
+    It runs on the sources' event loop.
+    """
 
     reducer: Reducer
 
@@ -110,7 +120,7 @@ class PictureMaker(SnapshotMaker):
         screen: ScreenPriority | None = None,
         is_beside: bool = False,
     ) -> None:
-        """`is_beside`: pictures are made on a thread beside the loop, which nobody has to wait for."""
+        """Set `is_beside` to build states on a worker thread, so that the event loop does not wait for them."""
         screen = screen or ScreenPriority()
         super().__init__(reducer=Reducer(screen=screen))
         self.problems = ProblemWatch(screen)
@@ -121,7 +131,7 @@ class PictureMaker(SnapshotMaker):
         self._connectors = self.picture.connectors
         self._is_beside = is_beside
         self._is_at_work = False
-        """Whether a picture is being made beside the loop: until then that thread alone may use the reducer."""
+        """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
         self._afterwards: list[Callable[[], None]] = []
         self._later: asyncio.TimerHandle | None = None
         self._asking_again: asyncio.TimerHandle | None = None
@@ -138,39 +148,45 @@ class PictureMaker(SnapshotMaker):
         self.problems.limits = limits
 
     def listen(self, listener: PictureListener) -> None:
+        """Add a listener for events, rates and cluster states."""
         self._listeners.append(listener)
 
     def stop_telling(self, listener: PictureListener) -> None:
         self._listeners = [each for each in self._listeners if each is not listener]
 
     def take_rates(self, view: RatesView) -> None:
+        """Store new rates, pass them to the listeners, and schedule a new cluster state."""
         self._rates = view
         for listener in self._listeners:
             listener.rates(view)
         self._make_soon()
 
     def take_groups(self, view: GroupsView) -> None:
+        """Store new consumer group data and schedule a new cluster state."""
         self._groups = view
         self._make_soon()
 
     def take_connectors(self, view: ConnectorsView) -> None:
+        """Store new connector data and schedule a new cluster state."""
         self._connectors = view
         self._make_soon()
 
     def between_pictures(self, work: Callable[[], None]) -> None:
-        """Run short work that needs the reducer: now, or when the picture in progress is done."""
+        """Run a short function that needs the reducer, either now or when the state being built is finished."""
         if self._is_at_work:
             self._afterwards.append(work)
         else:
             work()
 
     def _make_soon(self) -> None:
+        """Schedule the next cluster state, unless one is already scheduled or being built."""
         is_due, self._is_due = self._is_due, True
         if not (is_due or self._is_at_work):
             loop = asyncio.get_running_loop()
             loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._make)
 
     def _make(self) -> None:
+        """Build the next cluster state if one is due, on the worker thread if enabled. Retry shortly while `is_held`."""
         if self._is_at_work or not self._is_due:
             return
         if self.is_held():
@@ -183,12 +199,12 @@ class PictureMaker(SnapshotMaker):
             self.flush()
 
     def flush(self) -> None:
-        """Make a picture of the waiting events now, and announce it if it is new."""
+        """Build a cluster state from the pending events now, and publish it if it has changed."""
         self._is_due, news = False, self._news()
         self._tell(news, *self._made_of(news))
 
     def _take_over(self, news: _News, made: asyncio.Future[tuple[ClusterPicture, bool] | Exception]) -> None:
-        """The thread beside is done."""
+        """Run the deferred work and publish the worker thread's result, then schedule the next state if one is due."""
         self._is_at_work = False
         if made.cancelled():
             return
@@ -205,12 +221,16 @@ class PictureMaker(SnapshotMaker):
                 asyncio.get_running_loop().call_at(self._next_at, self._make)
 
     def _news(self) -> _News:
+        """Remove the pending events, and return them with the latest rates, groups and connectors."""
         events, self._waiting = self._waiting, []
         return _News(events, self._rates, self._groups, self._connectors, time.time())
 
     @kept(least=WORTH_KEEPING)
     def _made_of(self, news: _News) -> tuple[ClusterPicture, bool]:
-        """The next picture, and whether all events could be taken in. On any thread: nothing of the loop is used."""
+        """Return the next cluster state, and whether all events were applied.
+
+        This can run on any thread, because it does not use the event loop.
+        """
         reducer, before = self.reducer, self.picture
         is_whole = True
         try:
@@ -234,6 +254,7 @@ class PictureMaker(SnapshotMaker):
         return before if picture.is_same(before) else prepared(picture), is_whole
 
     def _tell(self, news: _News, picture: ClusterPicture, is_whole: bool) -> None:
+        """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
         loop, before = asyncio.get_running_loop(), self.picture
         self._next_at = loop.time() + BATCH_S
         if not is_whole and self._asking_again is None:
@@ -254,7 +275,7 @@ class PictureMaker(SnapshotMaker):
         self._on_picture(picture)
 
     def _judge_again(self) -> None:
-        """Time alone can make something a problem, even when no event arrives."""
+        """Schedule a new state for when the problems change through time alone, even if no event arrives."""
         if self._judging is not None:
             self._judging.cancel()
         pause, self._judging = self.problems.changes_at - time.time(), None
@@ -262,13 +283,17 @@ class PictureMaker(SnapshotMaker):
             self._judging = asyncio.get_running_loop().call_later(max(0.0, pause), self._make_soon)
 
     def _ask_again(self) -> None:
-        """Sources tell only what changes: without this a partition would keep its old leader on the screen."""
+        """Discard the stored topics and have the sources report everything again.
+
+        Sources report only changes, so after a lost event a partition would otherwise keep showing its old
+        leader.
+        """
         self._asking_again, self._asked_again_at = None, asyncio.get_running_loop().time()
         self.between_pictures(self.reducer.forget_topics)
         self.on_lost()
 
     def _look_again(self) -> None:
-        """Release what the timeline holds back in time, even when no event arrives."""
+        """Schedule a new state for when the timeline's buffered entries are due, even if no event arrives."""
         due = self.reducer.timeline.due
         if due is not None and self._later is None:
             pause = max(0.0, due - time.monotonic())
@@ -280,7 +305,7 @@ class PictureMaker(SnapshotMaker):
 
 
 def prepared(picture: ClusterPicture) -> ClusterPicture:
-    """Compute the sums over all topics on this thread, so that the screen does not wait for them."""
+    """Compute and cache the totals over all topics on this thread, so that the UI does not wait for them."""
     topics = picture.snapshot.topics
     _ = topics.partition_count, topics.health, topics.shares, len(topics)
     return picture

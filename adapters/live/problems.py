@@ -1,4 +1,4 @@
-"""Asks every room what is wrong with its things, and joins the answers to one list."""
+"""Runs the problem checks for the cluster, groups and connectors, and merges the results into one list."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import Problem
 
 OF_THE_MOMENT: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (controllers, certificates)
-"""Checks that depend on the time, or on the controllers' position in their ever growing log."""
+"""The checks that depend on the time, or on the controllers' positions in the constantly growing metadata log."""
 OF_THE_CLUSTER: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
     unreachable,
     mismatched,
@@ -46,18 +46,18 @@ OF_THE_CLUSTER: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     leaders_away,
 )
 MOST_NAMED: Final = 3
-"""How many silent brokers are named; above that only their number is given."""
+"""The maximum number of unresponsive brokers to name. Above this, only their count is given."""
 BY_TOPIC: Final[tuple[Callable[[ClusterSnapshot, OwnLimits], Iterator[Problem]], ...]] = (
     unexplained,
     moves,
     one_copy,
     deletion_waits,
 )
-"""Of many topics the last ones are one problem together, without those that the user ignores."""
+"""The per-topic checks. Each combines its excess topics into one problem, leaving out those that the user ignores."""
 
 
 class ProblemWatch:
-    """Follows what is known of a cluster; a part that is the same object as before is not looked at again."""
+    """A detector that runs all problem checks on a cluster's state, skipping the parts that have not changed."""
 
     def __init__(self, screen: ScreenPriority | None = None) -> None:
         self.limits = NO_LIMITS
@@ -68,7 +68,7 @@ class ProblemWatch:
         self._groups = GroupProblems()
         self._seen: tuple[object, ...] = ()
         self.changes_at = inf
-        """When the problems change next without any news, in seconds since the epoch."""
+        """The time when the problems will next change without any new data, in seconds since the epoch."""
         self._judged: ClusterSnapshot | None = None
         self._of_cluster: list[Problem] = []
 
@@ -80,7 +80,9 @@ class ProblemWatch:
         *,
         now: float,
     ) -> ProblemsView:
-        """`now`: seconds since the epoch."""
+        """Return the current problems of the cluster, its groups and its connectors. `now` is in seconds since
+        the epoch.
+        """
         seen = (snapshot, groups, connectors)
         is_same = len(self._seen) == len(seen) and all(map(is_, self._seen, seen))
         if is_same and now < self.changes_at:
@@ -99,6 +101,7 @@ class ProblemWatch:
         return self._book.take(self.limits.left(found, now), gaps, now)
 
     def _judge(self, snapshot: ClusterSnapshot) -> None:
+        """Rerun the cluster and topic checks, unless only the quorum has changed since the last snapshot."""
         if self._judged is None or not is_same_but_quorum(snapshot, self._judged):
             in_turn, limits = self._screen.before_each, self.limits
             found = [problem for rule in in_turn(OF_THE_CLUSTER) for problem in rule(snapshot)]
@@ -108,7 +111,7 @@ class ProblemWatch:
 
 
 def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
-    """The parts of the cluster that could not be checked."""
+    """Return the names of the parts of the cluster that could not be checked."""
     faults = (fault for fault in snapshot.faults if (fault.what, fault.where) != NO_ZOOKEEPER)
     gaps = [fault.what for fault in faults if fault.blocks]
     if not snapshot.brokers_loaded:
@@ -130,7 +133,9 @@ def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
 
 
 def _out_of_reach(snapshot: ClusterSnapshot) -> Iterator[str]:
-    """Brokers that others report as up, but that do not answer us."""
+    """Yield a label for each broker that is reported as up but does not respond to ktui, or one count if there
+    are many.
+    """
     silent = {fault.where for fault in snapshot.faults if fault.what == VERSIONS}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
     found = [f"broker {broker}" for broker in up if f"broker {broker}" in silent]

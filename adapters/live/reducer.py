@@ -1,4 +1,4 @@
-"""The reducer of long-running commands: it also feeds a timeline, and a recording can save and restore its state."""
+"""Provides the reducer for long-running commands, which also feeds a timeline and can be saved and restored."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from ktui.adapters.timeline.timeline import Timeline
 
 
 class Reducer(SnapshotReducer):
-    """Reports each change to the timeline, event by event."""
+    """A snapshot reducer that also records each change in a timeline, event by event."""
 
     def __init__(
         self,
@@ -45,7 +45,7 @@ class Reducer(SnapshotReducer):
         self._observer = TimelineFeed(self._held, self.timeline)
 
     def memory(self) -> Memory:
-        """All that the next snapshots depend on."""
+        """Return all state that future snapshots depend on, so that another reducer can resume from it."""
         held = self.snapshot
         return Memory(
             tuple(self._told(held)),
@@ -59,7 +59,7 @@ class Reducer(SnapshotReducer):
 
     @staticmethod
     def recalling(memory: Memory, timeline: Timeline | None = None) -> Reducer:
-        """A reducer that goes on where another one was, with a timeline that begins there."""
+        """Create a reducer that resumes from saved state, with a timeline that starts at that point."""
         reducer = Reducer(timeline=timeline)
         reducer._last_controller = memory.controller
         reducer._brokers.recall(memory.brokers)
@@ -71,7 +71,9 @@ class Reducer(SnapshotReducer):
         return reducer
 
     def _told(self, held: ClusterSnapshot) -> Iterator[ClusterEvent]:
-        """Events for all that is still true; settings and moves come first, so that topics are built once."""
+        """Yield the events that rebuild the current state. Settings and reassignments come first, so topics are
+        built once.
+        """
 
         def stamp(source: SourceName = SourceName.POLL) -> Stamp:
             return Stamp(source, held.taken_at)
@@ -79,7 +81,7 @@ class Reducer(SnapshotReducer):
         yield from self._kinds.told(held)
         yield MovingChanged(stamp(), self._moving)
         yield SettingsChanged(stamp(), dict(self._settings))
-        for source in BEST_FIRST:  # what brokers said is not kept where the log comes after it
+        for source in BEST_FIRST:  # polled topics would be dropped if the metadata log came after them
             if source in self._held.views:
                 yield self._held.views[source].told(stamp(source))
         if held.leader_candidates:

@@ -1,6 +1,7 @@
 """Collects the events of a cluster's sources and reduces them in batches.
 
-This is all that a one-shot command needs. `PictureMaker` adds the timeline, rates, groups, connectors and problems.
+This is all that a one-shot command needs. `PictureMaker` adds the timeline, rates, groups, connectors and
+problems.
 """
 
 from __future__ import annotations
@@ -21,24 +22,27 @@ if TYPE_CHECKING:
     from ktui.adapters.timeline.timeline import Timeline
 
 BATCH_S: Final = 0.05
-"""Events that arrive within this time after a pass wait for the next one."""
+"""The minimum interval between batches. Events that arrive sooner wait for the next batch."""
 MOMENT_S: Final = 0.005
-"""An event after a pause is reduced at once, together with those that follow within this time."""
+"""The delay before the first event after a pause is reduced, so that events right behind it join the batch."""
 HELD_S: Final = 0.002
-"""How often a held batch checks whether it may run."""
+"""The interval at which a postponed batch checks whether it may run."""
 
 
 class SnapshotMaker:
-    """The sink of every source, on their loop. It keeps only the newest snapshot."""
+    """An event sink for all sources that reduces their events in batches and keeps only the latest snapshot.
+
+    It runs on the sources' event loop.
+    """
 
     def __init__(
         self, on_change: Callable[[], None] = lambda: None, reducer: SnapshotReducer | None = None
     ) -> None:
         self.reducer = reducer or SnapshotReducer()
         self.is_held: Callable[[], bool] = lambda: False
-        """Returns True while more urgent work should run before the next batch."""
+        """A callback that returns True while more urgent work should run before the next batch."""
         self.on_lost: Callable[[], None] = lambda: None
-        """Asks the sources to report everything again."""
+        """A callback that asks the sources to report everything again."""
         self._on_change = on_change
         self._waiting: list[ClusterEvent] = []
         self._is_due = False
@@ -48,14 +52,15 @@ class SnapshotMaker:
 
     @property
     def timeline(self) -> Timeline | None:
-        """The history of the changes, if it is kept."""
+        """Return the history of changes, or None if it is not kept."""
         return None
 
     def snapshot(self) -> ClusterSnapshot:
-        """Return the newest snapshot, without the events that are still waiting."""
+        """Return the latest snapshot, which excludes events that are still pending."""
         return self.reducer.snapshot
 
     def __call__(self, events: Sequence[ClusterEvent]) -> None:
+        """Queue events for the next batch."""
         self._waiting.extend(events)
         if self._waiting:
             self._make_soon()
@@ -73,27 +78,30 @@ class SnapshotMaker:
         """Ignore connectors, which are not part of a snapshot."""
 
     def between_pictures(self, work: Callable[[], None]) -> None:
-        """Run short work that needs the reducer."""
+        """Run a short function that needs exclusive access to the reducer."""
         work()
 
     def flush(self) -> None:
-        """Reduce the waiting events now. Re-raises any earlier error of the reducer, because it lost events."""
+        """Reduce the pending events now. Re-raises any earlier reducer error, because events were lost with it."""
         self._reduce()
         if self._failure is not None:
             raise self._failure
 
     def _make_soon(self) -> None:
+        """Schedule the next batch, unless one is already scheduled."""
         if not self._is_due:
             self._is_due, loop = True, asyncio.get_running_loop()
             loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._make)
 
     def _make(self) -> None:
+        """Reduce the scheduled batch, or retry shortly while `is_held` returns True."""
         if self._is_due and self.is_held():
             asyncio.get_running_loop().call_later(HELD_S, self._make)
         elif self._is_due:
             self._reduce()
 
     def _reduce(self) -> None:
+        """Apply the pending events, and call `on_change` if the snapshot changed. An error is stored for `flush`."""
         events, self._waiting, self._is_due = self._waiting, [], False
         before = self.reducer.snapshot
         try:

@@ -1,7 +1,7 @@
-"""Events in, snapshots out: one reducer for every source, with the rule of who owns which field.
+"""Reduces the events of all sources to cluster snapshots, and decides which source supplies each field.
 
-Each source's view of the topics and brokers is kept; the snapshot shows the one of the best source that is not
-stale. So a better source can fail and come back without anything being asked twice.
+Each source's topics and brokers are kept, and the snapshot shows those of the best source that is not stale. A
+better source can therefore fail and recover without anything being requested twice.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ BEFORE_A_MIGRATION: Final = ("zookeeper", "metadata", "quorum")
 
 @dataclass(slots=True)
 class _Named:
-    """What one kind of witness says of the controller."""
+    """The active controller according to one origin: the quorum, ZooKeeper or broker metadata."""
 
     controller: Controller | None
     reason: str | None
@@ -63,9 +63,10 @@ _NOBODY: Final = _Named(None, None, is_absent=False)
 
 
 class SnapshotReducer:
-    """Holds the newest snapshot; `apply` gives the same object back when a batch changed nothing.
+    """A reducer that applies cluster events and holds the latest snapshot.
 
-    It keeps no history: a subclass can follow the changes with an observer. Long work stands aside for the screen.
+    It keeps no history, but a subclass can follow the changes with an observer. Long computations yield to the
+    UI.
     """
 
     def __init__(
@@ -76,11 +77,11 @@ class SnapshotReducer:
         self._held = SourcesHeld(screen)
         self._settings: dict[str, TopicSettings] = {}
         self._is_strict = False
-        """Whether a broker may lead that refuses writes where there are fewer replicas than min.insync.replicas."""
+        """Whether any running broker rejects writes if there are fewer replicas than min.insync.replicas."""
         self._moving: Mapping[str, tuple[int, ...]] = {}
         self._controllers: dict[str, _Named] = {}
         self._last_controller: Controller | None = None
-        """The last that was known: between two elections there is none."""
+        """The last known controller, which is kept while there is none during an election."""
         self._candidates: CandidatesByTopic = {}
         self._kinds = KindsTold()
         self._brokers = BrokerRegistry()
@@ -90,7 +91,7 @@ class SnapshotReducer:
         self._observer = ReducerObserver()
 
     def apply(self, events: Sequence[ClusterEvent]) -> ClusterSnapshot:
-        """Reduce a batch in one pass."""
+        """Apply a batch of events in one pass, and return the new snapshot, or the same object if nothing changed."""
         if not events:
             return self.snapshot
         before, seen_at = self.snapshot, events[-1].stamp.seen_at
@@ -102,10 +103,11 @@ class SnapshotReducer:
         return self.snapshot
 
     def settle(self) -> None:
-        """Time has passed: what the timeline held back may have to be told."""
+        """Notify the observer that time has passed, so that the timeline can release buffered entries."""
         self._observer.settle(self.snapshot)
 
     def _take(self, event: ClusterEvent, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Apply one event to the reducer's state, and return the snapshot with any identity or quorum fields updated."""
         mode = snapshot.mode
         match event:
             case ClusterIdentified():
@@ -146,13 +148,16 @@ class SnapshotReducer:
         return snapshot
 
     def _begin_anew(self, stamp: Stamp) -> None:
-        """Another cluster: its epochs begin at 1 again, and nobody misses the brokers of the old one."""
+        """Forget the old cluster's controllers and brokers when another cluster replaces it, because epochs
+        restart at 1.
+        """
         self._controllers.clear()
         self._brokers.keep_only(())
         self._candidates = {}
         self._observer.cluster_replaced(stamp)
 
     def _take_brokers(self, event: BrokersChanged, mode: Mode) -> None:
+        """Store the brokers that a source reports as registered."""
         self._held.registered[event.stamp.source] = tuple(sorted(event.brokers, key=lambda b: b.id))
         if event.is_whole:
             self._brokers.keep_only([broker.id for broker in event.brokers])
@@ -160,7 +165,11 @@ class SnapshotReducer:
         self._follow_releases(event.stamp)
 
     def _follow_releases(self, stamp: Stamp) -> None:
-        """Only brokers that are up can lead; what they make of min.insync.replicas depends on their release."""
+        """Update all topic settings if the releases of the running brokers change how min.insync.replicas is
+        enforced.
+
+        Only brokers that are up count, because only they can lead.
+        """
         told = (broker for brokers in self._held.registered.values() for broker in brokers)
         up = {broker.id for broker in told if broker.state is BrokerState.UP}
         is_strict = any_strict(self._brokers.versions.get(broker) for broker in up)
@@ -169,19 +178,25 @@ class SnapshotReducer:
             self._put_settings(stamp, {name: self._as_ruled(held) for name, held in self._settings.items()})
 
     def _as_ruled(self, settings: TopicSettings) -> TopicSettings:
+        """Return the settings with `is_strict` set according to the brokers' releases."""
         is_strict = self._is_strict and (settings.min_isr or 0) > 1
         return settings if settings.is_strict is is_strict else replace(settings, is_strict=is_strict)
 
     def forget_topics(self) -> None:
-        """The reports of topics are incomplete: the sources report again, and the old ones are shown until then."""
+        """Discard all sources' topics after events were lost. The old topics are shown until the sources report
+        again.
+        """
         self._held.views.clear()
 
     def forget_broker(self, broker: int) -> None:
-        """It was unregistered here; brokers before Kafka 4.0 do not tell of that."""
+        """Stop expecting a broker that ktui has unregistered. Brokers before Kafka 4.0 do not report this."""
         self._brokers.forget(broker)
 
     def _take_topics(self, event: TopicsReplaced | PartitionsChanged) -> None:
-        """While the metadata log tells of everything, brokers are not asked: what they said last is not kept."""
+        """Apply a topic or partition event to its source's topics, and notify the observer.
+
+        While the metadata log reports all topics, they are not polled, so the last polled topics are dropped.
+        """
         source = event.stamp.source
         view = self._held.view(source)
         before = view.topics
@@ -205,6 +220,7 @@ class SnapshotReducer:
                 self._settings.pop(name, None)
 
     def _take_moving(self, event: MovingChanged) -> None:
+        """Apply the list of running reassignments to every source's topics."""
         moving = event.moving
         changed = {
             name for name in moving.keys() | self._moving.keys() if moving.get(name) != self._moving.get(name)
@@ -216,11 +232,13 @@ class SnapshotReducer:
         self._observer.moves_listed(event.stamp)
 
     def _take_settings(self, event: SettingsChanged) -> None:
+        """Report new topic settings to the observer and store them."""
         told = {name: self._as_ruled(value) for name, value in event.settings.items()}
         self._observer.settings(event.stamp, self._settings, told)
         self._put_settings(event.stamp, told)
 
     def _put_settings(self, stamp: Stamp, told: Mapping[str, TopicSettings]) -> None:
+        """Store the topic settings that have changed, and apply them to every source's topics."""
         changed = {name: value for name, value in told.items() if self._settings.get(name) != value}
         self._settings.update(changed)
         steps = {
@@ -229,19 +247,21 @@ class SnapshotReducer:
         self._observer.topics(stamp, steps)
 
     def _take_controller(self, event: ControllerChanged, mode: Mode) -> None:
+        """Store a report about the active controller, unless it is from an older quorum epoch."""
         witness = event.controller.source if event.controller else _witness(event.stamp.source, mode)
         held = self._controllers.get(witness)
         if held and held.controller and event.controller and _is_past(event.controller, held.controller):
             return
         self._controllers[witness] = _Named(event.controller, event.reason, event.is_absent)
         if witness == "metadata" and (asked := self._controllers.get("quorum")) and asked.controller is None:
-            del self._controllers["quorum"]  # brokers are asked in its place now
+            del self._controllers["quorum"]  # the brokers are now queried instead
         named = self._best_named(mode)
         self._observer.controller(event.stamp, named.controller, is_absent=named.is_absent)
 
     def _assembled(
         self, identity: ClusterSnapshot, before: ClusterSnapshot, seen_at: float
     ) -> ClusterSnapshot:
+        """Build the next snapshot from the best source for each field, or return `before` if nothing has changed."""
         mode = identity.mode
         loaded = self._held.loaded
         is_loaded = before.is_loaded or bool(loaded)
@@ -283,6 +303,7 @@ class SnapshotReducer:
     def _controller(
         self, mode: Mode, brokers: Sequence[Broker], seen_at: float
     ) -> tuple[Controller | None, str | None, bool]:
+        """Return the active controller, the reason if it is unknown, and whether there is known to be none."""
         named = self._best_named(mode)
         if named.controller is None:
             return None, named.reason, named.is_absent
@@ -290,7 +311,7 @@ class SnapshotReducer:
         return self._last_controller, None, False
 
     def _best_named(self, mode: Mode) -> _Named:
-        """What the best witness says of the controller; a quorum that has not taken over yet does not count."""
+        """Return the most authoritative report about the controller. A quorum that has not taken over yet ranks last."""
         order = BEFORE_A_MIGRATION if mode is Mode.ZOOKEEPER else CONTROLLER_BEST_FIRST
         for witness in order:
             named = self._controllers.get(witness)
@@ -302,6 +323,7 @@ class SnapshotReducer:
     def _dated(
         self, controller: Controller, held: Controller | None, brokers: Sequence[Broker], seen_at: float
     ) -> Controller:
+        """Return the controller with its endpoint and the time since it has been active filled in, where known."""
         endpoint = controller.endpoint
         if endpoint is None and controller.source != "quorum":
             broker = next((b for b in brokers if b.id == controller.id and b.host), None)
@@ -314,7 +336,7 @@ class SnapshotReducer:
 
 
 def _is_by_rights(pair: Pair, names: Collection[str]) -> bool:
-    """Whether a topic came or went for us only."""
+    """Return whether a topic appeared or disappeared only because the principal's permissions changed."""
     came = pair.after if pair.before is None else None
     went = pair.before if pair.after is None else None
     seen = came or went
@@ -322,16 +344,17 @@ def _is_by_rights(pair: Pair, names: Collection[str]) -> bool:
 
 
 def _is_same(held: Controller, told: Controller) -> bool:
-    """Brokers name a controller without its epoch."""
+    """Return whether two reports name the same controller and epoch. Brokers report no epoch, which matches any."""
     return held.id == told.id and (None in (held.epoch, told.epoch) or held.epoch == told.epoch)
 
 
 def _is_past(told: Controller, held: Controller) -> bool:
-    """Whether the quorum has had another leader since."""
+    """Return whether a quorum report has an older epoch than the previous one."""
     return told.source == "quorum" and (told.epoch or 0) < (held.epoch or 0)
 
 
 def _witness(source: SourceName, mode: Mode) -> str:
+    """Return which authority a source relies on for the controller: "zookeeper", "metadata" or "quorum"."""
     if source is SourceName.ZOOKEEPER:
         return "zookeeper"
     return "metadata" if mode is Mode.ZOOKEEPER else "quorum"

@@ -1,4 +1,4 @@
-"""Runs what asks for ever: one that fails is a fault on the screen, and is started again."""
+"""Keeps long-running tasks alive. A task that fails is reported as a read failure and restarted."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ RESTART_MOST_S: Final = 15.0
 
 
 async def supervise(source: Source, sink: Sink, *, pause_s: float = RESTART_S) -> None:
-    """Until it is cancelled, with longer and longer pauses after failures."""
+    """Run a source until cancelled, reporting each failure to the sink and restarting it with exponential backoff."""
 
     def tell(reason: str | None) -> None:
         stamp = Stamp(source.name, time.time())
@@ -32,7 +32,10 @@ async def supervise(source: Source, sink: Sink, *, pause_s: float = RESTART_S) -
 async def supervise_watch(
     name: str, run: Callable[[], Awaitable[None]], sink: Sink, *, pause_s: float = RESTART_S
 ) -> None:
-    """The same for who asks beside the sources: of brokers and partitions nothing is in doubt when it fails."""
+    """Run a group or connector watcher until cancelled, reporting each failure and restarting it with backoff.
+
+    Its failures are not blocking, because broker and partition data remain valid.
+    """
 
     def tell(reason: str | None) -> None:
         sink([SourceState(Stamp(SourceName.POLL, time.time()), name, "cluster", reason)])
@@ -43,6 +46,10 @@ async def supervise_watch(
 async def _keep_running(
     run: Callable[[], Awaitable[None]], name: str, tell: Callable[[str | None], None], pause_s: float
 ) -> None:
+    """Run a coroutine function forever, restarting it with jittered exponential backoff.
+
+    `report` receives the reason after each failure, and None before each restart.
+    """
     pause = pause_s
     while True:
         started = time.monotonic()

@@ -1,6 +1,6 @@
-"""Metrics for Prometheus, by the names that dashboards know: those of kafka_exporter and of kafka-lag-exporter.
+"""Exports Prometheus metrics under the names of kafka_exporter and kafka-lag-exporter, which dashboards expect.
 
-Nobody is asked when Prometheus asks. `exporter.py` keeps offsets and groups fresh and writes a page of them now and
-then, on a thread; `server.py` hands out the newest. A page is made afresh each time, so that nothing deleted stays on
-it, and what is not known is left out.
+A scrape sends no requests to Kafka. Start with `exporter.py`, which keeps offsets and groups up to date and
+periodically renders a metrics page on a thread. `server.py` serves the latest page. Each page is built from
+scratch, so deleted resources disappear from it, and unknown values are omitted.
 """

@@ -1,4 +1,4 @@
-"""Keeps the offsets and all groups of a running cluster fresh, and a page of them ready."""
+"""Keeps the offsets and consumer groups of a live cluster up to date, and a metrics page ready to serve."""
 
 from __future__ import annotations
 
@@ -23,44 +23,48 @@ from ktui.adapters.metrics.text import Family, PackedPage, Page, PageWriter, pac
 from ktui.adapters.metrics.topics import write_brokers, write_topics
 
 MOST_PARTITIONS: Final = 10_000
-"""Of the topics, or of all groups together; above it a page has sums."""
+"""The partition count, of all topics or of all groups, above which metrics are aggregated per topic."""
 SUMS_ONLY: Final = Family("ktui_sums_only", "1 if metrics are reported per topic instead of per partition.")
 GROUP_PARTITIONS_PER_S: Final = 2_000
-"""Where all groups together have more than 10,000 partitions, they are read less often."""
+"""The polling budget for groups. With more than 10,000 partitions in total, groups are polled less often."""
 LEAST_PAUSE_S: Final = 1.0
 RESTS: Final = 20
-"""The pause after a page is this many times as long as the page took to write."""
+"""The pause after rendering a page, as a multiple of the time that rendering took."""
 _LOOK_S: Final = 0.5
 
 
 class Exporter:
+    """A Prometheus exporter for one cluster, which polls offsets and groups and keeps a rendered page ready."""
+
     def __init__(self, cluster: Cluster, name: str, *, each_partition: bool = False) -> None:
         self._cluster = cluster
         self._name = name
         self._each_partition = each_partition
         self._was_large = False
-        """It stays so: a cluster near the limit would change all its series back and forth."""
+        """Whether the cluster has ever exceeded the limit. It is never reset, or the series of a borderline
+        cluster would flap.
+        """
         state = cluster.poll.state
         self._sweep = RangeSweep(cluster.pool, lambda: cluster.pictures.snapshot().topics, state.must_wait_s)
         self.page: PackedPage = {}
         self._topics = TopicMap.of(())
         self._groups: Mapping[str, GroupListed] = {}
-        """The page has no others than these."""
+        """The groups that the current page may contain."""
         self._lock = threading.Lock()
 
     @property
     def not_known(self) -> Sequence[str]:
-        """Beside what the list of problems names."""
+        """Return the names of the data that could not be read, in addition to those in the problem list."""
         return ("offsets",) if self._sweep.silent else ()
 
     async def run(self) -> None:
-        """Until it is cancelled."""
+        """Poll offsets and groups and render pages until cancelled."""
         async with asyncio.TaskGroup() as tasks:
             for work in (self._sweep.run, self._look_at_groups, self._write_pages):
                 tasks.create_task(work())
 
     async def _look_at_groups(self) -> None:
-        """As if all were on a screen: then their members and the age of what they have not read are asked for."""
+        """Keep marking every group as visible, so that its members and time lag are polled."""
         groups, names = self._cluster.groups, None
         while True:
             if groups.view.by_name is not names:
@@ -70,6 +74,7 @@ class Exporter:
             await asyncio.sleep(_LOOK_S)
 
     async def _write_pages(self) -> None:
+        """Render pages on a worker thread forever, pausing in proportion to the time that each one takes."""
         while True:
             picture = self._cluster.pictures.picture
             count = max(picture.snapshot.topics.partition_count, _partitions_of(picture.groups))
@@ -78,7 +83,8 @@ class Exporter:
             each = self._each_partition or not self._was_large
             work = partial(self._write_page, picture, self._sweep.answers, read_after, each_partition=each)
             if isinstance(took_s := await daemon_thread.start(work, "ktui-metrics"), Exception):
-                self.page = {}  # the last one would be served as the newest for as long as the error lasts
+                # otherwise the last page would be served as current for as long as the error lasts
+                self.page = {}
                 raise took_s
             await asyncio.sleep(max(LEAST_PAUSE_S, RESTS * took_s))
 
@@ -90,7 +96,7 @@ class Exporter:
         *,
         each_partition: bool,
     ) -> float:
-        """Gives the processor time that it took."""
+        """Render, compress and store one metrics page, and return the CPU time that it took."""
         began = time.thread_time()
         page = page_of(picture, joined(answers), read_after, each_partition=each_partition)
         packed = pack_page(page, self._name)
@@ -99,7 +105,10 @@ class Exporter:
         return time.thread_time() - began
 
     def current_page(self) -> PackedPage:
-        """The last one without what was deleted since: a new one may take seconds. On any thread."""
+        """Return the latest page, without the topics and groups that have been deleted since it was rendered.
+
+        Rendering a new page can take seconds. This method is thread-safe.
+        """
         with self._lock:
             picture = self._cluster.pictures.picture
             topics, groups = picture.snapshot.topics, picture.groups.by_name
@@ -114,7 +123,9 @@ class Exporter:
 def page_of(
     picture: ClusterPicture, ranges: LeaderRanges, read_after: float, *, each_partition: bool
 ) -> Page:
-    """Pure. `read_after`: groups that were read before that are left out."""
+    """Build the broker, topic and group metrics for a cluster state. Groups last read before `read_after` are
+    omitted.
+    """
     writer, snapshot = PageWriter(each_partition=each_partition), picture.snapshot
     writer.add(SUMS_ONLY, "", int(not each_partition))
     write_brokers(writer, snapshot)
@@ -128,4 +139,5 @@ def _partitions_of(view: GroupsView) -> int:
 
 
 def _names(topics: TopicMap) -> set[str]:
+    """Return the names of the topics that are not being deleted."""
     return {topic.name for topic in topics if not topic.is_deleting}

@@ -1,4 +1,4 @@
-"""The samples of consumer groups. Lag is the end less the committed offset, as Kafka's own tools have it."""
+"""Writes consumer group metrics. Lag is the end offset minus the committed offset, as in Kafka's own tools."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def write_groups(
     starts: Mapping[TopicPartition, int],
     read_after: float,
 ) -> None:
-    """Those without members too. `read_after`: what was read before that is not known any more."""
+    """Write the metrics of all groups, including empty ones. Groups last read before `read_after` are skipped."""
     for listed in view.listed:
         detail = view.details.get(listed.name)
         if detail is None or (detail.read_at or 0.0) < read_after:
@@ -64,6 +64,8 @@ def write_groups(
 
 
 class _Group:
+    """A writer of one consumer group's offset and lag metrics."""
+
     def __init__(
         self,
         writer: PageWriter,
@@ -79,6 +81,7 @@ class _Group:
         self._members: dict[str, str] = {}
 
     def write(self, topics: TopicMap) -> None:
+        """Write the group's metrics for each topic, and its totals if its data is complete."""
         detail, read = self._detail, list[GroupPart]()
         held = _held(detail)
         for name, some in groupby(detail.parts or (), attrgetter("topic")):
@@ -101,6 +104,7 @@ class _Group:
     def _as_kafka_exporter(
         self, topic: str, parts: Sequence[GroupPart], committed: Sequence[GroupPart]
     ) -> None:
+        """Write the group's offsets and lag for one topic, under kafka_exporter's metric names."""
         writer, named = self._writer, labels(consumergroup=self._detail.name, topic=topic)
         offsets, lags = [part.committed for part in committed], list(map(self._lag, committed))
         writer.add_folded(OFFSET_SUM, named, offsets)
@@ -113,6 +117,9 @@ class _Group:
         writer.add_partitions(LAG, named, own, lags)
 
     def _as_lag_exporter(self, topic: str, parts: Sequence[GroupPart]) -> None:
+        """Write the group's offsets, lag and retention margins for one topic, under kafka-lag-exporter's metric
+        names.
+        """
         writer, named = self._writer, labels(group=self._detail.name, topic=topic)
         lags = list(map(self._lag, parts))
         own = [f'partition="{part.index}"' for part in parts] if writer.each_partition else []
@@ -127,20 +134,29 @@ class _Group:
         writer.add_partitions(RATIO, named, own, [ratio for _, ratio in kept])
 
     def _lag(self, part: GroupPart) -> int | None:
-        """The members of a share group finish records in any order: its coordinator counts."""
+        """Return a partition's end offset minus its committed offset, or None if the lag is unknown.
+
+        The members of a share group finish records in any order, so its coordinator's lag is used instead.
+        """
         if part.lag is None or part.committed is None or part.end is None or self._is_shared:
             return part.lag
         return part.end - part.committed
 
     def _retention(self, part: GroupPart) -> tuple[int | None, float | None]:
+        """Return the committed offset's distance from the log start, and the lag as a percentage of the
+        retained records.
+
+        Both are None if an offset is unknown.
+        """
         start = self._starts.get((part.topic, part.index), part.start)
         if start is None or part.committed is None or part.end is None or part.lag is None:
             return None, None
-        # The start may have been asked for later than the offset: only what is sure to be lost is beyond it.
+        # The log start may have been read after the offset, so only a confirmed loss gives a negative margin.
         read_to = part.committed if part.lost else max(part.committed, start)
         return read_to - start, round(100 * max(0, part.end - read_to) / max(1, part.end - start), 1)
 
     def _owner(self, member: Member | None) -> str:
+        """Return the Prometheus labels for a group member's host, consumer ID and client ID."""
         if member is None:
             return _NOBODY
         if member.id not in self._members:
@@ -150,11 +166,15 @@ class _Group:
 
 
 def _seconds(part: GroupPart) -> float | None:
+    """Return a partition's time lag, rounded to a tenth of a second, or None if it is unknown."""
     return part.behind_s and round(part.behind_s, 1)
 
 
 def _held(detail: GroupDetail) -> frozenset[str]:
-    """The topics that its members read, where that is known: on one that it left its lag would grow for ever."""
+    """Return the topics assigned to the group's members, or an empty set if that is unknown.
+
+    The lag on a topic that the group no longer consumes would grow forever.
+    """
     seen = detail.seen
     if seen is None or seen.state in MOVING_STATES or any(one.assigned is None for one in seen.members):
         return frozenset()

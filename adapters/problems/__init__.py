@@ -1,9 +1,12 @@
-"""One list of what is wrong, as data: everything that says whether a cluster is well reads it.
+"""Defines the single list of problems on which every health verdict is based.
 
-Each room that knows a kind of thing says what is wrong with it, in pure functions over what is known: brokers,
-controllers, partitions and disks in `cluster/problems/`, groups in `groups/problems.py`, connectors in
-`connectors/problems.py`. Here stand what they say (`model.py`) and what joins it (`book.py`): which problem explains
-which, since when each is there, and which is the worst. This room knows none of the others.
+Each package detects the problems of its own resources with pure functions: `cluster/problems/` for brokers,
+controllers, partitions and disks, `groups/problems.py` for groups, and `connectors/problems.py` for connectors.
+This package depends on none of them.
 
-A new kind: a member of `Kind`, the function that finds it, and its words in `tui/problems/words.py`.
+Start with `model.py`, which defines a problem. `tracker.py` merges the results, and determines which problem
+explains which, when each began, and which is the worst.
+
+To add a kind of problem, add a member to `ProblemKind`, a function that detects it, and its text in
+`tui/problems/`.
 """

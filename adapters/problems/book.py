@@ -1,4 +1,4 @@
-"""Joins what the rooms found to one list: what explains what, since when, and the worst first."""
+"""Merges detected problems into one list, with their causes and start times, sorted by severity."""
 
 from __future__ import annotations
 
@@ -16,38 +16,39 @@ _KINDS: Final = {kind: place for place, kind in enumerate(Kind)}
 
 
 NEWEST: Final = "the newest changes"
-"""What is not known while an error of ours keeps us from looking."""
+"""The `not_known` entry that is added while an internal error prevents checking for problems."""
 
 
 class ProblemsView:
-    """All that is wrong, the worst first, each followed by what it explains. Compared by identity."""
+    """All current problems, worst first, each followed by the problems that it explains. Compared by identity."""
 
     def __init__(self, problems: tuple[Problem, ...] = (), not_known: tuple[str, ...] = ()) -> None:
         self.problems: Final = problems
         self.not_known: Final = not_known
-        """What could not be looked at: the list says nothing of it."""
+        """The parts of the cluster that could not be checked, about which the list says nothing."""
 
     @cached_property
     def wrong(self) -> tuple[Problem, ...]:
-        """Those that count: neither explained by another one nor a mere note."""
+        """Return the problems that count: those that are not notes, snoozed or explained by another problem."""
         return tuple(problem for problem in self.problems if problem.counts)
 
     def outdated(self) -> ProblemsView:
-        """The same, after a look that failed."""
+        """Return the same problems, marked as out of date after a failed check."""
         return self if NEWEST in self.not_known else ProblemsView(self.problems, (*self.not_known, NEWEST))
 
     @property
     def worst(self) -> Problem | None:
+        """Return the most severe problem that counts, or None if there is none."""
         return next(iter(self.wrong), None)
 
     @property
     def is_well(self) -> bool:
-        """Whether nothing is wrong, and everything was looked at."""
+        """Return whether no problem counts and everything could be checked."""
         return not self.wrong and not self.not_known
 
     @property
     def has_red(self) -> bool:
-        """Whether somebody cannot read or write, or never will again without a person."""
+        """Return whether any problem that counts is critical."""
         return any(problem.severity is Severity.RED for problem in self.wrong)
 
     @cached_property
@@ -55,27 +56,29 @@ class ProblemsView:
         return {problem.key: problem for problem in self.problems}
 
     def group_since(self, name: str) -> float | None:
-        """Since when something is wrong with a group; None: nothing is, or nobody knows since when."""
+        """Return when a group's earliest problem began, or None if it has none with an exactly known start."""
         told = (each.since for each in self.problems if each.about.group == name and not each.is_at_least)
         return min((since for since in told if since is not None), default=None)
 
     def of(self, *kinds: Kind) -> list[Problem]:
-        """Those of some kinds that colour something, explained or not."""
+        """Return the problems of these kinds, including explained ones but not notes or snoozed problems."""
         return [problem for problem in self.problems if problem.kind in kinds and problem.colours]
 
 
 NOT_LOOKED: Final = ProblemsView(not_known=("everything",))
-"""Before anybody has looked."""
+"""The initial value, before any check has run."""
 
 
 @frozen
 class _Seen:
+    """The time when a problem began, and whether it may have begun earlier."""
+
     since: float
     is_at_least: bool
 
 
 class ProblemBook:
-    """Remembers since when each problem is there, as long as it is."""
+    """A tracker that remembers when each problem began, for as long as the problem lasts."""
 
     def __init__(self) -> None:
         self.view = NOT_LOOKED
@@ -84,7 +87,10 @@ class ProblemBook:
         self._looked_at = -inf
 
     def take(self, found: Iterable[Problem], not_known: Sequence[str], now: float) -> ProblemsView:
-        """The same object as before when nothing is new."""
+        """Return the detected problems with their start times and causes, sorted by severity.
+
+        The previous object is returned if nothing has changed.
+        """
         found, is_later, self._looked_at = list(found), now >= self._looked_at, now
         if is_later and found == self._found and tuple(not_known) == self.view.not_known:
             return self.view
@@ -99,16 +105,18 @@ class ProblemBook:
         return self.view
 
     def _dated(self, problem: Problem, now: float) -> Problem:
-        """A witness knows better than we do; without one it has been there since we saw it, at least."""
+        """Return the problem with a start time: its own if it has one, otherwise the time when it was first
+        seen here.
+        """
         if problem.since is not None:
             return problem
         seen = self._seen.get(problem.key) or _Seen(now, is_at_least=True)
-        since = min(seen.since, now)  # who looks at a recording may go back
+        since = min(seen.since, now)  # a replay can be rewound
         return replace(problem, since=since, is_at_least=seen.is_at_least)
 
 
 def explained(problems: Sequence[Problem]) -> list[Problem]:
-    """Each with the one that explains it, which is as severe as the worst of what it does."""
+    """Return the problems with `explained_by` set, and each root cause raised to the severity of its worst effect."""
     by_key = {problem.key: problem for problem in problems}
     causes: dict[str, str] = {}
     for problem in problems:
@@ -129,13 +137,14 @@ def explained(problems: Sequence[Problem]) -> list[Problem]:
 
 
 def _root(key: str, causes: Mapping[str, str]) -> str:
-    """What explains it in the end."""
+    """Return the key at the end of a problem's chain of causes."""
     while key in causes:
         key = causes[key]
     return key
 
 
 def _in_order(problems: Sequence[Problem]) -> tuple[Problem, ...]:
+    """Sort problems worst first, placing each one directly after the problem that explains it."""
     by_cause: dict[str | None, list[Problem]] = {}
     for problem in sorted(problems, key=_weight):
         by_cause.setdefault(problem.explained_by, []).append(problem)
@@ -149,7 +158,7 @@ def _in_order(problems: Sequence[Problem]) -> tuple[Problem, ...]:
 
 
 def _weight(problem: Problem) -> tuple[float, ...]:
-    """Red first, then what stops most partitions, then by kind, effect and age."""
+    """Return a key that sorts by severity, then by the number of unavailable partitions, kind, effect and age."""
     effect = problem.effect
     return (
         _SEVERITIES[problem.severity],

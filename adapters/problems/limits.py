@@ -1,4 +1,4 @@
-"""What somebody says is not a problem for him: groups that may be late for longer, and problems that are none."""
+"""Defines the user's exceptions to problem detection: longer lag allowances for groups, and ignored problems."""
 
 from __future__ import annotations
 
@@ -10,31 +10,38 @@ from ktui.adapters.problems.model import Kind, Problem
 from ktui.frozen import frozen
 
 LATE: Final = frozenset({Kind.GROUP_STUCK, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION})
-"""Kinds for which a group's own time holds. Records that are lost are lost at once."""
+"""The problem kinds to which a group's lag allowance applies. Lost records are always reported at once."""
 
 
 @frozen
 class OwnLimits:
-    """Patterns with * and ?; of several that fit a group the first one counts."""
+    """The user's lag allowances for groups and ignored problems, as patterns with `*` and `?`.
+
+    If several patterns match a group, the first one applies.
+    """
 
     groups: tuple[tuple[str, float], ...] = ()
-    """How long these may be late, in seconds."""
+    """Pairs of a group pattern and the time in seconds for which matching groups may lag."""
     ignore: tuple[str, ...] = ()
-    """Keys of problems, or kinds."""
+    """The patterns for the problem keys or kinds to ignore."""
 
     def left(self, found: Iterable[Problem], now: float) -> list[Problem]:
-        """Those that are problems all the same."""
+        """Return the problems that are neither ignored nor within their group's lag allowance."""
         return [problem for problem in found if not (self.ignores(problem) or self._allows(problem, now))]
 
     def ignores(self, problem: Problem) -> bool:
+        """Return whether an ignore pattern matches the problem's kind or key."""
         return self.ignores_key(str(problem.kind)) or self.ignores_key(problem.key)
 
     def ignores_key(self, key: str) -> bool:
+        """Return whether an ignore pattern matches this problem key."""
         return any(fnmatchcase(key, pattern) for pattern in self.ignore)
 
     def chooses_among(self, *kinds: Kind) -> bool:
-        """Whether some problems of these kinds are ignored and others are not: where many are counted in one row,
-        each has to be looked at."""
+        """Return whether only some problems of these kinds are ignored.
+
+        If so, each problem must be checked before it is counted in a combined row.
+        """
         return any(
             name and fnmatchcase(kind, pattern)
             for pattern, _, name in (each.partition(":") for each in self.ignore)
@@ -42,7 +49,9 @@ class OwnLimits:
         )
 
     def _allows(self, problem: Problem, now: float) -> bool:
-        """Where nobody knows since when it is late, it may have been for longer."""
+        """Return whether a group has lagged for less than its allowance. If the start is unknown, it may have
+        lagged longer.
+        """
         name = problem.about.group
         if name is None or problem.since is None or problem.kind not in LATE:
             return False

@@ -1,4 +1,4 @@
-"""What is wrong: frozen data without a text or a colour."""
+"""Defines problems as immutable data, without display text or colors."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from ktui.frozen import frozen
 
 
 class Severity(StrEnum):
-    """From worst to best."""
+    """The severity of a problem, from worst to mildest: critical (red), warning (amber) and note."""
 
     RED = "red"
-    """Somebody cannot read or write, or never will again without a person."""
+    """Some clients cannot read or write, or will not be able to again without intervention."""
     AMBER = "amber"
-    """The next failure does harm, or it gets worse."""
+    """The next failure will cause harm, or the situation is getting worse."""
     NOTE = "note"
-    """Worth knowing; colours nothing."""
+    """The problem is informational and does not mark anything as unhealthy."""
 
 
 class Kind(StrEnum):
-    """The order is the one in which problems of equal weight are told."""
+    """The kind of a problem. Equally severe problems are listed in this order."""
 
     CLUSTER_UNREACHABLE = "cluster-unreachable"
     CLUSTER_MISMATCH = "cluster-mismatch"
@@ -54,70 +54,71 @@ class Kind(StrEnum):
 
 @frozen
 class About:
-    """What a problem is about, so that one can go there; all empty: the cluster as a whole."""
+    """The resource that a problem concerns, used to navigate to it. If all fields are empty, it is the whole cluster."""
 
     broker: int | None = None
     controller: int | None = None
     controllers: tuple[int, ...] = ()
-    """Those that do not answer, where there is no majority."""
+    """The controllers that do not respond, when the quorum has no majority."""
     topic: str | None = None
     partitions: tuple[int, ...] = ()
-    """Of the topic, the first ones of many."""
+    """The affected partitions of the topic, or only the first few if there are many."""
     group: str | None = None
     connector: str | None = None
-    """Its key."""
+    """The connector's key."""
     connect: str | None = None
-    """The cluster of Kafka Connect, by the address of a worker, where another one has a connector of that name."""
+    """The address of a Connect worker, set if another Connect cluster has a connector with the same name."""
     place: str | None = None
-    """A log directory, the day on which certificates end: what tells two problems of one kind apart."""
+    """The detail that distinguishes problems of the same kind, such as a log directory or a certificate expiry date.
+    """
     shown_at: tuple[str, ...] = ()
-    """Who shows such a certificate, the first ones of many."""
+    """The addresses that present the expiring certificate, or only the first few if there are many."""
     advertised: str | None = None
     """The first advertised address, when none of them is reachable."""
 
 
 @frozen
 class Effect:
-    """What it does, in numbers; None and 0: nothing, or not known."""
+    """The impact of a problem, in numbers. None or 0 means that there is no such impact or that it is unknown."""
 
     offline: int = 0
-    """Partitions that can be neither read nor written."""
+    """The number of partitions that can be neither read nor written."""
     refuse_writes: int = 0
-    """Partitions below min.insync.replicas."""
+    """The number of partitions under min ISR."""
     one_from_refusing: int = 0
-    """Partitions that refuse writes after one more loss."""
+    """The number of partitions at min ISR, which will reject writes if they lose another replica."""
     one_from_offline: int = 0
-    """Partitions with one copy left."""
+    """The number of partitions with only one in-sync replica left."""
     lack_a_copy: int = 0
-    """Partitions that lack a copy and are not counted above."""
+    """The number of under-replicated partitions that are not counted above."""
     records: int | None = None
-    """That wait to be read."""
+    """The consumer lag, in records."""
     growth: float | None = None
-    """Of these, in records a second."""
+    """The growth of the lag, in records per second."""
     lost: int | None = None
-    """Records that were deleted before they were read."""
+    """The number of records that were deleted before they were consumed."""
     behind_s: float | None = None
-    """The age of the first record that waits."""
+    """The age of the first unconsumed record."""
     tasks: int | None = None
     tasks_running: int | None = None
     may_fail: int | None = None
-    """How many more controllers may fail before nothing can be changed; negative: how many are lacking already."""
+    """The number of further controllers that can fail before the majority is lost. If negative, the shortfall."""
     used: float | None = None
-    """Part of a disk, from 0 to 1."""
+    """The used fraction of a disk, from 0 to 1."""
     left_s: float | None = None
-    """Until it happens."""
+    """The seconds until the predicted failure."""
     count: int | None = None
-    """Of what the kind is about: leaders that are away, topics with one copy."""
+    """The number of affected items, such as non-preferred leaders or single-replica topics, depending on the kind."""
     topic: str | None = None
-    """The only one that is offline, or else refuses writes, where there is one only."""
+    """The topic that is offline, or failing that rejects writes, if there is only one such topic."""
     members: int | None = None
-    """0 for a group whose consumers are gone."""
+    """The number of group members, which is 0 if all consumers have stopped."""
     may_have_lost: int = 0
-    """Partitions that may have lost records in an unclean election."""
+    """The number of partitions that may have lost records in an unclean election."""
 
     @property
     def partitions(self) -> int:
-        """All that are not well because of it."""
+        """Return the total number of partitions that are unhealthy because of the problem."""
         short = self.one_from_refusing + self.one_from_offline + self.lack_a_copy
         return self.offline + self.refuse_writes + short
 
@@ -126,29 +127,29 @@ NO_EFFECT = Effect()
 
 
 class Act(StrEnum):
-    """What helps. Those of ktui are named as its commands are."""
+    """The suggested next step for a problem. Steps that ktui can perform are named after its commands."""
 
     START = "start"
-    """The broker, the controller or ZooKeeper, outside of ktui."""
+    """Start the broker, the controller or ZooKeeper, outside ktui."""
     FREE_SPACE = "free-space"
     RENEW = "renew"
-    """The certificate."""
+    """Renew the certificate."""
     WAIT = "wait"
-    """It heals by itself."""
+    """Wait for the problem to resolve itself."""
     LOOK = "look"
-    """At what it is about: the next step depends on what is seen there."""
+    """Inspect the affected resource, since the next step depends on its state."""
     WHY = "why"
-    """`ktui group why`."""
+    """Run `ktui group why`."""
     RESTART = "restart"
-    """`ktui connector restart`."""
+    """Run `ktui connector restart`."""
     ELECT = "elect"
-    """`ktui partition elect`."""
+    """Run `ktui partition elect`."""
     REASSIGN = "reassign"
-    """`ktui partition reassign`: more copies, or somewhere else."""
+    """Run `ktui partition reassign` to add replicas or move them."""
     UNREGISTER = "unregister"
-    """`ktui broker unregister`."""
+    """Run `ktui broker unregister`."""
     CLEAR_THROTTLE = "clear-throttle"
-    """`ktui partition reassignments --clear-throttle`."""
+    """Run `ktui partition reassignments --clear-throttle`."""
     CHECK_LISTENERS = "check-listeners"
     """Fix `advertised.listeners`, or the route to those addresses."""
     ADD_BROKERS = "add-brokers"
@@ -157,47 +158,47 @@ class Act(StrEnum):
 
 @frozen
 class Problem:
-    """One thing that is wrong, the same object as long as nothing of it changes."""
+    """One detected problem, with its subject, severity and impact. The same object is reused until it changes."""
 
     kind: Kind
     about: About
     severity: Severity
     since: float | None = None
-    """From the best witness, in seconds since the epoch; None: it was there when somebody looked first."""
+    """The start time in seconds since the epoch, from the best source, or None if it predates the first check."""
     effect: Effect = NO_EFFECT
     next: Act = Act.LOOK
     reason: str | None = None
-    """In the words of whoever told of it."""
+    """The explanation, as worded by the source that reported the problem."""
     may_follow_from: tuple[str, ...] = ()
-    """Keys of problems that would explain this one, the likeliest first."""
+    """The keys of the problems that could explain this one, most likely first."""
     explained_by: str | None = None
-    """The key of the one that does. It then counts for nothing."""
+    """The key of the problem that explains this one. An explained problem is not counted."""
     is_at_least: bool = False
-    """Whether it may have begun before `since`."""
+    """Whether the problem may have begun before `since`."""
     is_put_off: bool = False
-    """Whether somebody knows of it and leaves it for later."""
+    """Whether the user has snoozed the problem."""
     start_first: tuple[int, ...] | None = None
-    """For a missing broker that may hold stale replicas: the brokers to start before it; empty if they are unknown."""
+    """The brokers to start before a missing broker that may hold stale replicas. It is empty if they are unknown."""
     replication_factor: int = 2
-    """The one that `Act.REASSIGN` suggests."""
+    """The replication factor that `Act.REASSIGN` suggests."""
     key: str = field(init=False)
-    """The same as long as the problem is the same: what heals and breaks again keeps it."""
+    """The problem's stable identifier, which stays the same if the problem resolves and recurs."""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "key", key_of(self.kind, self.about))
 
     @property
     def counts(self) -> bool:
-        """Whether it is one of those that are wrong: not explained by another, and neither a note nor put off."""
+        """Return whether the problem is counted: it is not a note, not snoozed and not explained by another problem."""
         return self.explained_by is None and self.colours
 
     @property
     def colours(self) -> bool:
-        """Whether what it is about is not well, whatever explains it."""
+        """Return whether the problem marks its subject as unhealthy, even if another problem explains it."""
         return self.severity is not Severity.NOTE and not self.is_put_off
 
 
 def key_of(kind: Kind, about: About) -> str:
-    """`broker-missing:3`, `group-stuck:reports`, `disk-full:2:/var/kafka`."""
+    """Return a problem's stable key, such as `broker-missing:3`, `group-stuck:reports` or `disk-full:2:/var/kafka`."""
     parts = (about.broker, about.controller, about.topic, about.group, about.connector, about.place)
     return ":".join((str(kind), *(str(part) for part in parts if part is not None)))
