@@ -95,7 +95,7 @@ class PictureListener(Protocol):
 
 
 @frozen
-class _News:
+class _PendingUpdates:
     """The updates that have arrived since the last cluster state was started."""
 
     events: Sequence[ClusterEvent]
@@ -129,15 +129,15 @@ class PictureMaker(SnapshotMaker):
         self._listeners: list[PictureListener] = []
         self._rates, self._groups = self.picture.rates, self.picture.groups
         self._connectors = self.picture.connectors
-        self._is_beside = is_beside
-        self._is_at_work = False
+        self._uses_worker_thread = is_beside
+        self._is_building = False
         """Whether the worker thread is building a state. Only that thread may use the reducer until it finishes."""
-        self._afterwards: list[Callable[[], None]] = []
-        self._later: asyncio.TimerHandle | None = None
-        self._asking_again: asyncio.TimerHandle | None = None
-        self._lost_s = LOST_S
-        self._asked_again_at = -inf
-        self._judging: asyncio.TimerHandle | None = None
+        self._deferred: list[Callable[[], None]] = []
+        self._timeline_timer: asyncio.TimerHandle | None = None
+        self._resync_timer: asyncio.TimerHandle | None = None
+        self._resync_delay_s = LOST_S
+        self._resynced_at = -inf
+        self._problem_timer: asyncio.TimerHandle | None = None
 
     @property
     def timeline(self) -> Timeline:
@@ -152,7 +152,7 @@ class PictureMaker(SnapshotMaker):
         self._listeners.append(listener)
 
     def stop_telling(self, listener: PictureListener) -> None:
-        self._listeners = [each for each in self._listeners if each is not listener]
+        self._listeners = [other for other in self._listeners if other is not listener]
 
     def take_rates(self, view: RatesView) -> None:
         """Store new rates, pass them to the listeners, and schedule a new cluster state."""
@@ -173,99 +173,103 @@ class PictureMaker(SnapshotMaker):
 
     def between_pictures(self, work: Callable[[], None]) -> None:
         """Run a short function that needs the reducer, either now or when the state being built is finished."""
-        if self._is_at_work:
-            self._afterwards.append(work)
+        if self._is_building:
+            self._deferred.append(work)
         else:
             work()
 
     def _make_soon(self) -> None:
         """Schedule the next cluster state, unless one is already scheduled or being built."""
         is_due, self._is_due = self._is_due, True
-        if not (is_due or self._is_at_work):
+        if not (is_due or self._is_building):
             loop = asyncio.get_running_loop()
             loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._make)
 
     def _make(self) -> None:
         """Build the next cluster state if one is due, on the worker thread if enabled. Retry shortly while `is_held`."""
-        if self._is_at_work or not self._is_due:
+        if self._is_building or not self._is_due:
             return
         if self.is_held():
             asyncio.get_running_loop().call_later(HELD_S, self._make)
-        elif self._is_beside:
-            self._is_due, self._is_at_work, news = False, True, self._news()
-            made = daemon_thread.start(partial(self._made_of, news), "ktui-picture")
-            made.add_done_callback(partial(self._take_over, news))
+        elif self._uses_worker_thread:
+            self._is_due, self._is_building, updates = False, True, self._take_pending_updates()
+            future = daemon_thread.start(partial(self._build_state, updates), "ktui-picture")
+            future.add_done_callback(partial(self._on_state_built, updates))
         else:
             self.flush()
 
     def flush(self) -> None:
         """Build a cluster state from the pending events now, and publish it if it has changed."""
-        self._is_due, news = False, self._news()
-        self._tell(news, *self._made_of(news))
+        self._is_due, updates = False, self._take_pending_updates()
+        self._publish(updates, *self._build_state(updates))
 
-    def _take_over(self, news: _News, made: asyncio.Future[tuple[ClusterPicture, bool] | Exception]) -> None:
+    def _on_state_built(
+        self, updates: _PendingUpdates, future: asyncio.Future[tuple[ClusterPicture, bool] | Exception]
+    ) -> None:
         """Run the deferred work and publish the worker thread's result, then schedule the next state if one is due."""
-        self._is_at_work = False
-        if made.cancelled():
+        self._is_building = False
+        if future.cancelled():
             return
-        if isinstance(outcome := made.result(), Exception):
+        if isinstance(outcome := future.result(), Exception):
             log.error("failed to build the cluster state", exc_info=outcome)
             outcome = self.picture, False
-        afterwards, self._afterwards = self._afterwards, []
+        deferred, self._deferred = self._deferred, []
         try:
-            for work in afterwards:
+            for work in deferred:
                 work()
-            self._tell(news, *outcome)
+            self._publish(updates, *outcome)
         finally:
             if self._is_due:
                 asyncio.get_running_loop().call_at(self._next_at, self._make)
 
-    def _news(self) -> _News:
+    def _take_pending_updates(self) -> _PendingUpdates:
         """Remove the pending events, and return them with the latest rates, groups and connectors."""
         events, self._waiting = self._waiting, []
-        return _News(events, self._rates, self._groups, self._connectors, time.time())
+        return _PendingUpdates(events, self._rates, self._groups, self._connectors, time.time())
 
     @kept(least=WORTH_KEEPING)
-    def _made_of(self, news: _News) -> tuple[ClusterPicture, bool]:
+    def _build_state(self, updates: _PendingUpdates) -> tuple[ClusterPicture, bool]:
         """Return the next cluster state, and whether all events were applied.
 
         This can run on any thread, because it does not use the event loop.
         """
         reducer, before = self.reducer, self.picture
-        is_whole = True
+        is_complete = True
         try:
-            connectors = news.connectors.connectors
+            connectors = updates.connectors.connectors
             if connectors is not None and connectors is not before.connectors.connectors:
-                reducer.timeline.connectors_changed(Stamp(SourceName.POLL, news.seen_at), connectors)
-            if news.events:
-                reducer.apply(news.events)
+                reducer.timeline.connectors_changed(Stamp(SourceName.POLL, updates.seen_at), connectors)
+            if updates.events:
+                reducer.apply(updates.events)
             else:
                 reducer.settle()
         except Exception:
             log.exception("failed to apply metadata updates")
-            is_whole = False
+            is_complete = False
         snapshot, timeline = reducer.snapshot, reducer.timeline.view
         try:
-            problems = self.problems.look(snapshot, news.groups, news.connectors, now=news.seen_at)
+            problems = self.problems.look(snapshot, updates.groups, updates.connectors, now=updates.seen_at)
         except Exception:
             log.exception("failed to check for problems")
             problems = before.problems.outdated()
-        picture = ClusterPicture(snapshot, news.rates, news.groups, timeline, news.connectors, problems)
-        return before if picture.is_same(before) else prepared(picture), is_whole
+        picture = ClusterPicture(
+            snapshot, updates.rates, updates.groups, timeline, updates.connectors, problems
+        )
+        return before if picture.is_same(before) else prepared(picture), is_complete
 
-    def _tell(self, news: _News, picture: ClusterPicture, is_whole: bool) -> None:
+    def _publish(self, updates: _PendingUpdates, picture: ClusterPicture, is_complete: bool) -> None:
         """Notify the listeners, publish the state if it is new, and schedule a resync if events were lost."""
         loop, before = asyncio.get_running_loop(), self.picture
         self._next_at = loop.time() + BATCH_S
-        if not is_whole and self._asking_again is None:
-            has_failed_again = loop.time() - self._asked_again_at < MOST_LOST_S
-            self._lost_s = min(2 * self._lost_s, MOST_LOST_S) if has_failed_again else LOST_S
-            self._asking_again = loop.call_later(self._lost_s, self._ask_again)
-        self._look_again()
-        self._judge_again()
+        if not is_complete and self._resync_timer is None:
+            has_failed_again = loop.time() - self._resynced_at < MOST_LOST_S
+            self._resync_delay_s = min(2 * self._resync_delay_s, MOST_LOST_S) if has_failed_again else LOST_S
+            self._resync_timer = loop.call_later(self._resync_delay_s, self._resync)
+        self._schedule_timeline_flush()
+        self._schedule_problem_check()
         for listener in self._listeners:
-            if news.events:
-                listener.events(news.events)
+            if updates.events:
+                listener.events(updates.events)
             listener.picture(picture)
         if picture is before:
             return
@@ -274,33 +278,33 @@ class PictureMaker(SnapshotMaker):
             keep_what_is_loaded()
         self._on_picture(picture)
 
-    def _judge_again(self) -> None:
+    def _schedule_problem_check(self) -> None:
         """Schedule a new state for when the problems change through time alone, even if no event arrives."""
-        if self._judging is not None:
-            self._judging.cancel()
-        pause, self._judging = self.problems.changes_at - time.time(), None
-        if pause < inf:
-            self._judging = asyncio.get_running_loop().call_later(max(0.0, pause), self._make_soon)
+        if self._problem_timer is not None:
+            self._problem_timer.cancel()
+        delay_s, self._problem_timer = self.problems.changes_at - time.time(), None
+        if delay_s < inf:
+            self._problem_timer = asyncio.get_running_loop().call_later(max(0.0, delay_s), self._make_soon)
 
-    def _ask_again(self) -> None:
+    def _resync(self) -> None:
         """Discard the stored topics and have the sources report everything again.
 
         Sources report only changes, so after a lost event a partition would otherwise keep showing its old
         leader.
         """
-        self._asking_again, self._asked_again_at = None, asyncio.get_running_loop().time()
+        self._resync_timer, self._resynced_at = None, asyncio.get_running_loop().time()
         self.between_pictures(self.reducer.forget_topics)
         self.on_lost()
 
-    def _look_again(self) -> None:
+    def _schedule_timeline_flush(self) -> None:
         """Schedule a new state for when the timeline's buffered entries are due, even if no event arrives."""
         due = self.reducer.timeline.due
-        if due is not None and self._later is None:
-            pause = max(0.0, due - time.monotonic())
-            self._later = asyncio.get_running_loop().call_later(pause, self._settle)
+        if due is not None and self._timeline_timer is None:
+            delay_s = max(0.0, due - time.monotonic())
+            self._timeline_timer = asyncio.get_running_loop().call_later(delay_s, self._on_timeline_due)
 
-    def _settle(self) -> None:
-        self._later = None
+    def _on_timeline_due(self) -> None:
+        self._timeline_timer = None
         self._make_soon()
 
 

@@ -64,13 +64,13 @@ class ProblemWatch:
         """The limits that the user has set."""
         self.unclean = UncleanProblems()
         self._screen = screen or ScreenPriority()
-        self._book = ProblemBook()
+        self._tracker = ProblemBook()
         self._groups = GroupProblems()
-        self._seen: tuple[object, ...] = ()
+        self._last_inputs: tuple[object, ...] = ()
         self.changes_at = inf
         """The time when the problems will next change without any new data, in seconds since the epoch."""
-        self._judged: ClusterSnapshot | None = None
-        self._of_cluster: list[Problem] = []
+        self._checked_snapshot: ClusterSnapshot | None = None
+        self._cluster_problems: list[Problem] = []
 
     def look(
         self,
@@ -83,40 +83,40 @@ class ProblemWatch:
         """Return the current problems of the cluster, its groups and its connectors. `now` is in seconds since
         the epoch.
         """
-        seen = (snapshot, groups, connectors)
-        is_same = len(self._seen) == len(seen) and all(map(is_, self._seen, seen))
+        inputs = (snapshot, groups, connectors)
+        is_same = len(self._last_inputs) == len(inputs) and all(map(is_, self._last_inputs, inputs))
         if is_same and now < self.changes_at:
-            return self._book.view
-        if not self._seen or self._seen[0] is not snapshot:
-            self._judge(snapshot)
-        self._seen, self.changes_at = seen, of_connectors.changes_at(connectors, now)
-        found = [problem for rule in OF_THE_MOMENT for problem in rule(snapshot)] + self._of_cluster
+            return self._tracker.view
+        if not self._last_inputs or self._last_inputs[0] is not snapshot:
+            self._check_snapshot(snapshot)
+        self._last_inputs, self.changes_at = inputs, of_connectors.changes_at(connectors, now)
+        found = [problem for check in OF_THE_MOMENT for problem in check(snapshot)] + self._cluster_problems
         found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
         self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += of_connectors.connector_problems(connectors, now)
         found += self._groups.look(groups, snapshot, of_connectors.keys_by_group(connectors))
-        gaps = [*_not_known(snapshot)]
+        gaps = [*_unchecked_parts(snapshot)]
         gaps += () if self._groups.is_known else ("groups",)
         gaps += () if of_connectors.are_known(connectors) else ("connectors",)
-        return self._book.take(self.limits.left(found, now), gaps, now)
+        return self._tracker.take(self.limits.left(found, now), gaps, now)
 
-    def _judge(self, snapshot: ClusterSnapshot) -> None:
+    def _check_snapshot(self, snapshot: ClusterSnapshot) -> None:
         """Rerun the cluster and topic checks, unless only the quorum has changed since the last snapshot."""
-        if self._judged is None or not is_same_but_quorum(snapshot, self._judged):
-            in_turn, limits = self._screen.before_each, self.limits
-            found = [problem for rule in in_turn(OF_THE_CLUSTER) for problem in rule(snapshot)]
-            found += [problem for rule in in_turn(BY_TOPIC) for problem in rule(snapshot, limits)]
-            self._of_cluster = found
-        self._judged = snapshot
+        if self._checked_snapshot is None or not is_same_but_quorum(snapshot, self._checked_snapshot):
+            paced, limits = self._screen.before_each, self.limits
+            found = [problem for check in paced(OF_THE_CLUSTER) for problem in check(snapshot)]
+            found += [problem for check in paced(BY_TOPIC) for problem in check(snapshot, limits)]
+            self._cluster_problems = found
+        self._checked_snapshot = snapshot
 
 
-def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
+def _unchecked_parts(snapshot: ClusterSnapshot) -> Sequence[str]:
     """Return the names of the parts of the cluster that could not be checked."""
     faults = (fault for fault in snapshot.faults if (fault.what, fault.where) != NO_ZOOKEEPER)
     gaps = [fault.what for fault in faults if fault.blocks]
     if not snapshot.brokers_loaded:
         gaps.append("brokers")
-    gaps += _out_of_reach(snapshot)
+    gaps += _unresponsive_broker_labels(snapshot)
     if not snapshot.knows_topics or snapshot.topics.health.not_loaded:
         gaps.append("topics")
     elif snapshot.hides_topics:
@@ -132,11 +132,11 @@ def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
     return tuple(dict.fromkeys(gaps))
 
 
-def _out_of_reach(snapshot: ClusterSnapshot) -> Iterator[str]:
+def _unresponsive_broker_labels(snapshot: ClusterSnapshot) -> Iterator[str]:
     """Yield a label for each broker that is reported as up but does not respond to ktui, or one count if there
     are many.
     """
-    silent = {fault.where for fault in snapshot.faults if fault.what == VERSIONS}
+    unresponsive = {fault.where for fault in snapshot.faults if fault.what == VERSIONS}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-    found = [f"broker {broker}" for broker in up if f"broker {broker}" in silent]
+    found = [f"broker {broker}" for broker in up if f"broker {broker}" in unresponsive]
     yield from found if len(found) <= MOST_NAMED else (f"{len(found)} brokers",)

@@ -46,15 +46,15 @@ class Reducer(SnapshotReducer):
 
     def memory(self) -> Memory:
         """Return all state that future snapshots depend on, so that another reducer can resume from it."""
-        held = self.snapshot
+        snapshot = self.snapshot
         return Memory(
-            tuple(self._told(held)),
-            held.revision,
-            held.taken_at,
+            tuple(self._state_as_events(snapshot)),
+            snapshot.revision,
+            snapshot.taken_at,
             self._brokers.seen,
             self._last_controller,
             self._problems.troubles(),
-            held.unclean_elections,
+            snapshot.unclean_elections,
         )
 
     @staticmethod
@@ -70,32 +70,32 @@ class Reducer(SnapshotReducer):
         reducer.snapshot = replace(snapshot, revision=memory.revision, taken_at=memory.taken_at)
         return reducer
 
-    def _told(self, held: ClusterSnapshot) -> Iterator[ClusterEvent]:
+    def _state_as_events(self, snapshot: ClusterSnapshot) -> Iterator[ClusterEvent]:
         """Yield the events that rebuild the current state. Settings and reassignments come first, so topics are
         built once.
         """
 
         def stamp(source: SourceName = SourceName.POLL) -> Stamp:
-            return Stamp(source, held.taken_at)
+            return Stamp(source, snapshot.taken_at)
 
-        yield from self._kinds.told(held)
+        yield from self._kinds.told(snapshot)
         yield MovingChanged(stamp(), self._moving)
         yield SettingsChanged(stamp(), dict(self._settings))
         for source in BEST_FIRST:  # polled topics would be dropped if the metadata log came after them
             if source in self._held.views:
                 yield self._held.views[source].told(stamp(source))
-        if held.leader_candidates:
-            yield EligibleLeadersObserved(stamp(), held.leader_candidates)
+        if snapshot.leader_candidates:
+            yield EligibleLeadersObserved(stamp(), snapshot.leader_candidates)
         for source, brokers in self._held.registered.items():
             yield BrokersChanged(stamp(source), brokers)
         yield VersionsInferred(stamp(), dict(self._brokers.versions))
-        for witness, named in self._controllers.items():
-            by = SourceName.ZOOKEEPER if witness == "zookeeper" else SourceName.POLL
-            yield ControllerChanged(stamp(by), named.controller, named.reason, named.is_absent)
-        yield QuorumObserved(stamp(), held.quorum)
-        yield ControllersAsked(stamp(), held.controllers)
+        for origin, report in self._controllers.items():
+            by = SourceName.ZOOKEEPER if origin == "zookeeper" else SourceName.POLL
+            yield ControllerChanged(stamp(by), report.controller, report.reason, report.is_absent)
+        yield QuorumObserved(stamp(), snapshot.quorum)
+        yield ControllersAsked(stamp(), snapshot.controllers)
         for broker, (directories, sizes) in self._sizes.told().items():
             yield LogDirsObserved(stamp(), broker, directories, sizes)
         for (source, what, where), fault in self._held.faults.items():
-            told = (fault.reason, fault.blocks, fault.until, fault.is_urgent)
-            yield SourceState(Stamp(source, fault.since), what, where, *told)
+            details = (fault.reason, fault.blocks, fault.until, fault.is_urgent)
+            yield SourceState(Stamp(source, fault.since), what, where, *details)

@@ -51,7 +51,7 @@ BEFORE_A_MIGRATION: Final = ("zookeeper", "metadata", "quorum")
 
 
 @dataclass(slots=True)
-class _Named:
+class _ControllerReport:
     """The active controller according to one origin: the quorum, ZooKeeper or broker metadata."""
 
     controller: Controller | None
@@ -59,7 +59,7 @@ class _Named:
     is_absent: bool
 
 
-_NOBODY: Final = _Named(None, None, is_absent=False)
+_NO_REPORT: Final = _ControllerReport(None, None, is_absent=False)
 
 
 class SnapshotReducer:
@@ -79,7 +79,7 @@ class SnapshotReducer:
         self._is_strict = False
         """Whether any running broker rejects writes if there are fewer replicas than min.insync.replicas."""
         self._moving: Mapping[str, tuple[int, ...]] = {}
-        self._controllers: dict[str, _Named] = {}
+        self._controllers: dict[str, _ControllerReport] = {}
         self._last_controller: Controller | None = None
         """The last known controller, which is kept while there is none during an election."""
         self._candidates: CandidatesByTopic = {}
@@ -97,8 +97,8 @@ class SnapshotReducer:
         before, seen_at = self.snapshot, events[-1].stamp.seen_at
         identity = before
         for event in events:
-            identity = self._take(event, identity)
-        self.snapshot = self._assembled(identity, before, seen_at)
+            identity = self._apply_event(event, identity)
+        self.snapshot = self._build_snapshot(identity, before, seen_at)
         self.settle()
         return self.snapshot
 
@@ -106,32 +106,32 @@ class SnapshotReducer:
         """Notify the observer that time has passed, so that the timeline can release buffered entries."""
         self._observer.settle(self.snapshot)
 
-    def _take(self, event: ClusterEvent, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+    def _apply_event(self, event: ClusterEvent, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Apply one event to the reducer's state, and return the snapshot with any identity or quorum fields updated."""
         mode = snapshot.mode
         match event:
             case ClusterIdentified():
                 if self._kinds.is_another_cluster(event):
-                    self._begin_anew(event.stamp)
-                fresh = self._kinds.take(snapshot, event)
-                self._observer.identity(event.stamp, snapshot, fresh)
-                return fresh
+                    self._reset_for_new_cluster(event.stamp)
+                updated = self._kinds.take(snapshot, event)
+                self._observer.identity(event.stamp, snapshot, updated)
+                return updated
             case TopicsReplaced() | PartitionsChanged():
-                self._take_topics(event)
+                self._apply_topics(event)
             case MovingChanged():
-                self._take_moving(event)
+                self._apply_reassignments(event)
             case EligibleLeadersObserved(candidates=candidates):
                 self._candidates = candidates
                 self._observer.eligible_leaders(candidates)
             case SettingsChanged():
-                self._take_settings(event)
+                self._apply_settings(event)
             case BrokersChanged():
-                self._take_brokers(event, mode)
+                self._apply_brokers(event, mode)
             case VersionsInferred(versions=versions):
                 self._brokers.versions.update(versions)
-                self._follow_releases(event.stamp)
+                self._update_min_isr_strictness(event.stamp)
             case ControllerChanged():
-                self._take_controller(event, mode)
+                self._apply_controller(event, mode)
             case QuorumObserved(quorum=quorum):
                 return snapshot if quorum == snapshot.quorum else replace(snapshot, quorum=quorum)
             case ControllersAsked(controllers=controllers):
@@ -147,7 +147,7 @@ class SnapshotReducer:
                 assert_never(event)
         return snapshot
 
-    def _begin_anew(self, stamp: Stamp) -> None:
+    def _reset_for_new_cluster(self, stamp: Stamp) -> None:
         """Forget the old cluster's controllers and brokers when another cluster replaces it, because epochs
         restart at 1.
         """
@@ -156,28 +156,30 @@ class SnapshotReducer:
         self._candidates = {}
         self._observer.cluster_replaced(stamp)
 
-    def _take_brokers(self, event: BrokersChanged, mode: Mode) -> None:
+    def _apply_brokers(self, event: BrokersChanged, mode: Mode) -> None:
         """Store the brokers that a source reports as registered."""
         self._held.registered[event.stamp.source] = tuple(sorted(event.brokers, key=lambda b: b.id))
         if event.is_whole:
             self._brokers.keep_only([broker.id for broker in event.brokers])
         self._observer.brokers(event.stamp, mode, is_fresh=True)
-        self._follow_releases(event.stamp)
+        self._update_min_isr_strictness(event.stamp)
 
-    def _follow_releases(self, stamp: Stamp) -> None:
+    def _update_min_isr_strictness(self, stamp: Stamp) -> None:
         """Update all topic settings if the releases of the running brokers change how min.insync.replicas is
         enforced.
 
         Only brokers that are up count, because only they can lead.
         """
-        told = (broker for brokers in self._held.registered.values() for broker in brokers)
-        up = {broker.id for broker in told if broker.state is BrokerState.UP}
+        registered = (broker for brokers in self._held.registered.values() for broker in brokers)
+        up = {broker.id for broker in registered if broker.state is BrokerState.UP}
         is_strict = any_strict(self._brokers.versions.get(broker) for broker in up)
         if is_strict is not self._is_strict:
             self._is_strict = is_strict
-            self._put_settings(stamp, {name: self._as_ruled(held) for name, held in self._settings.items()})
+            self._store_settings(
+                stamp, {name: self._with_strictness(settings) for name, settings in self._settings.items()}
+            )
 
-    def _as_ruled(self, settings: TopicSettings) -> TopicSettings:
+    def _with_strictness(self, settings: TopicSettings) -> TopicSettings:
         """Return the settings with `is_strict` set according to the brokers' releases."""
         is_strict = self._is_strict and (settings.min_isr or 0) > 1
         return settings if settings.is_strict is is_strict else replace(settings, is_strict=is_strict)
@@ -192,7 +194,7 @@ class SnapshotReducer:
         """Stop expecting a broker that ktui has unregistered. Brokers before Kafka 4.0 do not report this."""
         self._brokers.forget(broker)
 
-    def _take_topics(self, event: TopicsReplaced | PartitionsChanged) -> None:
+    def _apply_topics(self, event: TopicsReplaced | PartitionsChanged) -> None:
         """Apply a topic or partition event to its source's topics, and notify the observer.
 
         While the metadata log reports all topics, they are not polled, so the last polled topics are dropped.
@@ -200,65 +202,80 @@ class SnapshotReducer:
         source = event.stamp.source
         view = self._held.view(source)
         before = view.topics
-        pairs = view.take(event, self._settings, self._moving)
-        is_whole = isinstance(event, TopicsReplaced) and event.is_complete
+        diffs = view.take(event, self._settings, self._moving)
+        is_complete = isinstance(event, TopicsReplaced) and event.is_complete
         unclean = event.unclean if isinstance(event, TopicsReplaced) else ()
-        by_rights = event.by_rights if isinstance(event, TopicsReplaced) else ()
-        told = [pair for pair in pairs if not _is_by_rights(pair, by_rights)] if by_rights else pairs
-        steps = {source: (before, told)}
-        self._observer.topics(event.stamp, steps, is_fresh=is_whole, unclean=unclean)
-        self._forget_settings(pair.before.name for pair in pairs if pair.before and pair.after is None)
+        permission_changes = event.by_rights if isinstance(event, TopicsReplaced) else ()
+        real_changes = (
+            [diff for diff in diffs if not _is_permission_change(diff, permission_changes)]
+            if permission_changes
+            else diffs
+        )
+        changes = {source: (before, real_changes)}
+        self._observer.topics(event.stamp, changes, is_fresh=is_complete, unclean=unclean)
+        self._forget_settings(diff.before.name for diff in diffs if diff.before and diff.after is None)
         is_live_log = source is SourceName.METADATA_LOG and not self._held.is_stale(source, "topics")
-        if is_whole and is_live_log:
+        if is_complete and is_live_log:
             self._held.views.pop(SourceName.POLL, None)
 
-    def _forget_settings(self, gone: Iterable[str]) -> None:
+    def _forget_settings(self, removed: Iterable[str]) -> None:
         """Drop the settings of these topics, unless another source still reports them."""
         views = self._held.views.values()
-        for name in gone:
+        for name in removed:
             if all(view.topics.get(name) is None for view in views):
                 self._settings.pop(name, None)
 
-    def _take_moving(self, event: MovingChanged) -> None:
+    def _apply_reassignments(self, event: MovingChanged) -> None:
         """Apply the list of running reassignments to every source's topics."""
         moving = event.moving
         changed = {
             name for name in moving.keys() | self._moving.keys() if moving.get(name) != self._moving.get(name)
         }
         self._moving = moving
-        fresh = {name: moving.get(name, ()) for name in changed}
-        steps = {source: (view.topics, view.set_moving(fresh)) for source, view in self._held.views.items()}
-        self._observer.topics(event.stamp, steps)
+        updates = {name: moving.get(name, ()) for name in changed}
+        changes = {
+            source: (view.topics, view.set_moving(updates)) for source, view in self._held.views.items()
+        }
+        self._observer.topics(event.stamp, changes)
         self._observer.moves_listed(event.stamp)
 
-    def _take_settings(self, event: SettingsChanged) -> None:
+    def _apply_settings(self, event: SettingsChanged) -> None:
         """Report new topic settings to the observer and store them."""
-        told = {name: self._as_ruled(value) for name, value in event.settings.items()}
-        self._observer.settings(event.stamp, self._settings, told)
-        self._put_settings(event.stamp, told)
+        settings = {name: self._with_strictness(value) for name, value in event.settings.items()}
+        self._observer.settings(event.stamp, self._settings, settings)
+        self._store_settings(event.stamp, settings)
 
-    def _put_settings(self, stamp: Stamp, told: Mapping[str, TopicSettings]) -> None:
+    def _store_settings(self, stamp: Stamp, settings: Mapping[str, TopicSettings]) -> None:
         """Store the topic settings that have changed, and apply them to every source's topics."""
-        changed = {name: value for name, value in told.items() if self._settings.get(name) != value}
+        changed = {name: value for name, value in settings.items() if self._settings.get(name) != value}
         self._settings.update(changed)
-        steps = {
+        changes = {
             source: (view.topics, view.set_settings(changed)) for source, view in self._held.views.items()
         }
-        self._observer.topics(stamp, steps)
+        self._observer.topics(stamp, changes)
 
-    def _take_controller(self, event: ControllerChanged, mode: Mode) -> None:
+    def _apply_controller(self, event: ControllerChanged, mode: Mode) -> None:
         """Store a report about the active controller, unless it is from an older quorum epoch."""
-        witness = event.controller.source if event.controller else _witness(event.stamp.source, mode)
-        held = self._controllers.get(witness)
-        if held and held.controller and event.controller and _is_past(event.controller, held.controller):
+        origin = event.controller.source if event.controller else _controller_origin(event.stamp.source, mode)
+        previous = self._controllers.get(origin)
+        if (
+            previous
+            and previous.controller
+            and event.controller
+            and _is_outdated(event.controller, previous.controller)
+        ):
             return
-        self._controllers[witness] = _Named(event.controller, event.reason, event.is_absent)
-        if witness == "metadata" and (asked := self._controllers.get("quorum")) and asked.controller is None:
+        self._controllers[origin] = _ControllerReport(event.controller, event.reason, event.is_absent)
+        if (
+            origin == "metadata"
+            and (quorum_report := self._controllers.get("quorum"))
+            and quorum_report.controller is None
+        ):
             del self._controllers["quorum"]  # the brokers are now queried instead
-        named = self._best_named(mode)
-        self._observer.controller(event.stamp, named.controller, is_absent=named.is_absent)
+        report = self._best_controller_report(mode)
+        self._observer.controller(event.stamp, report.controller, is_absent=report.is_absent)
 
-    def _assembled(
+    def _build_snapshot(
         self, identity: ClusterSnapshot, before: ClusterSnapshot, seen_at: float
     ) -> ClusterSnapshot:
         """Build the next snapshot from the best source for each field, or return `before` if nothing has changed."""
@@ -266,20 +283,20 @@ class SnapshotReducer:
         loaded = self._held.loaded
         is_loaded = before.is_loaded or bool(loaded)
         owner = self._held.topics_owner(loaded if is_loaded else self._held.views)
-        told = self._held.views[owner].topics if owner else before.topics
+        reported_topics = self._held.views[owner].topics if owner else before.topics
         brokers_owner = self._held.brokers_owner(mode)
         registered = self._held.registered[brokers_owner] if brokers_owner else None
         if brokers_owner is SourceName.METADATA_LOG and registered is not None:
             registered = as_seen_by_us(registered, self._held.registered.get(SourceName.POLL))
         if brokers_owner is SourceName.POLL and registered is not None and self._held.is_unanswered:
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
-        brokers = self._brokers.call(registered, told.shares if is_loaded else {}, seen_at)
-        gone = {broker.id for broker in brokers if broker.state is BrokerState.MISSING}
-        topics = self._served.follow(told, gone)
+        brokers = self._brokers.call(registered, reported_topics.shares if is_loaded else {}, seen_at)
+        missing = {broker.id for broker in brokers if broker.state is BrokerState.MISSING}
+        topics = self._served.follow(reported_topics, missing)
         self._problems.follow(topics, seen_at, is_first_look=not before.is_loaded)
         if forgotten := {broker.id for broker in before.brokers}.difference(broker.id for broker in brokers):
             self._observer.brokers_forgotten(forgotten)
-        controller, reason, is_absent = self._controller(mode, brokers, seen_at)
+        controller, reason, is_absent = self._resolve_controller(mode, brokers, seen_at)
         candidate = replace(
             identity,
             topics=topics,
@@ -290,7 +307,7 @@ class SnapshotReducer:
             controller_reason=reason,
             has_no_controller=is_absent,
             sources=tuple(sorted({*self._held.views, *self._held.registered})),
-            sizes=self._sizes.follow(told),
+            sizes=self._sizes.follow(reported_topics),
             faults=tuple(sorted(self._held.faults.values(), key=lambda fault: (fault.what, fault.where))),
             problem_since=self._problems.current,
             leader_candidates=self._candidates,
@@ -300,60 +317,64 @@ class SnapshotReducer:
             return before
         return replace(candidate, revision=before.revision + 1, taken_at=seen_at)
 
-    def _controller(
+    def _resolve_controller(
         self, mode: Mode, brokers: Sequence[Broker], seen_at: float
     ) -> tuple[Controller | None, str | None, bool]:
         """Return the active controller, the reason if it is unknown, and whether there is known to be none."""
-        named = self._best_named(mode)
-        if named.controller is None:
-            return None, named.reason, named.is_absent
-        self._last_controller = self._dated(named.controller, self._last_controller, brokers, seen_at)
+        report = self._best_controller_report(mode)
+        if report.controller is None:
+            return None, report.reason, report.is_absent
+        self._last_controller = self._complete_controller(
+            report.controller, self._last_controller, brokers, seen_at
+        )
         return self._last_controller, None, False
 
-    def _best_named(self, mode: Mode) -> _Named:
+    def _best_controller_report(self, mode: Mode) -> _ControllerReport:
         """Return the most authoritative report about the controller. A quorum that has not taken over yet ranks last."""
         order = BEFORE_A_MIGRATION if mode is Mode.ZOOKEEPER else CONTROLLER_BEST_FIRST
-        for witness in order:
-            named = self._controllers.get(witness)
-            is_stale = witness == "zookeeper" and self._held.is_stale(SourceName.ZOOKEEPER, "controller")
-            if named is not None and not is_stale:
-                return named
-        return _NOBODY
+        for origin in order:
+            report = self._controllers.get(origin)
+            is_stale = origin == "zookeeper" and self._held.is_stale(SourceName.ZOOKEEPER, "controller")
+            if report is not None and not is_stale:
+                return report
+        return _NO_REPORT
 
-    def _dated(
-        self, controller: Controller, held: Controller | None, brokers: Sequence[Broker], seen_at: float
+    def _complete_controller(
+        self, controller: Controller, previous: Controller | None, brokers: Sequence[Broker], seen_at: float
     ) -> Controller:
         """Return the controller with its endpoint and the time since it has been active filled in, where known."""
         endpoint = controller.endpoint
         if endpoint is None and controller.source != "quorum":
             broker = next((b for b in brokers if b.id == controller.id and b.host), None)
             endpoint = f"{broker.host}:{broker.port}" if broker else None
-        if held is not None and _is_same(held, controller):
-            since = controller.since or held.since
+        if previous is not None and _is_same_controller(previous, controller):
+            since = controller.since or previous.since
         else:
-            since = controller.since or (seen_at if held is not None else None)
+            since = controller.since or (seen_at if previous is not None else None)
         return replace(controller, endpoint=endpoint, since=since)
 
 
-def _is_by_rights(pair: Pair, names: Collection[str]) -> bool:
+def _is_permission_change(diff: Pair, names: Collection[str]) -> bool:
     """Return whether a topic appeared or disappeared only because the principal's permissions changed."""
-    came = pair.after if pair.before is None else None
-    went = pair.before if pair.after is None else None
-    seen = came or went
-    return seen is not None and seen.name in names
+    added = diff.after if diff.before is None else None
+    removed = diff.before if diff.after is None else None
+    topic = added or removed
+    return topic is not None and topic.name in names
 
 
-def _is_same(held: Controller, told: Controller) -> bool:
+def _is_same_controller(previous: Controller, reported: Controller) -> bool:
     """Return whether two reports name the same controller and epoch. Brokers report no epoch, which matches any."""
-    return held.id == told.id and (None in (held.epoch, told.epoch) or held.epoch == told.epoch)
+    return previous.id == reported.id and (
+        None in (previous.epoch, reported.epoch) or previous.epoch == reported.epoch
+    )
 
 
-def _is_past(told: Controller, held: Controller) -> bool:
+def _is_outdated(reported: Controller, previous: Controller) -> bool:
     """Return whether a quorum report has an older epoch than the previous one."""
-    return told.source == "quorum" and (told.epoch or 0) < (held.epoch or 0)
+    return reported.source == "quorum" and (reported.epoch or 0) < (previous.epoch or 0)
 
 
-def _witness(source: SourceName, mode: Mode) -> str:
+def _controller_origin(source: SourceName, mode: Mode) -> str:
     """Return which authority a source relies on for the controller: "zookeeper", "metadata" or "quorum"."""
     if source is SourceName.ZOOKEEPER:
         return "zookeeper"

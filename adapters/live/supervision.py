@@ -44,13 +44,13 @@ async def supervise_watch(
 
 
 async def _keep_running(
-    run: Callable[[], Awaitable[None]], name: str, tell: Callable[[str | None], None], pause_s: float
+    run: Callable[[], Awaitable[None]], name: str, report: Callable[[str | None], None], pause_s: float
 ) -> None:
     """Run a coroutine function forever, restarting it with jittered exponential backoff.
 
     `report` receives the reason after each failure, and None before each restart.
     """
-    pause = pause_s
+    delay_s = pause_s
     while True:
         started = time.monotonic()
         try:
@@ -63,8 +63,8 @@ async def _keep_running(
             log.exception("%s failed", name)
             reason = f"unexpected {type(error).__name__}; see the log"
         if time.monotonic() - started > RESTART_MOST_S:
-            pause = pause_s
-        tell(reason)
-        await asyncio.sleep(pause * random.uniform(0.8, 1.2))
-        pause = min(pause * 2, RESTART_MOST_S)
-        tell(None)
+            delay_s = pause_s
+        report(reason)
+        await asyncio.sleep(delay_s * random.uniform(0.8, 1.2))
+        delay_s = min(delay_s * 2, RESTART_MOST_S)
+        report(None)

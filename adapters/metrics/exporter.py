@@ -30,7 +30,7 @@ GROUP_PARTITIONS_PER_S: Final = 2_000
 LEAST_PAUSE_S: Final = 1.0
 RESTS: Final = 20
 """The pause after rendering a page, as a multiple of the time that rendering took."""
-_LOOK_S: Final = 0.5
+_CHECK_INTERVAL_S: Final = 0.5
 
 
 class Exporter:
@@ -44,8 +44,10 @@ class Exporter:
         """Whether the cluster has ever exceeded the limit. It is never reset, or the series of a borderline
         cluster would flap.
         """
-        state = cluster.poll.state
-        self._sweep = RangeSweep(cluster.pool, lambda: cluster.pictures.snapshot().topics, state.must_wait_s)
+        poll_state = cluster.poll.state
+        self._offsets = RangeSweep(
+            cluster.pool, lambda: cluster.pictures.snapshot().topics, poll_state.must_wait_s
+        )
         self.page: PackedPage = {}
         self._topics = TopicMap.of(())
         self._groups: Mapping[str, GroupListed] = {}
@@ -55,54 +57,56 @@ class Exporter:
     @property
     def not_known(self) -> Sequence[str]:
         """Return the names of the data that could not be read, in addition to those in the problem list."""
-        return ("offsets",) if self._sweep.silent else ()
+        return ("offsets",) if self._offsets.silent else ()
 
     async def run(self) -> None:
         """Poll offsets and groups and render pages until cancelled."""
         async with asyncio.TaskGroup() as tasks:
-            for work in (self._sweep.run, self._look_at_groups, self._write_pages):
+            for work in (self._offsets.run, self._watch_all_groups, self._render_pages):
                 tasks.create_task(work())
 
-    async def _look_at_groups(self) -> None:
+    async def _watch_all_groups(self) -> None:
         """Keep marking every group as visible, so that its members and time lag are polled."""
         groups, names = self._cluster.groups, None
         while True:
             if groups.view.by_name is not names:
                 names = groups.view.by_name
                 groups.look_at(Wanted(has_list=True, groups=frozenset(names)))
-            groups.pace = max(1.0, _partitions_of(groups.view) / GROUP_PARTITIONS_PER_S / GROUPS_S)
-            await asyncio.sleep(_LOOK_S)
+            groups.pace = max(1.0, _count_group_partitions(groups.view) / GROUP_PARTITIONS_PER_S / GROUPS_S)
+            await asyncio.sleep(_CHECK_INTERVAL_S)
 
-    async def _write_pages(self) -> None:
+    async def _render_pages(self) -> None:
         """Render pages on a worker thread forever, pausing in proportion to the time that each one takes."""
         while True:
-            picture = self._cluster.pictures.picture
-            count = max(picture.snapshot.topics.partition_count, _partitions_of(picture.groups))
+            state = self._cluster.pictures.picture
+            count = max(state.snapshot.topics.partition_count, _count_group_partitions(state.groups))
             self._was_large |= count > MOST_PARTITIONS
             read_after = time.time() - 2 * GROUPS_S * self._cluster.groups.pace - KEPT_S
-            each = self._each_partition or not self._was_large
-            work = partial(self._write_page, picture, self._sweep.answers, read_after, each_partition=each)
+            per_partition = self._each_partition or not self._was_large
+            work = partial(
+                self._render_page, state, self._offsets.answers, read_after, each_partition=per_partition
+            )
             if isinstance(took_s := await daemon_thread.start(work, "ktui-metrics"), Exception):
                 # otherwise the last page would be served as current for as long as the error lasts
                 self.page = {}
                 raise took_s
             await asyncio.sleep(max(LEAST_PAUSE_S, RESTS * took_s))
 
-    def _write_page(
+    def _render_page(
         self,
-        picture: ClusterPicture,
-        answers: Sequence[LeaderRanges],
+        state: ClusterPicture,
+        responses: Sequence[LeaderRanges],
         read_after: float,
         *,
         each_partition: bool,
     ) -> float:
         """Render, compress and store one metrics page, and return the CPU time that it took."""
-        began = time.thread_time()
-        page = page_of(picture, joined(answers), read_after, each_partition=each_partition)
+        started_at = time.thread_time()
+        page = page_of(state, joined(responses), read_after, each_partition=each_partition)
         packed = pack_page(page, self._name)
         with self._lock:
-            self.page, self._topics, self._groups = packed, picture.snapshot.topics, picture.groups.by_name
-        return time.thread_time() - began
+            self.page, self._topics, self._groups = packed, state.snapshot.topics, state.groups.by_name
+        return time.thread_time() - started_at
 
     def current_page(self) -> PackedPage:
         """Return the latest page, without the topics and groups that have been deleted since it was rendered.
@@ -110,12 +114,16 @@ class Exporter:
         Rendering a new page can take seconds. This method is thread-safe.
         """
         with self._lock:
-            picture = self._cluster.pictures.picture
-            topics, groups = picture.snapshot.topics, picture.groups.by_name
-            gone_topics = set() if topics is self._topics else _names(self._topics) - _names(topics)
-            gone_groups = set() if groups is self._groups else self._groups.keys() - groups.keys()
-            if gone_topics or gone_groups:
-                self.page = without(self.page, gone_topics, gone_groups)
+            state = self._cluster.pictures.picture
+            topics, groups = state.snapshot.topics, state.groups.by_name
+            deleted_topics = (
+                set()
+                if topics is self._topics
+                else _live_topic_names(self._topics) - _live_topic_names(topics)
+            )
+            deleted_groups = set() if groups is self._groups else self._groups.keys() - groups.keys()
+            if deleted_topics or deleted_groups:
+                self.page = without(self.page, deleted_topics, deleted_groups)
             self._topics, self._groups = topics, groups
             return self.page
 
@@ -134,10 +142,10 @@ def page_of(
     return writer.page()
 
 
-def _partitions_of(view: GroupsView) -> int:
+def _count_group_partitions(view: GroupsView) -> int:
     return sum(len(detail.parts or ()) for detail in view.details.values())
 
 
-def _names(topics: TopicMap) -> set[str]:
+def _live_topic_names(topics: TopicMap) -> set[str]:
     """Return the names of the topics that are not being deleted."""
     return {topic.name for topic in topics if not topic.is_deleting}

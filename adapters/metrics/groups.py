@@ -24,25 +24,31 @@ OFFSET_SUM: Final = Family(
 )
 LAG_SUM: Final = Family("kafka_consumergroup_lag_sum", "Total consumer lag across the topic's partitions.")
 
-_named = partial(Family, names_cluster=True)
+_family_with_cluster = partial(Family, names_cluster=True)
 _GROUP: Final = "kafka_consumergroup_group"
-GROUP_OFFSET: Final = _named(f"{_GROUP}_offset", "Committed offset.")
-GROUP_LAG: Final = _named(f"{_GROUP}_lag", "End offset minus committed offset.")
-SECONDS: Final = _named(f"{_GROUP}_lag_seconds", "Age of the first unconsumed record.", max)
-LOST: Final = _named(
+GROUP_OFFSET: Final = _family_with_cluster(f"{_GROUP}_offset", "Committed offset.")
+GROUP_LAG: Final = _family_with_cluster(f"{_GROUP}_lag", "End offset minus committed offset.")
+SECONDS: Final = _family_with_cluster(f"{_GROUP}_lag_seconds", "Age of the first unconsumed record.", max)
+LOST: Final = _family_with_cluster(
     f"{_GROUP}_messages_lost", "Number of records that were deleted before they were consumed."
 )
-MARGIN: Final = _named(f"{_GROUP}_retention_margin", "Committed offset minus log start offset.", min)
-RATIO: Final = _named(
+MARGIN: Final = _family_with_cluster(
+    f"{_GROUP}_retention_margin", "Committed offset minus log start offset.", min
+)
+RATIO: Final = _family_with_cluster(
     f"{_GROUP}_lag_retention_ratio", "Consumer lag as a percentage of the retained records.", max
 )
-TOPIC_LAG: Final = _named(f"{_GROUP}_topic_sum_lag", "Total consumer lag across the topic's partitions.")
-SUM_LAG: Final = _named(f"{_GROUP}_sum_lag", "Total consumer lag across all partitions.")
-MOST_LAG: Final = _named(f"{_GROUP}_max_lag", "Maximum consumer lag of any partition.", max)
-MOST_SECONDS: Final = _named(f"{_GROUP}_max_lag_seconds", "Age of the oldest unconsumed record.", max)
+TOPIC_LAG: Final = _family_with_cluster(
+    f"{_GROUP}_topic_sum_lag", "Total consumer lag across the topic's partitions."
+)
+SUM_LAG: Final = _family_with_cluster(f"{_GROUP}_sum_lag", "Total consumer lag across all partitions.")
+MOST_LAG: Final = _family_with_cluster(f"{_GROUP}_max_lag", "Maximum consumer lag of any partition.", max)
+MOST_SECONDS: Final = _family_with_cluster(
+    f"{_GROUP}_max_lag_seconds", "Age of the oldest unconsumed record.", max
+)
 
-_NONE_YET: Final = -1
-_NOBODY: Final = labels(member_host="unknown", consumer_id="unknown", client_id="unknown")
+_NO_OFFSET: Final = -1
+_UNKNOWN_MEMBER_LABELS: Final = labels(member_host="unknown", consumer_id="unknown", client_id="unknown")
 
 
 def write_groups(
@@ -60,10 +66,10 @@ def write_groups(
         writer.subject = Subject(group=detail.name)
         if detail.seen is not None:
             writer.add(MEMBERS, labels(consumergroup=detail.name), len(detail.seen.members))
-        _Group(writer, detail, starts, is_shared=listed.type is GroupType.SHARE).write(topics)
+        _GroupMetricsWriter(writer, detail, starts, is_shared=listed.type is GroupType.SHARE).write(topics)
 
 
-class _Group:
+class _GroupMetricsWriter:
     """A writer of one consumer group's offset and lag metrics."""
 
     def __init__(
@@ -82,56 +88,61 @@ class _Group:
 
     def write(self, topics: TopicMap) -> None:
         """Write the group's metrics for each topic, and its totals if its data is complete."""
-        detail, read = self._detail, list[GroupPart]()
-        held = _held(detail)
-        for name, some in groupby(detail.parts or (), attrgetter("topic")):
-            topic, parts = topics.get(name), list(some)
+        detail, exported = self._detail, list[GroupPart]()
+        assigned = _assigned_topics(detail)
+        for name, topic_parts in groupby(detail.parts or (), attrgetter("topic")):
+            topic, parts = topics.get(name), list(topic_parts)
             if topic is None or topic.is_deleting or parts[0].is_hidden:
                 continue
             self._writer.subject = Subject(name, detail.name)
             committed = [part for part in parts if part.committed is not None]
-            self._as_kafka_exporter(name, parts, committed)
-            if not held or name in held:
-                self._as_lag_exporter(name, committed)
-                read += committed
+            self._write_kafka_exporter_metrics(name, parts, committed)
+            if not assigned or name in assigned:
+                self._write_lag_exporter_metrics(name, committed)
+                exported += committed
         self._writer.subject = Subject(group=detail.name)
         if not detail.is_partial:
-            group, lags = labels(group=detail.name), list(map(self._lag, read))
+            group, lags = labels(group=detail.name), list(map(self._lag, exported))
             self._writer.add_folded(SUM_LAG, group, lags)
             self._writer.add_folded(MOST_LAG, group, lags)
-            self._writer.add_folded(MOST_SECONDS, group, list(map(_seconds, read)))
+            self._writer.add_folded(MOST_SECONDS, group, list(map(_lag_seconds, exported)))
 
-    def _as_kafka_exporter(
+    def _write_kafka_exporter_metrics(
         self, topic: str, parts: Sequence[GroupPart], committed: Sequence[GroupPart]
     ) -> None:
         """Write the group's offsets and lag for one topic, under kafka_exporter's metric names."""
-        writer, named = self._writer, labels(consumergroup=self._detail.name, topic=topic)
+        writer, base_labels = self._writer, labels(consumergroup=self._detail.name, topic=topic)
         offsets, lags = [part.committed for part in committed], list(map(self._lag, committed))
-        writer.add_folded(OFFSET_SUM, named, offsets)
-        writer.add_folded(LAG_SUM, named, lags)
-        own = [f'partition="{part.index}"' for part in committed]
+        writer.add_folded(OFFSET_SUM, base_labels, offsets)
+        writer.add_folded(LAG_SUM, base_labels, lags)
+        partition_labels = [f'partition="{part.index}"' for part in committed]
         if writer.each_partition and self._detail.reason is None:
-            own += (f'partition="{part.index}"' for part in parts if part.committed is None)
-            offsets, lags = (some + [_NONE_YET] * (len(own) - len(some)) for some in (offsets, lags))
-        writer.add_partitions(OFFSET, named, own, offsets)
-        writer.add_partitions(LAG, named, own, lags)
+            partition_labels += (f'partition="{part.index}"' for part in parts if part.committed is None)
+            offsets, lags = (
+                values + [_NO_OFFSET] * (len(partition_labels) - len(values)) for values in (offsets, lags)
+            )
+        writer.add_partitions(OFFSET, base_labels, partition_labels, offsets)
+        writer.add_partitions(LAG, base_labels, partition_labels, lags)
 
-    def _as_lag_exporter(self, topic: str, parts: Sequence[GroupPart]) -> None:
+    def _write_lag_exporter_metrics(self, topic: str, parts: Sequence[GroupPart]) -> None:
         """Write the group's offsets, lag and retention margins for one topic, under kafka-lag-exporter's metric
         names.
         """
-        writer, named = self._writer, labels(group=self._detail.name, topic=topic)
+        writer, base_labels = self._writer, labels(group=self._detail.name, topic=topic)
         lags = list(map(self._lag, parts))
-        own = [f'partition="{part.index}"' for part in parts] if writer.each_partition else []
-        owned = [f"{one},{self._owner(part.member)}" for one, part in zip(own, parts, strict=False)]
-        writer.add_folded(TOPIC_LAG, named, lags)
-        writer.add_partitions(GROUP_OFFSET, named, owned, [part.committed for part in parts])
-        writer.add_partitions(GROUP_LAG, named, owned, lags)
-        writer.add_partitions(SECONDS, named, owned, list(map(_seconds, parts)))
-        writer.add_partitions(LOST, named, own, [part.lost for part in parts])
-        kept = list(map(self._retention, parts))
-        writer.add_partitions(MARGIN, named, own, [margin for margin, _ in kept])
-        writer.add_partitions(RATIO, named, own, [ratio for _, ratio in kept])
+        partition_labels = [f'partition="{part.index}"' for part in parts] if writer.each_partition else []
+        member_labels = [
+            f"{label},{self._member_labels(part.member)}"
+            for label, part in zip(partition_labels, parts, strict=False)
+        ]
+        writer.add_folded(TOPIC_LAG, base_labels, lags)
+        writer.add_partitions(GROUP_OFFSET, base_labels, member_labels, [part.committed for part in parts])
+        writer.add_partitions(GROUP_LAG, base_labels, member_labels, lags)
+        writer.add_partitions(SECONDS, base_labels, member_labels, list(map(_lag_seconds, parts)))
+        writer.add_partitions(LOST, base_labels, partition_labels, [part.lost for part in parts])
+        retention = list(map(self._retention_margin, parts))
+        writer.add_partitions(MARGIN, base_labels, partition_labels, [margin for margin, _ in retention])
+        writer.add_partitions(RATIO, base_labels, partition_labels, [ratio for _, ratio in retention])
 
     def _lag(self, part: GroupPart) -> int | None:
         """Return a partition's end offset minus its committed offset, or None if the lag is unknown.
@@ -142,7 +153,7 @@ class _Group:
             return part.lag
         return part.end - part.committed
 
-    def _retention(self, part: GroupPart) -> tuple[int | None, float | None]:
+    def _retention_margin(self, part: GroupPart) -> tuple[int | None, float | None]:
         """Return the committed offset's distance from the log start, and the lag as a percentage of the
         retained records.
 
@@ -152,30 +163,34 @@ class _Group:
         if start is None or part.committed is None or part.end is None or part.lag is None:
             return None, None
         # The log start may have been read after the offset, so only a confirmed loss gives a negative margin.
-        read_to = part.committed if part.lost else max(part.committed, start)
-        return read_to - start, round(100 * max(0, part.end - read_to) / max(1, part.end - start), 1)
+        position = part.committed if part.lost else max(part.committed, start)
+        return position - start, round(100 * max(0, part.end - position) / max(1, part.end - start), 1)
 
-    def _owner(self, member: Member | None) -> str:
+    def _member_labels(self, member: Member | None) -> str:
         """Return the Prometheus labels for a group member's host, consumer ID and client ID."""
         if member is None:
-            return _NOBODY
+            return _UNKNOWN_MEMBER_LABELS
         if member.id not in self._members:
-            told = labels(member_host=member.host, consumer_id=member.id, client_id=member.client_id)
-            self._members[member.id] = told
+            member_labels = labels(member_host=member.host, consumer_id=member.id, client_id=member.client_id)
+            self._members[member.id] = member_labels
         return self._members[member.id]
 
 
-def _seconds(part: GroupPart) -> float | None:
+def _lag_seconds(part: GroupPart) -> float | None:
     """Return a partition's time lag, rounded to a tenth of a second, or None if it is unknown."""
     return part.behind_s and round(part.behind_s, 1)
 
 
-def _held(detail: GroupDetail) -> frozenset[str]:
+def _assigned_topics(detail: GroupDetail) -> frozenset[str]:
     """Return the topics assigned to the group's members, or an empty set if that is unknown.
 
     The lag on a topic that the group no longer consumes would grow forever.
     """
-    seen = detail.seen
-    if seen is None or seen.state in MOVING_STATES or any(one.assigned is None for one in seen.members):
+    description = detail.seen
+    if (
+        description is None
+        or description.state in MOVING_STATES
+        or any(member.assigned is None for member in description.members)
+    ):
         return frozenset()
-    return frozenset(topic for member in seen.members for topic in member.assigned or ())
+    return frozenset(topic for member in description.members for topic in member.assigned or ())

@@ -11,8 +11,8 @@ from typing import Final
 from ktui.adapters.problems.model import Kind, Problem, Severity
 from ktui.frozen import frozen
 
-_SEVERITIES: Final = {severity: place for place, severity in enumerate(Severity)}
-_KINDS: Final = {kind: place for place, kind in enumerate(Kind)}
+_SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
+_KIND_RANK: Final = {kind: rank for rank, kind in enumerate(Kind)}
 
 
 NEWEST: Final = "the newest changes"
@@ -57,8 +57,12 @@ class ProblemsView:
 
     def group_since(self, name: str) -> float | None:
         """Return when a group's earliest problem began, or None if it has none with an exactly known start."""
-        told = (each.since for each in self.problems if each.about.group == name and not each.is_at_least)
-        return min((since for since in told if since is not None), default=None)
+        start_times = (
+            problem.since
+            for problem in self.problems
+            if problem.about.group == name and not problem.is_at_least
+        )
+        return min((since for since in start_times if since is not None), default=None)
 
     def of(self, *kinds: Kind) -> list[Problem]:
         """Return the problems of these kinds, including explained ones but not notes or snoozed problems."""
@@ -70,7 +74,7 @@ NOT_LOOKED: Final = ProblemsView(not_known=("everything",))
 
 
 @frozen
-class _Seen:
+class _StartTime:
     """The time when a problem began, and whether it may have begun earlier."""
 
     since: float
@@ -82,35 +86,36 @@ class ProblemBook:
 
     def __init__(self) -> None:
         self.view = NOT_LOOKED
-        self._seen: dict[str, _Seen] = {}
+        self._seen: dict[str, _StartTime] = {}
         self._found: list[Problem] | None = None
-        self._looked_at = -inf
+        self._updated_at = -inf
 
     def take(self, found: Iterable[Problem], not_known: Sequence[str], now: float) -> ProblemsView:
         """Return the detected problems with their start times and causes, sorted by severity.
 
         The previous object is returned if nothing has changed.
         """
-        found, is_later, self._looked_at = list(found), now >= self._looked_at, now
+        found, is_later, self._updated_at = list(found), now >= self._updated_at, now
         if is_later and found == self._found and tuple(not_known) == self.view.not_known:
             return self.view
         self._found = found
         dated = [
-            self._dated(problem, now) for problem in {problem.key: problem for problem in found}.values()
+            self._with_start_time(problem, now)
+            for problem in {problem.key: problem for problem in found}.values()
         ]
-        self._seen = {one.key: _Seen(one.since or now, one.is_at_least) for one in dated}
-        problems, unknown = _in_order(explained(dated)), tuple(not_known)
+        self._seen = {problem.key: _StartTime(problem.since or now, problem.is_at_least) for problem in dated}
+        problems, unknown = _sort_problems(explained(dated)), tuple(not_known)
         if (problems, unknown) != (self.view.problems, self.view.not_known):
             self.view = ProblemsView(problems, unknown)
         return self.view
 
-    def _dated(self, problem: Problem, now: float) -> Problem:
+    def _with_start_time(self, problem: Problem, now: float) -> Problem:
         """Return the problem with a start time: its own if it has one, otherwise the time when it was first
         seen here.
         """
         if problem.since is not None:
             return problem
-        seen = self._seen.get(problem.key) or _Seen(now, is_at_least=True)
+        seen = self._seen.get(problem.key) or _StartTime(now, is_at_least=True)
         since = min(seen.since, now)  # a replay can be rewound
         return replace(problem, since=since, is_at_least=seen.is_at_least)
 
@@ -121,13 +126,13 @@ def explained(problems: Sequence[Problem]) -> list[Problem]:
     causes: dict[str, str] = {}
     for problem in problems:
         for key in problem.may_follow_from:
-            if key in by_key and _root(key, causes) != problem.key:
+            if key in by_key and _root_cause(key, causes) != problem.key:
                 causes[problem.key] = key
                 break
     worst = {key: problem.severity for key, problem in by_key.items()}
     for key in causes:
-        root = _root(key, causes)
-        worst[root] = min(worst[root], by_key[key].severity, key=_SEVERITIES.__getitem__)
+        root = _root_cause(key, causes)
+        worst[root] = min(worst[root], by_key[key].severity, key=_SEVERITY_RANK.__getitem__)
     return [
         replace(problem, severity=worst[problem.key], explained_by=causes.get(problem.key))
         if problem.key in causes or worst[problem.key] is not problem.severity
@@ -136,34 +141,34 @@ def explained(problems: Sequence[Problem]) -> list[Problem]:
     ]
 
 
-def _root(key: str, causes: Mapping[str, str]) -> str:
+def _root_cause(key: str, causes: Mapping[str, str]) -> str:
     """Return the key at the end of a problem's chain of causes."""
     while key in causes:
         key = causes[key]
     return key
 
 
-def _in_order(problems: Sequence[Problem]) -> tuple[Problem, ...]:
+def _sort_problems(problems: Sequence[Problem]) -> tuple[Problem, ...]:
     """Sort problems worst first, placing each one directly after the problem that explains it."""
     by_cause: dict[str | None, list[Problem]] = {}
-    for problem in sorted(problems, key=_weight):
+    for problem in sorted(problems, key=_sort_key):
         by_cause.setdefault(problem.explained_by, []).append(problem)
     ordered: list[Problem] = []
-    waiting = list(reversed(by_cause.get(None, ())))
-    while waiting:
-        problem = waiting.pop()
+    stack = list(reversed(by_cause.get(None, ())))
+    while stack:
+        problem = stack.pop()
         ordered.append(problem)
-        waiting.extend(reversed(by_cause.get(problem.key, ())))
+        stack.extend(reversed(by_cause.get(problem.key, ())))
     return tuple(ordered)
 
 
-def _weight(problem: Problem) -> tuple[float, ...]:
+def _sort_key(problem: Problem) -> tuple[float, ...]:
     """Return a key that sorts by severity, then by the number of unavailable partitions, kind, effect and age."""
     effect = problem.effect
     return (
-        _SEVERITIES[problem.severity],
+        _SEVERITY_RANK[problem.severity],
         -(effect.offline + effect.refuse_writes),
-        _KINDS[problem.kind],
+        _KIND_RANK[problem.kind],
         -effect.partitions,
         -(effect.records or 0),
         problem.since or 0.0,

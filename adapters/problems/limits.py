@@ -27,7 +27,11 @@ class OwnLimits:
 
     def left(self, found: Iterable[Problem], now: float) -> list[Problem]:
         """Return the problems that are neither ignored nor within their group's lag allowance."""
-        return [problem for problem in found if not (self.ignores(problem) or self._allows(problem, now))]
+        return [
+            problem
+            for problem in found
+            if not (self.ignores(problem) or self._is_within_allowance(problem, now))
+        ]
 
     def ignores(self, problem: Problem) -> bool:
         """Return whether an ignore pattern matches the problem's kind or key."""
@@ -44,23 +48,23 @@ class OwnLimits:
         """
         return any(
             name and fnmatchcase(kind, pattern)
-            for pattern, _, name in (each.partition(":") for each in self.ignore)
+            for pattern, _, name in (entry.partition(":") for entry in self.ignore)
             for kind in kinds
         )
 
-    def _allows(self, problem: Problem, now: float) -> bool:
+    def _is_within_allowance(self, problem: Problem, now: float) -> bool:
         """Return whether a group has lagged for less than its allowance. If the start is unknown, it may have
         lagged longer.
         """
         name = problem.about.group
         if name is None or problem.since is None or problem.kind not in LATE:
             return False
-        fitting = (seconds for pattern, seconds in self.groups if fnmatchcase(name, pattern))
-        late_s = now - problem.since
+        allowances = (seconds for pattern, seconds in self.groups if fnmatchcase(name, pattern))
+        lag_s = now - problem.since
         if problem.effect.members == 0:
             # Its topics may have been idle for most of the time since its consumers stopped.
-            late_s = min(late_s, problem.effect.behind_s or late_s)
-        return late_s < next(fitting, 0.0)
+            lag_s = min(lag_s, problem.effect.behind_s or lag_s)
+        return lag_s < next(allowances, 0.0)
 
 
 NO_LIMITS: Final = OwnLimits()

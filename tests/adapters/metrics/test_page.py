@@ -225,7 +225,7 @@ async def test_no_answer_has_what_is_seen_to_be_deleted(
     cluster = make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),)))
     exporter, details = Exporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
     picture = ClusterPicture(CLUSTER, groups=view(*map(listed, "abx"), details=details))
-    exporter._write_page(picture, [RANGES], NOW - 1, each_partition=True)
+    exporter._render_page(picture, [RANGES], NOW - 1, each_partition=True)
     monkeypatch.delattr("ktui.adapters.metrics.exporter.page_of")
 
     def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
