@@ -1,9 +1,10 @@
-"""May this principal do that, by the rules that there are, and which of them decides. Pure.
+"""Evaluates whether ACLs allow a principal to perform an operation, and which ACLs decide that.
 
-The rules of Kafka's own authorizers (`StandardAuthorizerData`, `AclAuthorizer`): a super user may do everything; a rule
-that denies wins over all that allow; what nothing allows is denied, unless no rule at all is about the resource: then
-`allow.everyone.if.no.acl.found` decides. Reading, writing, deleting and altering imply Describe; altering
-configurations implies describing them. Both settings are the authorizer's own and are not told to clients.
+This follows Kafka's own authorizers (`StandardAuthorizerData`, `AclAuthorizer`). A super user may do
+everything. A Deny overrides any Allow. An operation that no ACL allows is denied, unless no ACL covers the
+resource at all, in which case `allow.everyone.if.no.acl.found` decides. Read, Write, Delete and Alter imply
+Describe, and AlterConfigs implies DescribeConfigs. The super users and that default are authorizer settings,
+which clients cannot read.
 """
 
 from __future__ import annotations
@@ -52,34 +53,36 @@ OPERATIONS: Final = {
     ResourceKind.DELEGATION_TOKEN: (AclOperation.DESCRIBE,),
     ResourceKind.USER: (AclOperation.CREATE_TOKENS, AclOperation.DESCRIBE_TOKENS),
 }
-"""What can be done with which kind of resource (`AclEntry.supportedOperations`)."""
+"""The operations that each resource type supports (`AclEntry.supportedOperations`)."""
 
 
 class AccessAnswer(StrEnum):
+    """The outcome of evaluating ACLs for one operation."""
+
     ALLOWED = "allowed"
     DENIED = "denied"
-    """By a rule."""
+    """An ACL explicitly denies the operation."""
     NOT_ALLOWED = "not allowed"
-    """No rule allows it, and there are rules about the resource."""
+    """The resource has ACLs, but none of them allows the operation."""
     NO_RULE = "no rule"
-    """No rule is about the resource: `allow.everyone.if.no.acl.found` decides."""
+    """No ACL covers the resource, so `allow.everyone.if.no.acl.found` decides."""
     UNKNOWN = "unknown"
     """An ACL for a CIDR range decides, and it is unknown whether the brokers apply it to this client."""
 
 
 @frozen
 class AccessVerdict:
-    """For anybody who is not a super user."""
+    """An access decision and the ACLs behind it. It applies to any principal that is not a super user."""
 
     answer: AccessAnswer
     decided_by: tuple[AclEntry, ...] = ()
-    """The ACLs that deny, or else those that allow. If the answer is unknown, those that may decide."""
+    """The ACLs that deny, or else those that allow. If the outcome is unknown, the ACLs that may decide it."""
     elsewhere: tuple[AclEntry, ...] = ()
-    """Rules that would change the answer for clients on some hosts, where no host was given."""
+    """The ACLs that would change the outcome for clients on certain hosts, if no host was given."""
 
     @property
     def sentence(self) -> str:
-        """Why, as one sentence."""
+        """Return a message that explains the decision and names the ACLs behind it."""
         by = "; ".join(entry.text for entry in self.decided_by)
         match self.answer:
             case AccessAnswer.ALLOWED:
@@ -111,9 +114,10 @@ def may(
     host: str | None = None,
     has_cidr: bool | None = None,
 ) -> AccessVerdict:
-    """Evaluate the ACLs for a principal such as `User:alice`, connecting from `host` or else from anywhere.
+    """Evaluate whether the ACLs allow a principal such as `User:alice` to perform an operation on a resource.
 
-    `has_cidr` says whether the brokers match CIDR ranges; None means unknown.
+    Without `host`, the client may connect from anywhere. `has_cidr` says whether the brokers match CIDR ranges,
+    and is None if that is unknown.
     """
     about = [entry for entry in entries if entry.covers(kind, name)]
     if not about:
@@ -143,7 +147,7 @@ def verdicts(
     host: str | None = None,
     has_cidr: bool | None = None,
 ) -> dict[AclOperation, AccessVerdict]:
-    """Of everything that can be done with a resource of this kind."""
+    """Evaluate a principal's access to a resource for every operation that its type supports."""
     return {
         which: may(entries, principal, which, kind, name, host=host, has_cidr=has_cidr)
         for which in OPERATIONS[kind]
@@ -164,9 +168,11 @@ def _matching(
 
 
 def _denies(entry: AclEntry, operation: AclOperation) -> bool:
+    """Return whether the ACL denies this operation."""
     return entry.permission == Permission.DENY and entry.operation in (ALL, operation)
 
 
 def _allows(entry: AclEntry, operation: AclOperation) -> bool:
+    """Return whether the ACL allows this operation, directly or by implication."""
     wanted = (ALL, operation, *IMPLYING.get(operation, ()))
     return entry.permission == Permission.ALLOW and entry.operation in wanted

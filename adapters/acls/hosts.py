@@ -1,8 +1,8 @@
-"""Matches the host of an ACL against a client's address, as Kafka's own authorizers do. Pure.
+"""Matches the host of an ACL against a client's address, as Kafka's own authorizers do.
 
-A broker compares the ACL's host, as text, with the client's address as Java prints it. Kafka 4.4 also matches CIDR
-ranges (KIP-1276). That depends on the broker's release alone: metadata.version 4.4-IV1 is only needed to create such
-an ACL, so a range stored by an earlier release takes effect on each broker as it is upgraded.
+A broker compares the ACL's host, as text, with the client's address as Java prints it. Kafka 4.4 also matches
+CIDR ranges (KIP-1276). That depends only on the broker's release: metadata.version 4.4-IV1 is needed only to
+create such an ACL, so a range stored by an earlier release takes effect on each broker as it is upgraded.
 """
 
 from __future__ import annotations
@@ -38,6 +38,7 @@ def supports_cidr(metadata_version: str | None, releases: Iterable[str | None]) 
 
 
 def _has_cidr(release: str | None) -> bool | None:
+    """Return whether a release is Kafka 4.4 or later, or None if it is unknown."""
     found = _RELEASE.search(release or "")
     return None if found is None else (int(found[1]), int(found[2])) >= _FIRST_WITH_CIDR
 
@@ -55,7 +56,9 @@ def host_matches(acl_host: str, client: str, *, has_cidr: bool | None) -> bool |
 
 
 def parse_cidr(text: str) -> IPv4Network | IPv6Network | None:
-    """Parse a range as Kafka does, which accepts host bits and leading zeros but no netmask. None if invalid."""
+    """Parse a CIDR range, or return None if it is invalid. Like Kafka, accept host bits and leading zeros but
+    no netmask.
+    """
     found = _CIDR.fullmatch(text)
     if found is None:
         return None
@@ -78,7 +81,7 @@ def broker_notation(text: str) -> str | None:
 
 
 def _parse_address(text: str) -> IPv4Address | IPv6Address | None:
-    """Parse an IP address. Java treats an IPv4-mapped IPv6 address as IPv4."""
+    """Parse an IP address, or return None if it is invalid. An IPv4-mapped IPv6 address becomes IPv4, as in Java."""
     try:
         address = ip_address(text.removeprefix("[").removesuffix("]"))
     except ValueError:

@@ -1,4 +1,4 @@
-"""Access rules (ACLs), SCRAM users and quotas, as the cluster tells of them. Frozen."""
+"""Defines ACLs, SCRAM users and quotas as immutable values."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Final
 from ktui.frozen import frozen
 
 ALL: Final = "All"
-"""The operation that stands for every one."""
+"""The ACL operation that matches every operation."""
 ANY_PRINCIPAL: Final = "User:*"
 ANY_HOST: Final = "*"
 ANY_NAME: Final = "*"
@@ -18,7 +18,7 @@ CLUSTER_NAME: Final = "kafka-cluster"
 
 
 class ResourceKind(StrEnum):
-    """What a rule is about."""
+    """The type of resource that an ACL applies to."""
 
     TOPIC = "Topic"
     GROUP = "Group"
@@ -29,55 +29,59 @@ class ResourceKind(StrEnum):
 
 
 class Pattern(StrEnum):
-    """How a rule's name is meant."""
+    """The way in which an ACL's resource name is matched."""
 
     LITERAL = "literal"
-    """The name itself; `*` is every name."""
+    """The name must match exactly, except that `*` matches every name."""
     PREFIXED = "prefixed"
-    """Every name that begins with it."""
+    """The name must start with the ACL's resource name."""
 
 
 class Permission(StrEnum):
+    """The permission type of an ACL: Allow or Deny."""
+
     ALLOW = "Allow"
     DENY = "Deny"
 
 
 def exact(name: str) -> str:
-    """In quotes where a blank at its beginning or end would not be seen."""
+    """Return the name, in quotes if it is empty or has leading or trailing whitespace."""
     return name if name == name.strip() and name else f'"{name}"'
 
 
 @dataclass(frozen=True, slots=True, order=True)
 class AclEntry:
-    """One rule. Words that we do not know are kept as `kind 9`."""
+    """A single ACL binding. An unrecognized protocol code is kept as text, such as `kind 9`."""
 
     principal: str
-    """Type and name: `User:alice`."""
+    """The principal's type and name, such as `User:alice`."""
     kind: str
     name: str
     pattern: str
     operation: str
-    """`All`, or a word of `kafka.operations.Operation`."""
+    """The operation: `All`, or a value of `AclOperation`."""
     permission: str
     host: str = ANY_HOST
 
     @property
     def text(self) -> str:
-        """`Allow User:alice Read on Topic orders* from 10.0.0.1`"""
+        """Return the ACL as one line, such as `Allow User:alice Read on Topic orders* from 10.0.0.1`."""
         name = "" if self.kind == ResourceKind.CLUSTER else f" {self.name_text}"
         host = "" if self.host == ANY_HOST else f" from {self.host}"
         return f"{self.permission} {exact(self.principal)} {self.operation} on {self.kind}{name}{host}"
 
     @property
     def name_text(self) -> str:
-        """`orders`; `ord*` for every name that begins with `ord`; `"ord*"` for a name with a star in it."""
+        """Return the resource name for display: `orders`, `ord*` for a prefix, or `"ord*"` for a literal name
+        with a star.
+        """
         if self.pattern == Pattern.PREFIXED:
             return f"{exact(self.name)}*"
         has_star = "*" in self.name and self.name != ANY_NAME
         return f'"{self.name}"' if has_star else exact(self.name)
 
     def covers(self, kind: str, name: str) -> bool:
-        """Whether it is about this resource."""
+        """Return whether the ACL's resource pattern matches this resource."""
         if self.kind != kind:
             return False
         if self.pattern == Pattern.PREFIXED:
@@ -85,23 +89,24 @@ class AclEntry:
         return self.pattern == Pattern.LITERAL and self.name in (name, ANY_NAME)
 
     def concerns(self, principal: str) -> bool:
+        """Return whether the ACL applies to this principal, directly or through `User:*`."""
         return self.principal in (principal, ANY_PRINCIPAL)
 
 
 @frozen
 class ScramUser:
-    """A user with SCRAM credentials; of these only the mechanism and the iterations are ever told."""
+    """A user with SCRAM credentials. Brokers report only their mechanisms and iteration counts."""
 
     name: str
     mechanisms: Mapping[str, int]
-    """Iterations by mechanism."""
+    """The iteration count for each mechanism."""
 
 
 @frozen
 class Quota:
-    """The limits of one entity, such as a user with a client id."""
+    """The quota values of one entity, such as a user with a client ID."""
 
     entity: Mapping[str, str | None]
-    """Name by type (`user`, `client-id`, `ip`); None is the default of that type."""
+    """The entity's name for each type (`user`, `client-id`, `ip`). None means the default for that type."""
     limits: Mapping[str, float]
-    """By Kafka's key, such as `producer_byte_rate`."""
+    """The quota values by Kafka's config key, such as `producer_byte_rate`."""

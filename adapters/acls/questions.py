@@ -1,4 +1,4 @@
-"""Rules, users and quotas asked of any broker."""
+"""Fetches ACLs, SCRAM users and quotas from any broker."""
 
 from __future__ import annotations
 
@@ -18,24 +18,26 @@ ANSWER_S: Final = 5.0
 
 
 async def fetch_acls(pool: LinkPool, *, timeout_s: float = ANSWER_S) -> tuple[AclEntry, ...]:
-    """All rules. RequestError SECURITY_DISABLED: there is no authorizer."""
+    """Fetch all ACLs. Raises RequestError (SECURITY_DISABLED) if the cluster has no authorizer."""
     return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(ApiKey.DESCRIBE_ACLS, describe_acls)
 
 
 async def fetch_users(pool: LinkPool, *, timeout_s: float = ANSWER_S) -> tuple[ScramUser, ...]:
+    """Fetch all SCRAM users."""
     return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(
         ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, describe_scram_users
     )
 
 
 async def fetch_quotas(pool: LinkPool, *, timeout_s: float = ANSWER_S) -> tuple[Quota, ...]:
+    """Fetch all client quotas."""
     return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(
         ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas
     )
 
 
 def has_no_authorizer(error: Exception | None) -> bool:
-    """Whether rules cannot be read because there are none: everybody may do everything."""
+    """Return whether the error means that the cluster has no authorizer, so that every principal has full access."""
     return isinstance(error, RequestError) and error.code == ErrorCode.SECURITY_DISABLED
 
 

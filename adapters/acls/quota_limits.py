@@ -1,4 +1,4 @@
-"""The limits that a quota can have: Kafka's keys, our names, and their values in words."""
+"""Defines the quota types with their Kafka keys and display names, and formats their values."""
 
 from __future__ import annotations
 
@@ -13,20 +13,21 @@ _UNITS: Final = ("B", "kB", "MB", "GB", "TB")
 
 @frozen
 class Limit:
-    """One of them."""
+    """A type of client quota, such as the producer byte rate."""
 
     key: str
-    """Kafka's."""
+    """The config key in Kafka."""
     name: str
-    """What people call it; with a hyphen for each blank it is an option."""
+    """The display name. With hyphens instead of spaces, it is also the option name."""
     unit: str
-    """Behind the number; nothing for bytes a second, which have several."""
+    """The suffix for values. It is empty for byte rates, whose unit depends on the value."""
     is_of_addresses: bool = False
     is_by_broker: bool = True
-    """Whether each broker counts on its own."""
+    """Whether each broker enforces the quota separately."""
 
     @property
     def word(self) -> str:
+        """Return the name with hyphens instead of spaces, as used for command-line options."""
         return self.name.replace(" ", "-")
 
 
@@ -43,23 +44,23 @@ V = TypeVar("V")
 
 
 def in_order(limits: Mapping[str, V]) -> dict[str, V]:
-    """By Kafka's keys, as people ask for them; those that are not known last."""
+    """Return quota values in display order, with unrecognized keys last."""
     keys = (*(key for key in BY_KEY if key in limits), *sorted(limits.keys() - BY_KEY.keys()))
     return {key: limits[key] for key in keys}
 
 
 def name_of(key: str) -> str:
-    """Of a key that is not known the key itself."""
+    """Return the display name for a quota key, or the key itself if it is not recognized."""
     return BY_KEY[key].name if key in BY_KEY else key
 
 
 def limits_text(limits: Mapping[str, float | None]) -> str:
-    """`producer rate 20 MB/s, request percentage 200%`"""
+    """Format quota values as one line, such as `producer rate 20 MB/s, request percentage 200%`."""
     return ", ".join(f"{name_of(key)} {value_text(key, value)}" for key, value in in_order(limits).items())
 
 
 def value_text(key: str, value: float | None) -> str:
-    """`20 MB/s`, `200%`, `none`: always as exact as it is set."""
+    """Format a quota value with its unit and without rounding, such as `20 MB/s`, `200%` or `none`."""
     if value is None:
         return "none"
     limit = BY_KEY.get(key)
@@ -72,4 +73,5 @@ def value_text(key: str, value: float | None) -> str:
 
 
 def _number(value: float) -> str:
+    """Format a number with thousands separators and up to 12 significant digits."""
     return f"{value:,.12g}"

@@ -1,6 +1,6 @@
-"""Whom a quota is for, and which of several holds: the one that says most exactly whom it means.
+"""Describes quota entities and their precedence: the most specific matching entity wins.
 
-Source: `DefaultQuotaCallback` in Kafka's ClientQuotaManager. Each limit is looked up on its own.
+This follows `DefaultQuotaCallback` in Kafka's ClientQuotaManager. Each quota type is resolved separately.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import Final, TypeAlias
 from ktui.adapters.acls.model import Quota, exact
 
 Entity: TypeAlias = Mapping[str, str | None]
-"""As in `Quota.entity`: names by type, None for the default of that type."""
+"""The names by entity type, as in `Quota.entity`. None means the default for that type."""
 USER: Final = "user"
 CLIENT: Final = "client-id"
 ADDRESS: Final = "ip"
@@ -20,30 +20,33 @@ DEFAULT: Final = "(default)"
 
 
 def entity_text(entity: Entity) -> str:
-    """`user alice, client-id (default)`"""
+    """Format a quota entity, such as `user alice, client-id (default)`."""
     return ", ".join(
         f"{kind} {DEFAULT if name is None else exact(name)}" for kind, name in in_order(entity).items()
     )
 
 
 def in_order(entity: Entity) -> Entity:
-    """Users first, as people say it."""
+    """Return the entity with its types in display order: user, client ID, IP address, then any others."""
     kinds = (*(kind for kind in KINDS if kind in entity), *sorted(entity.keys() - {*KINDS}))
     return {kind: entity[kind] for kind in kinds}
 
 
 def is_for_others(entity: Entity) -> bool:
-    """Whether it is a default."""
+    """Return whether any part of the entity is a default instead of a name."""
     return None in entity.values()
 
 
 def closer(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
-    """Quotas that win over this one for some of those whom it is for, the closest first."""
+    """Yield the more specific quotas that override this entity's value for some of its clients, most specific first."""
     yield from _of_same(entity, key, (quota for quota in quotas if _rank(quota.entity) < _rank(entity)))
 
 
 def instead(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
-    """Quotas that hold where this one has no such limit, the closest first, up to one that is for all of them."""
+    """Yield the quotas that apply if this entity has no value for `key`, most specific first.
+
+    The last one is the first quota that covers all of the entity's clients.
+    """
     for quota in _of_same(entity, key, (quota for quota in quotas if quota.entity != entity)):
         yield quota
         if all(name is None or entity.get(kind) == name for kind, name in quota.entity.items()):
@@ -51,12 +54,13 @@ def instead(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota
 
 
 def _of_same(entity: Entity, key: str, quotas: Iterable[Quota]) -> list[Quota]:
-    """Those with this limit that somebody can have both of."""
+    """Return the quotas that set `key` and can apply to the same client as the entity, most specific first."""
     found = [quota for quota in quotas if key in quota.limits and _meet(quota.entity, entity)]
     return sorted(found, key=lambda quota: _rank(quota.entity))
 
 
 def _meet(one: Entity, other: Entity) -> bool:
+    """Return whether a single client could match both entities."""
     if (ADDRESS in one) is not (ADDRESS in other):
         return False
     both = ((one[kind], other[kind]) for kind in one.keys() & other.keys())
@@ -64,5 +68,8 @@ def _meet(one: Entity, other: Entity) -> bool:
 
 
 def _rank(entity: Entity) -> tuple[int, ...]:
-    """The lower, the closer: a name before a default before nothing, users before clients."""
+    """Return a sort key that is lower for more specific entities.
+
+    A name ranks before a default, and a default before an absent type. Users rank before client IDs.
+    """
     return tuple(2 if kind not in entity else 1 if entity[kind] is None else 0 for kind in KINDS)

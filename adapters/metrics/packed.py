@@ -1,6 +1,6 @@
-"""Pieces that are compressed once, and joined to one gzip stream without being read again.
+"""Compresses pieces of text once, and joins them into one gzip stream without decompressing them.
 
-Prometheus would take several gzip streams in a row, but some clients stop after the first.
+Prometheus would accept several concatenated gzip streams, but some clients stop after the first.
 """
 
 from __future__ import annotations
@@ -15,26 +15,30 @@ _RAW: Final = -zlib.MAX_WBITS
 _HEADER: Final = b"\x1f\x8b\x08\0\0\0\0\0\0\xff"
 _LAST_BLOCK: Final = b"\x03\0"
 _SMALL: Final = 4_096
-"""Less is stored as it is: after each call of zlib a request waits for the thread that writes a page."""
+"""The size up to which text is stored uncompressed. After each zlib call, a request waits for the rendering thread."""
 _POLYNOMIAL: Final = 0xEDB88320
 _ONE: Final = 1 << 31
-"""CRC-32 keeps the lowest power of a polynomial in the highest bit."""
+"""The polynomial 1. CRC-32 stores the lowest power in the highest bit."""
 
 
 class Packed(NamedTuple):
+    """A deflate-compressed piece of text, with the checksum data needed to join it into a gzip stream."""
+
     blocks: bytes
-    """Of deflate; they end at a whole byte, and refer to nothing before them."""
+    """The deflate blocks, which end on a byte boundary and refer to no earlier data."""
     size: int
-    """Of the text."""
+    """The size of the uncompressed text."""
     checksum: int
     shift: int
-    """What `size` more bytes multiply the checksum of the text before them by."""
+    """The factor by which appending `size` bytes multiplies the checksum of the preceding text."""
 
     def text(self) -> bytes:
+        """Return the decompressed text."""
         return zlib.decompressobj(_RAW).decompress(self.blocks)
 
 
 def pack(text: bytes) -> Packed:
+    """Compress text into a piece that can be joined with others. Short text is stored uncompressed."""
     if len(text) <= _SMALL:
         blocks = struct.pack("<BHH", 0, len(text), len(text) ^ 0xFFFF) + text
     else:
@@ -44,6 +48,7 @@ def pack(text: bytes) -> Packed:
 
 
 def as_gzip(pieces: Sequence[Packed]) -> bytes:
+    """Join compressed pieces into one gzip stream, combining their checksums."""
     checksum = 0
     for piece in pieces:
         checksum = _product(checksum, piece.shift) ^ piece.checksum
@@ -52,7 +57,7 @@ def as_gzip(pieces: Sequence[Packed]) -> bytes:
 
 
 def _shift(size: int) -> int:
-    """x to the power of the number of bits."""
+    """Return the CRC-32 multiplier for appending `size` bytes, which is x to the power of their number of bits."""
     result = _ONE
     for place in range(size.bit_length()):
         if size >> place & 1:
@@ -62,12 +67,12 @@ def _shift(size: int) -> int:
 
 @cache
 def _power(place: int) -> int:
-    """The same for 2 ** place bytes."""
+    """Return the CRC-32 multiplier for appending `2 ** bit` bytes."""
     return _product(_power(place - 1), _power(place - 1)) if place else _ONE >> 8
 
 
 def _product(one: int, other: int) -> int:
-    """Of two polynomials, modulo that of CRC-32."""
+    """Multiply two polynomials modulo the CRC-32 polynomial."""
     result = 0
     for degree in range(32):
         if one & _ONE >> degree:

@@ -1,4 +1,7 @@
-"""Where every partition begins and ends, asked of each leader by itself: a slow one delays only its own."""
+"""Polls the start and end offsets of every partition.
+
+Each leader is queried separately, so a slow broker delays only its own partitions.
+"""
 
 from __future__ import annotations
 
@@ -16,19 +19,24 @@ from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
 
 PERIOD_S: Final = 5.0
 PARTITIONS_PER_S: Final = 5_000
-"""With more than 25,000 the period is longer."""
+"""The polling budget. With more than 25,000 partitions, the period gets longer."""
 KEPT_S: Final = 60.0
-"""Beyond the period, of a leader that does not answer."""
+"""The time beyond the polling period for which the offsets of an unresponsive leader are kept."""
 _LOOK_S: Final = 0.2
 
 
 class _Told(NamedTuple):
+    """The offset ranges that one leader returned, and the monotonic time at which they arrived."""
+
     ranges: LeaderRanges
     at: float
 
 
 class RangeSweep:
-    """`must_wait_s`: until the user's limit of traffic allows more."""
+    """A poller of the start and end offsets of all partitions.
+
+    `must_wait_s` returns the seconds until the user's traffic limit allows more requests.
+    """
 
     def __init__(
         self, pool: OffsetsLinks, topics: Callable[[], TopicMap], must_wait_s: Callable[[], float]
@@ -39,18 +47,20 @@ class RangeSweep:
         self._told: dict[int, _Told] = {}
         self._period_s = PERIOD_S
         self.silent: set[int] = set()
-        """Leaders that did not answer the last time."""
+        """The leaders whose last request failed."""
 
     @property
     def answers(self) -> tuple[LeaderRanges, ...]:
-        """Oldest first: a partition may have had another leader a moment ago."""
+        """Return each leader's latest unexpired offsets, oldest first, because a partition's leader may have
+        just changed.
+        """
         oldest = time.monotonic() - self._period_s - KEPT_S
         return tuple(
             told.ranges for told in sorted(self._told.values(), key=lambda told: told.at) if told.at > oldest
         )
 
     async def run(self) -> None:
-        """Until it is cancelled."""
+        """Poll every leader periodically until cancelled, with at most one poll in flight per leader."""
         asking: dict[int, asyncio.Task[None]] = {}
         async with asyncio.TaskGroup() as tasks:
             while True:
@@ -66,6 +76,7 @@ class RangeSweep:
                 await asyncio.sleep(self._must_wait_s())
 
     async def _ask(self, leader: int, parts: Parts) -> None:
+        """Fetch and store the offset ranges from one leader, or mark the leader as unresponsive."""
         try:
             self._told[leader] = _Told(await ranges_of_all(self._pool, leader, parts), time.monotonic())
         except AdapterError:
@@ -75,6 +86,7 @@ class RangeSweep:
 
 
 def _by_leader(topics: TopicMap) -> Steps[Mapping[int, Parts]]:
+    """Group all partitions by leader and topic, yielding to the event loop."""
     found: dict[int, Parts] = {}
     pace = StepPace()
     for topic in topics:

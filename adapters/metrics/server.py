@@ -1,4 +1,4 @@
-"""Hands out pages that are ready: `/metrics` of all clusters, `/metrics/NAME` of one. On threads of its own."""
+"""Serves pre-rendered metrics over HTTP on background threads: `/metrics` for all clusters, `/metrics/NAME` for one."""
 
 from __future__ import annotations
 
@@ -22,16 +22,19 @@ log = logging.getLogger(__name__)
 
 PATH: Final = "/metrics"
 SILENT_S: Final = 20.0
-"""How long a client may take to ask, and to read each piece of the answer."""
+"""The time that a client may take to send its request, and to read each piece of the response."""
 MOST_CONNECTIONS: Final = 64
 _POLL_S: Final = 0.1
 
 Pages = Mapping[str, Callable[[], PackedPage]]
-"""What gives the newest page of each cluster, on any thread."""
+"""A thread-safe function that returns the latest page, for each cluster name."""
 
 
 class MetricsServer(socketserver.ThreadingTCPServer):
-    """Listens as soon as it is created; an empty host means every IPv4 and IPv6 address. Raises ConfigError."""
+    """An HTTP server for Prometheus scrapes, which listens as soon as it is created.
+
+    An empty host means every IPv4 and IPv6 address. Raises ConfigError if the address cannot be bound.
+    """
 
     allow_reuse_address = True
     daemon_threads = True
@@ -58,24 +61,28 @@ class MetricsServer(socketserver.ThreadingTCPServer):
         super().server_bind()
 
     def start(self) -> None:
+        """Start serving requests on a daemon thread."""
         threading.Thread(target=self.serve_forever, args=(_POLL_S,), name="ktui-http", daemon=True).start()
 
     def verify_request(self, request: Any, client_address: Any) -> bool:
+        """Accept a connection only if the connection limit has not been reached."""
         return self._places.acquire(blocking=False)
 
     def process_request_thread(self, request: Any, client_address: Any) -> None:
+        """Handle a request, then release its connection slot."""
         try:
             super().process_request_thread(request, client_address)
         finally:
             self._places.release()
 
     def handle_error(self, request: Any, client_address: Any) -> None:
+        """Log an error from a request, unless it is a socket error."""
         if not isinstance(sys.exception(), OSError):
             log.exception("a metrics request failed")
 
 
 class _Handler(BaseHTTPRequestHandler):
-    """One answer a connection, with its length: one that is cut off is not taken for whole."""
+    """A handler that sends one response per connection, with a Content-Length so that truncation is detectable."""
 
     server: MetricsServer
     protocol_version = "HTTP/1.1"
@@ -83,6 +90,7 @@ class _Handler(BaseHTTPRequestHandler):
     disable_nagle_algorithm = True
 
     def do_GET(self) -> None:
+        """Serve the metrics of all clusters or one cluster. For any other path, list the available paths."""
         path, pages = self.path.partition("?")[0].rstrip("/"), self.server.pages
         name = unquote(path.removeprefix(f"{PATH}/"))
         if path == PATH:
@@ -97,6 +105,7 @@ class _Handler(BaseHTTPRequestHandler):
     do_HEAD = do_GET
 
     def _send(self, status: HTTPStatus, content: Iterable[Packed]) -> None:
+        """Send the pieces as a response, gzip-encoded if the client accepts that."""
         pieces = list(content)
         self.send_response(status)
         self.send_header("Content-Type", CONTENT_TYPE)
@@ -116,4 +125,4 @@ class _Handler(BaseHTTPRequestHandler):
         return "ktui"
 
     def log_message(self, format: str, *args: Any) -> None:
-        """Prometheus asks every few seconds."""
+        """Suppress the access log, because Prometheus scrapes every few seconds."""

@@ -1,4 +1,4 @@
-"""Prometheus's text format, version 0.0.4."""
+"""Renders metrics in the Prometheus text format, version 0.0.4."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 _ESCAPED: Final = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})
 _LINE_BREAK: Final = pack(b"\n")
 _BLOCK_BYTES: Final = 1 << 18
-"""What is compressed again to take something out."""
+"""The size of a block, which is the unit that is recompressed to remove samples."""
 
 
 @frozen(eq=False)
 class Family:
-    """A gauge."""
+    """A Prometheus gauge: its name, its help text and how it is aggregated across partitions."""
 
     name: str
     help: str
@@ -30,53 +30,59 @@ class Family:
     Use `min` where a low value is the bad one: a sum would silence a rule such as `in_sync_replica < 2`.
     """
     names_cluster: bool = False
-    """Whether it has `cluster_name` also on a page of one cluster."""
+    """Whether the samples have a `cluster_name` label even on a single-cluster page."""
 
 
 class Subject(NamedTuple):
-    """What samples are about: they go when that is deleted."""
+    """The topic and group that samples describe. The samples are removed when either is deleted."""
 
     topic: str | None = None
     group: str | None = None
 
 
 Page = Mapping[Family, Sequence[tuple[Subject, bytes]]]
-"""The samples of one cluster, without its name. Each line has its line break in front."""
+"""The samples of one cluster, without the cluster label. Each line starts with its line break."""
 
 
 class _Block(NamedTuple):
-    """Some samples of one family and one cluster."""
+    """A compressed run of samples from one family and cluster, in single-cluster and multi-cluster form."""
 
     alone: Packed
     among_others: Packed
     subjects: Sequence[Subject]
     counts: Sequence[int]
-    """Lines of each."""
+    """The number of lines for each subject."""
 
 
 PackedPage = Mapping[Family, Sequence[_Block]]
-"""Ready to be sent: compressing a large page takes seconds, so it is done before anybody asks."""
+"""A page that is ready to send. Compressing a large page takes seconds, so it is done before the scrape."""
 
 
 def labels(**values: object) -> str:
+    """Format keyword arguments as escaped Prometheus labels, without the braces."""
     return ",".join(f'{name}="{str(value).translate(_ESCAPED)}"' for name, value in values.items())
 
 
 class PageWriter:
+    """A builder that collects the metric samples of one cluster, either per partition or aggregated per topic."""
+
     def __init__(self, *, each_partition: bool = True) -> None:
         self.each_partition = each_partition
         self.subject = Subject()
-        """Of what is added next."""
+        """The topic and group of the samples that are added next."""
         self._lines: defaultdict[Family, list[tuple[Subject, bytes]]] = defaultdict(list)
 
     def add(self, family: Family, labelled: str, value: float | None) -> None:
-        """None: not known, and left out."""
+        """Add one sample with the given labels. An unknown value (None) is omitted."""
         if value is not None:
             told = f"{{{labelled}}}" if labelled else ""
             self._put(family, f"\n{family.name}{told} {value}")
 
     def add_folded(self, family: Family, labelled: str, values: Sequence[float | None]) -> None:
-        """Left out where one is not known: a part of a sum would look like a lag that fell."""
+        """Add one sample that aggregates the values.
+
+        It is omitted if any value is unknown, because a partial sum would look like falling lag.
+        """
         known = [value for value in values if value is not None]
         if family.fold is not None and known and len(known) == len(values):
             self.add(family, labelled, family.fold(known))
@@ -84,7 +90,9 @@ class PageWriter:
     def add_partitions(
         self, family: Family, labelled: str, partitions: Sequence[str], values: Sequence[float | None]
     ) -> None:
-        """A sample for each with its own labels besides, or else one for all."""
+        """Add one sample per partition with its extra labels, or one aggregated sample if per-partition output
+        is off.
+        """
         if not self.each_partition:
             self.add_folded(family, labelled, values)
             return
@@ -96,14 +104,17 @@ class PageWriter:
             self._lines[family].append((self.subject, lines.encode(errors="replace")))
 
     def page(self) -> Page:
+        """Return the samples collected so far, by metric family."""
         return dict(self._lines)
 
 
 def pack_page(page: Page, cluster: str) -> PackedPage:
+    """Compress a page's samples into blocks that are ready to serve, with and without the cluster label."""
     return {family: list(_blocks(samples, family, cluster)) for family, samples in page.items()}
 
 
 def _blocks(samples: Sequence[tuple[Subject, bytes]], family: Family, cluster: str) -> Iterator[_Block]:
+    """Split one family's samples into blocks of about `_BLOCK_BYTES`, and compress each block."""
     size = first = 0
     for end, (_, more) in enumerate(samples, 1):
         size += len(more)
@@ -116,11 +127,12 @@ def _blocks(samples: Sequence[tuple[Subject, bytes]], family: Family, cluster: s
 
 
 def without(page: PackedPage, topics: Set[str], groups: Set[str]) -> PackedPage:
-    """Only the blocks that have samples of these are made anew."""
+    """Return the page without the samples of these topics and groups. Only the affected blocks are recompressed."""
     return {family: [_without(one, topics, groups) for one in blocks] for family, blocks in page.items()}
 
 
 def _without(block: _Block, topics: Set[str], groups: Set[str]) -> _Block:
+    """Return the block without the samples of these topics and groups, or the same block if it has none."""
     stays = [topic not in topics and group not in groups for topic, group in block.subjects]
     if all(stays):
         return block
@@ -135,7 +147,7 @@ def _without(block: _Block, topics: Set[str], groups: Set[str]) -> _Block:
 
 
 def answer(pages: Sequence[PackedPage]) -> Iterator[Packed]:
-    """Of one cluster or of several, piece by piece; all samples of a family stand together."""
+    """Yield the compressed pieces of a scrape response for one or more clusters, grouped by metric family."""
     for family in dict.fromkeys(family for page in pages for family in page):
         yield _heading(family)
         for block in (block for page in pages for block in page.get(family, ())):
@@ -145,11 +157,12 @@ def answer(pages: Sequence[PackedPage]) -> Iterator[Packed]:
 
 @cache
 def _heading(family: Family) -> Packed:
+    """Return a family's HELP and TYPE lines as a compressed piece."""
     return pack(f"# HELP {family.name} {family.help}\n# TYPE {family.name} gauge".encode())
 
 
 def _with_cluster(lines: bytes, family: Family, cluster: str) -> bytes:
-    """No value of a label holds a line break."""
+    """Add the `cluster_name` label to each sample line. This relies on label values containing no line breaks."""
     begin, label = f"\n{family.name}".encode(), labels(cluster_name=cluster).encode(errors="replace")
     if lines.startswith(begin + b" "):
         return begin + b"{" + label + b"}" + lines[len(begin) :]

@@ -1,4 +1,4 @@
-"""The samples of brokers, topics and partitions."""
+"""Writes the metrics for brokers, topics and partitions."""
 
 from __future__ import annotations
 
@@ -41,6 +41,7 @@ EARLIEST: Final = Family("kafka_partition_earliest_offset", START.help, names_cl
 
 
 def write_brokers(writer: PageWriter, snapshot: ClusterSnapshot) -> None:
+    """Write the number of running brokers, and the address and log directory usage of each."""
     if not snapshot.brokers_loaded:
         return
     up = [broker for broker in snapshot.brokers if broker.state is BrokerState.UP]
@@ -55,6 +56,9 @@ def write_brokers(writer: PageWriter, snapshot: ClusterSnapshot) -> None:
 
 
 def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRanges) -> None:
+    """Write each topic's partition count, size, offsets and replication state, skipping topics that are being
+    deleted.
+    """
     own: list[str] = []
     for topic in snapshot.topics:
         if topic.is_deleting:
@@ -75,6 +79,7 @@ def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRa
 
 
 def _states(topic: Topic) -> dict[Family, list[int]]:
+    """Return the per-partition values of a topic's leader, replica and ISR metrics, by family."""
     leaders = column(topic.table, Column.LEADER).tolist()
     replicas = list(map(replicas_of, column(topic.table, Column.REPLICAS)))
     counts = list(map(len, replicas))

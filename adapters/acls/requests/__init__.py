@@ -1,1 +1,1 @@
-"""Kafka requests about access rules, users and quotas, one in each module."""
+"""Implements the Kafka requests for ACLs, SCRAM users and quotas, with one module for each."""

@@ -1,6 +1,6 @@
-"""DescribeAcls (29), CreateAcls (30), DeleteAcls (31): access rules.
+"""Implements DescribeAcls (29), CreateAcls (30) and DeleteAcls (31).
 
-Sources: AclOperation, AclPermissionType, ResourceType and PatternType of Kafka for the codes.
+The codes come from Kafka's AclOperation, AclPermissionType, ResourceType and PatternType.
 """
 
 from __future__ import annotations
@@ -61,7 +61,10 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
 
 
 async def create_acls(link: Link, entries: Sequence[AclEntry]) -> list[RequestError | None]:
-    """None where it was made or was there already, in the order of the entries. Asked of who decides changes."""
+    """Create ACLs, and return an error or None for each entry, in order. An ACL that already exists is not an error.
+
+    Send this to the node that handles changes.
+    """
     creations = [
         {
             "resource_type": _code(_KINDS, entry.kind),
@@ -82,7 +85,7 @@ async def create_acls(link: Link, entries: Sequence[AclEntry]) -> list[RequestEr
 
 
 async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | RequestError]:
-    """How many rules each entry took away: 1, or 0 where there was no such rule any more."""
+    """Delete ACLs, and return an error or the number deleted for each entry: 1, or 0 if the ACL no longer existed."""
     filters = [
         {
             "resource_type_filter": _code(_KINDS, entry.kind),
@@ -109,16 +112,19 @@ async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | Req
 
 
 def _refusal(code: int, message: str | None, needs: str) -> RequestError:
+    """Return the exception for an error code, with a clearer message if the cluster has no authorizer."""
     if code == ErrorCode.SECURITY_DISABLED:
         return refusal(code, NO_AUTHORIZER)
     return refusal(code, message, needs=needs)
 
 
 def _word(words: Mapping[int, str], code: int, what: str) -> str:
+    """Return the name for a protocol code, or a placeholder such as `kind 9` if the code is not recognized."""
     return words.get(code) or f"{what} {code}"
 
 
 def _code(words: Mapping[int, str], word: str) -> int:
+    """Return the protocol code for a name. Raises ConfigError if the name is not recognized."""
     code = next((code for code, known in words.items() if known == word), None)
     if code is None:
         raise ConfigError(f"{word!r} is not recognized, so this ACL cannot be created or deleted.")

@@ -1,4 +1,4 @@
-"""DescribeClientQuotas (48), AlterClientQuotas (49): the limits of users, clients and addresses."""
+"""Implements DescribeClientQuotas (48) and AlterClientQuotas (49), for the quotas of users, clients and IP addresses."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ from ktui.adapters.common.errors import NotSupported, ProtocolError
 
 
 async def describe_quotas(link: Link) -> tuple[Quota, ...]:
-    """All, by entity. AuthorizationError needs DescribeConfigs on Cluster. NotSupported by brokers before 2.6."""
+    """Return all client quotas, sorted by entity.
+
+    Raises AuthorizationError without DescribeConfigs on Cluster, and NotSupported before Kafka 2.6.
+    """
     answer = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
     check(
         answer.error_code,
@@ -39,7 +42,10 @@ async def describe_quotas(link: Link) -> tuple[Quota, ...]:
 async def alter_quota(
     link: Link, entity: Entity, limits: Mapping[str, float | None], *, validate_only: bool = False
 ) -> ChangeResult:
-    """Set limits of one entity by Kafka's keys; None takes one away. NotSupported by brokers before 2.6."""
+    """Set one entity's quota values by Kafka key. A value of None removes that quota.
+
+    Raises NotSupported before Kafka 2.6.
+    """
     entry = {
         "entity": [{"entity_type": kind, "entity_name": name} for kind, name in entity.items()],
         "ops": [
@@ -55,11 +61,12 @@ async def alter_quota(
 
 
 async def _exchange(link: Link, api: ApiKey, values: Fields) -> Any:
+    """Send a quota request and return the response. Raises NotSupported if the server lacks the API."""
     if not await supports(link, api):
         raise NotSupported(f"the server does not support {api.title}, which requires Kafka 2.6 or later")
     return await exchange(link, api, values)
 
 
 def _order(quota: Quota) -> list[tuple[str, bool, str]]:
-    """Named entities before defaults."""
+    """Return a key that sorts quotas by entity, with named entities before defaults."""
     return [(kind, name is None, name or "") for kind, name in sorted(quota.entity.items())]

@@ -1,6 +1,6 @@
-"""DescribeUserScramCredentials (50), AlterUserScramCredentials (51): users that log in by SCRAM.
+"""Implements DescribeUserScramCredentials (50) and AlterUserScramCredentials (51).
 
-Neither salts nor keys are ever told, and no password is sent: a broker takes what PBKDF2 makes of it.
+Brokers never return salts or keys. The password is never sent either: the broker receives its PBKDF2 hash.
 """
 
 from __future__ import annotations
@@ -30,8 +30,11 @@ _SINCE: Final = "managing SCRAM users requires Kafka 2.7 or later (3.5 or later 
 
 
 async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[ScramUser, ...]:
-    """By name; without names all. AuthorizationError needs Describe on Cluster."""
-    # All is an empty array or null; with null a broker that means to refuse trips over it and never answers (4.4).
+    """Return the named SCRAM users, or all of them if no names are given, sorted by name.
+
+    Raises AuthorizationError without Describe on Cluster.
+    """
+    # An empty array and null both mean all users, but with null a 4.4 broker that denies access never responds.
     answer = await _exchange(
         link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
     )
@@ -40,7 +43,7 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
     for one in answer.results if names else ():
         if (
             one.error_code != ErrorCode.RESOURCE_NOT_FOUND
-        ):  # Any other would look as if there were no such user.
+        ):  # Ignoring another error would make the user appear not to exist.
             check(one.error_code, one.error_message, needs="Describe on Cluster", asked=asked)
     users = [
         ScramUser(
@@ -58,24 +61,24 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
 
 @frozen
 class ScramCredential:
-    """What a broker knows a password by."""
+    """A salted password hash, from which a broker derives a user's SCRAM credential."""
 
     mechanism: str
     iterations: int
     salt: bytes = field(repr=False)
     salted_password: bytes = field(repr=False)
-    """As good as the password: whoever has it can log in."""
+    """The PBKDF2 hash. It is as sensitive as the password, because it is enough to authenticate."""
 
 
 def credential_of(password: Secret, mechanism: str, iterations: int) -> ScramCredential:
-    """With a new salt. It takes some milliseconds, as it should."""
+    """Hash a password with a new random salt. This deliberately takes a few milliseconds."""
     salt, text = os.urandom(_SALT_BYTES), password.reveal().encode("utf-8", "surrogateescape")
     salted = hashlib.pbkdf2_hmac(_DIGESTS[mechanism], text, salt, iterations)
     return ScramCredential(mechanism, iterations, salt, salted)
 
 
 async def set_credential(link: Link, user: str, credential: ScramCredential) -> ChangeResult:
-    """One at a time: KRaft refuses two of the same user in one request."""
+    """Create or replace one SCRAM credential of a user. KRaft rejects two changes to the same user in one request."""
     upsertion = {
         "name": user,
         "mechanism": _CODES[credential.mechanism],
@@ -87,12 +90,13 @@ async def set_credential(link: Link, user: str, credential: ScramCredential) -> 
 
 
 async def delete_credential(link: Link, user: str, mechanism: str) -> ChangeResult:
-    """Also one at a time."""
+    """Delete a user's SCRAM credential for one mechanism."""
     deletion = {"name": user, "mechanism": _CODES[mechanism]}
     return await _alter(link, user, {"deletions": [deletion], "upsertions": []})
 
 
 async def _alter(link: Link, user: str, request: Mapping[str, object]) -> ChangeResult:
+    """Send an AlterUserScramCredentials request, and return the result for this user."""
     answer = await _exchange(link, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, request)
     for one in answer.results:
         if one.user == user:
@@ -101,6 +105,7 @@ async def _alter(link: Link, user: str, request: Mapping[str, object]) -> Change
 
 
 async def _exchange(link: Link, api: ApiKey, request: Mapping[str, object]) -> Any:
+    """Send a SCRAM request and return the response, adding the required Kafka version to a NotSupported error."""
     try:
         return await exchange(link, api, request)
     except NotSupported as error:
