@@ -83,25 +83,25 @@ class AccessVerdict:
     @property
     def sentence(self) -> str:
         """Return a message that explains the decision and names the ACLs behind it."""
-        by = "; ".join(entry.text for entry in self.decided_by)
+        deciding = "; ".join(entry.text for entry in self.decided_by)
         match self.answer:
             case AccessAnswer.ALLOWED:
-                told = f"Allowed by: {by}."
+                message = f"Allowed by: {deciding}."
             case AccessAnswer.DENIED:
-                told = f"Denied by: {by}."
+                message = f"Denied by: {deciding}."
             case AccessAnswer.NOT_ALLOWED:
-                told = "Not allowed: the resource has ACLs, and none of them allows this operation."
+                message = "Not allowed: the resource has ACLs, and none of them allows this operation."
             case AccessAnswer.NO_RULE:
-                told = (
+                message = (
                     "No ACL covers this resource, so allow.everyone.if.no.acl.found decides (default: false)."
                 )
             case AccessAnswer.UNKNOWN:
-                told = (
-                    f"Depends on: {by}. A CIDR range applies only if the client host is an IP address "
+                message = (
+                    f"Depends on: {deciding}. A CIDR range applies only if the client host is an IP address "
                     "and all brokers run Kafka 4.4 or later. ktui could not confirm this."
                 )
         hosts = "; ".join(entry.text for entry in self.elsewhere)
-        return f"{told} The result differs for some hosts: {hosts}." if hosts else told
+        return f"{message} The result differs for some hosts: {hosts}." if hosts else message
 
 
 def may(
@@ -119,18 +119,18 @@ def may(
     Without `host`, the client may connect from anywhere. `has_cidr` says whether the brokers match CIDR ranges,
     and is None if that is unknown.
     """
-    about = [entry for entry in entries if entry.covers(kind, name)]
-    if not about:
+    covering = [entry for entry in entries if entry.covers(kind, name)]
+    if not covering:
         return AccessVerdict(AccessAnswer.NO_RULE)
-    ours = [entry for entry in about if entry.concerns(principal)]
+    applicable = [entry for entry in covering if entry.concerns(principal)]
     if has_cidr is False:
-        ours = [entry for entry in ours if parse_cidr(entry.host) is None]
-    denying = [entry for entry in ours if _denies(entry, operation)]
-    allowing = [entry for entry in ours if _allows(entry, operation)]
-    denied, maybe_denied = _matching(denying, host, has_cidr)
+        applicable = [entry for entry in applicable if parse_cidr(entry.host) is None]
+    denying = [entry for entry in applicable if _denies(entry, operation)]
+    allowing = [entry for entry in applicable if _allows(entry, operation)]
+    denied, maybe_denied = _match_host(denying, host, has_cidr)
     if denied:
         return AccessVerdict(AccessAnswer.DENIED, denied)
-    granted, maybe_granted = _matching(allowing, host, has_cidr)
+    granted, maybe_granted = _match_host(allowing, host, has_cidr)
     if granted and not maybe_denied:
         return AccessVerdict(AccessAnswer.ALLOWED, granted, tuple(denying) if host is None else ())
     if granted or maybe_granted:
@@ -149,12 +149,12 @@ def verdicts(
 ) -> dict[AclOperation, AccessVerdict]:
     """Evaluate a principal's access to a resource for every operation that its type supports."""
     return {
-        which: may(entries, principal, which, kind, name, host=host, has_cidr=has_cidr)
-        for which in OPERATIONS[kind]
+        operation: may(entries, principal, operation, kind, name, host=host, has_cidr=has_cidr)
+        for operation in OPERATIONS[kind]
     }
 
 
-def _matching(
+def _match_host(
     entries: Sequence[AclEntry], host: str | None, has_cidr: bool | None
 ) -> tuple[tuple[AclEntry, ...], tuple[AclEntry, ...]]:
     """Return the ACLs that apply to the host, and those for which that is unknown."""
@@ -174,5 +174,5 @@ def _denies(entry: AclEntry, operation: AclOperation) -> bool:
 
 def _allows(entry: AclEntry, operation: AclOperation) -> bool:
     """Return whether the ACL allows this operation, directly or by implication."""
-    wanted = (ALL, operation, *IMPLYING.get(operation, ()))
-    return entry.permission == Permission.ALLOW and entry.operation in wanted
+    sufficient = (ALL, operation, *IMPLYING.get(operation, ()))
+    return entry.permission == Permission.ALLOW and entry.operation in sufficient

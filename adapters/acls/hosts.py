@@ -31,13 +31,13 @@ def cluster_supports_cidr(snapshot: ClusterSnapshot) -> bool | None:
 
 def supports_cidr(metadata_version: str | None, releases: Iterable[str | None]) -> bool | None:
     """Return whether brokers of these releases match CIDR ranges, or None if that is unknown or they differ."""
-    if _has_cidr(metadata_version):  # no broker can be older than the metadata version
+    if _release_supports_cidr(metadata_version):  # no broker can be older than the metadata version
         return True
-    answers = set(map(_has_cidr, releases))
-    return answers.pop() if len(answers) == 1 else None
+    results = set(map(_release_supports_cidr, releases))
+    return results.pop() if len(results) == 1 else None
 
 
-def _has_cidr(release: str | None) -> bool | None:
+def _release_supports_cidr(release: str | None) -> bool | None:
     """Return whether a release is Kafka 4.4 or later, or None if it is unknown."""
     found = _RELEASE.search(release or "")
     return None if found is None else (int(found[1]), int(found[2])) >= _FIRST_WITH_CIDR

@@ -7,7 +7,7 @@ from typing import Final, TypeVar
 
 from ktui.frozen import frozen
 
-_STEP: Final = 1_000
+_UNIT_FACTOR: Final = 1_000
 _UNITS: Final = ("B", "kB", "MB", "GB", "TB")
 
 
@@ -65,13 +65,13 @@ def value_text(key: str, value: float | None) -> str:
         return "none"
     limit = BY_KEY.get(key)
     if limit is None or limit.unit:
-        return f"{_number(value)}{limit.unit if limit else ''}"
+        return f"{_format_number(value)}{limit.unit if limit else ''}"
     power = 0
-    while value >= _STEP and power < len(_UNITS) - 1:
-        value, power = value / _STEP, power + 1
-    return f"{_number(value)} {_UNITS[power]}/s"
+    while value >= _UNIT_FACTOR and power < len(_UNITS) - 1:
+        value, power = value / _UNIT_FACTOR, power + 1
+    return f"{_format_number(value)} {_UNITS[power]}/s"
 
 
-def _number(value: float) -> str:
+def _format_number(value: float) -> str:
     """Format a number with thousands separators and up to 12 significant digits."""
     return f"{value:,.12g}"

@@ -39,7 +39,9 @@ def is_for_others(entity: Entity) -> bool:
 
 def closer(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
     """Yield the more specific quotas that override this entity's value for some of its clients, most specific first."""
-    yield from _of_same(entity, key, (quota for quota in quotas if _rank(quota.entity) < _rank(entity)))
+    yield from _overlapping_quotas(
+        entity, key, (quota for quota in quotas if _precedence(quota.entity) < _precedence(entity))
+    )
 
 
 def instead(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota]:
@@ -47,27 +49,27 @@ def instead(entity: Entity, key: str, quotas: Iterable[Quota]) -> Iterator[Quota
 
     The last one is the first quota that covers all of the entity's clients.
     """
-    for quota in _of_same(entity, key, (quota for quota in quotas if quota.entity != entity)):
+    for quota in _overlapping_quotas(entity, key, (quota for quota in quotas if quota.entity != entity)):
         yield quota
         if all(name is None or entity.get(kind) == name for kind, name in quota.entity.items()):
             return
 
 
-def _of_same(entity: Entity, key: str, quotas: Iterable[Quota]) -> list[Quota]:
+def _overlapping_quotas(entity: Entity, key: str, quotas: Iterable[Quota]) -> list[Quota]:
     """Return the quotas that set `key` and can apply to the same client as the entity, most specific first."""
-    found = [quota for quota in quotas if key in quota.limits and _meet(quota.entity, entity)]
-    return sorted(found, key=lambda quota: _rank(quota.entity))
+    found = [quota for quota in quotas if key in quota.limits and _can_overlap(quota.entity, entity)]
+    return sorted(found, key=lambda quota: _precedence(quota.entity))
 
 
-def _meet(one: Entity, other: Entity) -> bool:
+def _can_overlap(first: Entity, second: Entity) -> bool:
     """Return whether a single client could match both entities."""
-    if (ADDRESS in one) is not (ADDRESS in other):
+    if (ADDRESS in first) is not (ADDRESS in second):
         return False
-    both = ((one[kind], other[kind]) for kind in one.keys() & other.keys())
-    return all(a is None or b is None or a == b for a, b in both)
+    name_pairs = ((first[kind], second[kind]) for kind in first.keys() & second.keys())
+    return all(a is None or b is None or a == b for a, b in name_pairs)
 
 
-def _rank(entity: Entity) -> tuple[int, ...]:
+def _precedence(entity: Entity) -> tuple[int, ...]:
     """Return a sort key that is lower for more specific entities.
 
     A name ranks before a default, and a default before an absent type. Users rank before client IDs.

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 _RAW: Final = -zlib.MAX_WBITS
 _HEADER: Final = b"\x1f\x8b\x08\0\0\0\0\0\0\xff"
 _LAST_BLOCK: Final = b"\x03\0"
-_SMALL: Final = 4_096
+_MAX_UNCOMPRESSED_BYTES: Final = 4_096
 """The size up to which text is stored uncompressed. After each zlib call, a request waits for the rendering thread."""
 _POLYNOMIAL: Final = 0xEDB88320
 _ONE: Final = 1 << 31
@@ -39,43 +39,47 @@ class Packed(NamedTuple):
 
 def pack(text: bytes) -> Packed:
     """Compress text into a piece that can be joined with others. Short text is stored uncompressed."""
-    if len(text) <= _SMALL:
+    if len(text) <= _MAX_UNCOMPRESSED_BYTES:
         blocks = struct.pack("<BHH", 0, len(text), len(text) ^ 0xFFFF) + text
     else:
-        packer = zlib.compressobj(1, wbits=_RAW)
-        blocks = packer.compress(text) + packer.flush(zlib.Z_SYNC_FLUSH)
-    return Packed(blocks, len(text), zlib.crc32(text), _shift(len(text)))
+        compressor = zlib.compressobj(1, wbits=_RAW)
+        blocks = compressor.compress(text) + compressor.flush(zlib.Z_SYNC_FLUSH)
+    return Packed(blocks, len(text), zlib.crc32(text), _crc_shift(len(text)))
 
 
 def as_gzip(pieces: Sequence[Packed]) -> bytes:
     """Join compressed pieces into one gzip stream, combining their checksums."""
     checksum = 0
     for piece in pieces:
-        checksum = _product(checksum, piece.shift) ^ piece.checksum
+        checksum = _crc_multiply(checksum, piece.shift) ^ piece.checksum
     trailer = struct.pack("<II", checksum, sum(piece.size for piece in pieces) % 2**32)
     return b"".join((_HEADER, *(piece.blocks for piece in pieces), _LAST_BLOCK, trailer))
 
 
-def _shift(size: int) -> int:
+def _crc_shift(size: int) -> int:
     """Return the CRC-32 multiplier for appending `size` bytes, which is x to the power of their number of bits."""
     result = _ONE
-    for place in range(size.bit_length()):
-        if size >> place & 1:
-            result = _product(result, _power(place))
+    for bit in range(size.bit_length()):
+        if size >> bit & 1:
+            result = _crc_multiply(result, _crc_shift_power_of_two(bit))
     return result
 
 
 @cache
-def _power(place: int) -> int:
+def _crc_shift_power_of_two(bit: int) -> int:
     """Return the CRC-32 multiplier for appending `2 ** bit` bytes."""
-    return _product(_power(place - 1), _power(place - 1)) if place else _ONE >> 8
+    return (
+        _crc_multiply(_crc_shift_power_of_two(bit - 1), _crc_shift_power_of_two(bit - 1))
+        if bit
+        else _ONE >> 8
+    )
 
 
-def _product(one: int, other: int) -> int:
+def _crc_multiply(left: int, right: int) -> int:
     """Multiply two polynomials modulo the CRC-32 polynomial."""
     result = 0
     for degree in range(32):
-        if one & _ONE >> degree:
-            result ^= other
-        other = other >> 1 ^ (_POLYNOMIAL if other & 1 else 0)
+        if left & _ONE >> degree:
+            result ^= right
+        right = right >> 1 ^ (_POLYNOMIAL if right & 1 else 0)
     return result

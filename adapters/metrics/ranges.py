@@ -22,10 +22,10 @@ PARTITIONS_PER_S: Final = 5_000
 """The polling budget. With more than 25,000 partitions, the period gets longer."""
 KEPT_S: Final = 60.0
 """The time beyond the polling period for which the offsets of an unresponsive leader are kept."""
-_LOOK_S: Final = 0.2
+_CHECK_INTERVAL_S: Final = 0.2
 
 
-class _Told(NamedTuple):
+class _LeaderResponse(NamedTuple):
     """The offset ranges that one leader returned, and the monotonic time at which they arrived."""
 
     ranges: LeaderRanges
@@ -44,7 +44,7 @@ class RangeSweep:
         self._pool = pool
         self._topics = topics
         self._must_wait_s = must_wait_s
-        self._told: dict[int, _Told] = {}
+        self._responses: dict[int, _LeaderResponse] = {}
         self._period_s = PERIOD_S
         self.silent: set[int] = set()
         """The leaders whose last request failed."""
@@ -56,36 +56,44 @@ class RangeSweep:
         """
         oldest = time.monotonic() - self._period_s - KEPT_S
         return tuple(
-            told.ranges for told in sorted(self._told.values(), key=lambda told: told.at) if told.at > oldest
+            response.ranges
+            for response in sorted(self._responses.values(), key=lambda response: response.at)
+            if response.at > oldest
         )
 
     async def run(self) -> None:
         """Poll every leader periodically until cancelled, with at most one poll in flight per leader."""
-        asking: dict[int, asyncio.Task[None]] = {}
+        in_flight: dict[int, asyncio.Task[None]] = {}
         async with asyncio.TaskGroup() as tasks:
             while True:
-                began, topics = time.monotonic(), self._topics()
-                leaders = await in_steps(_by_leader(topics))
-                self._told = {leader: told for leader, told in self._told.items() if leader in leaders}
+                started_at, topics = time.monotonic(), self._topics()
+                leaders = await in_steps(_group_by_leader(topics))
+                self._responses = {
+                    leader: response for leader, response in self._responses.items() if leader in leaders
+                }
                 self.silent &= leaders.keys()
-                asking = {leader: task for leader, task in asking.items() if not task.done()}
-                for leader in leaders.keys() - asking.keys():
-                    asking[leader] = tasks.create_task(self._ask(leader, leaders[leader]))
+                in_flight = {leader: task for leader, task in in_flight.items() if not task.done()}
+                for leader in leaders.keys() - in_flight.keys():
+                    in_flight[leader] = tasks.create_task(self._poll_leader(leader, leaders[leader]))
                 self._period_s = max(PERIOD_S, topics.partition_count / PARTITIONS_PER_S)
-                await asyncio.sleep(began + self._period_s - time.monotonic() if leaders else _LOOK_S)
+                await asyncio.sleep(
+                    started_at + self._period_s - time.monotonic() if leaders else _CHECK_INTERVAL_S
+                )
                 await asyncio.sleep(self._must_wait_s())
 
-    async def _ask(self, leader: int, parts: Parts) -> None:
+    async def _poll_leader(self, leader: int, parts: Parts) -> None:
         """Fetch and store the offset ranges from one leader, or mark the leader as unresponsive."""
         try:
-            self._told[leader] = _Told(await ranges_of_all(self._pool, leader, parts), time.monotonic())
+            self._responses[leader] = _LeaderResponse(
+                await ranges_of_all(self._pool, leader, parts), time.monotonic()
+            )
         except AdapterError:
             self.silent.add(leader)
         else:
             self.silent.discard(leader)
 
 
-def _by_leader(topics: TopicMap) -> Steps[Mapping[int, Parts]]:
+def _group_by_leader(topics: TopicMap) -> Steps[Mapping[int, Parts]]:
     """Group all partitions by leader and topic, yielding to the event loop."""
     found: dict[int, Parts] = {}
     pace = StepPace()

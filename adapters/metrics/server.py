@@ -46,9 +46,9 @@ class MetricsServer(socketserver.ThreadingTCPServer):
         self.address = Address(host, address.port)
         self.address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
         self.pages = pages
-        self._places = threading.BoundedSemaphore(MOST_CONNECTIONS)
+        self._connection_slots = threading.BoundedSemaphore(MOST_CONNECTIONS)
         try:
-            super().__init__((host, address.port), _Handler)
+            super().__init__((host, address.port), _MetricsHandler)
         except (OSError, TypeError) as error:
             reason = (getattr(error, "strerror", None) or str(error)).lower()
             raise ConfigError(
@@ -66,14 +66,14 @@ class MetricsServer(socketserver.ThreadingTCPServer):
 
     def verify_request(self, request: Any, client_address: Any) -> bool:
         """Accept a connection only if the connection limit has not been reached."""
-        return self._places.acquire(blocking=False)
+        return self._connection_slots.acquire(blocking=False)
 
     def process_request_thread(self, request: Any, client_address: Any) -> None:
         """Handle a request, then release its connection slot."""
         try:
             super().process_request_thread(request, client_address)
         finally:
-            self._places.release()
+            self._connection_slots.release()
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Log an error from a request, unless it is a socket error."""
@@ -81,7 +81,7 @@ class MetricsServer(socketserver.ThreadingTCPServer):
             log.exception("a metrics request failed")
 
 
-class _Handler(BaseHTTPRequestHandler):
+class _MetricsHandler(BaseHTTPRequestHandler):
     """A handler that sends one response per connection, with a Content-Length so that truncation is detectable."""
 
     server: MetricsServer
@@ -99,7 +99,7 @@ class _Handler(BaseHTTPRequestHandler):
             self._send(HTTPStatus.OK, answer([pages[name]()]))
         else:
             paths = [PATH, *(f"{PATH}/{quote(name, safe=':', errors='replace')}" for name in pages)]
-            listing = "ktui watch serves:\n" + "".join(f"{one}\n" for one in paths)
+            listing = "ktui watch serves:\n" + "".join(f"{served_path}\n" for served_path in paths)
             self._send(HTTPStatus.NOT_FOUND if path else HTTPStatus.OK, [pack(listing.encode())])
 
     do_HEAD = do_GET
@@ -114,8 +114,8 @@ class _Handler(BaseHTTPRequestHandler):
         size = sum(piece.size for piece in pieces)
         if "gzip" in self.headers.get("Accept-Encoding", "").replace(",", " ").split():
             self.send_header("Content-Encoding", "gzip")
-            whole = as_gzip(pieces)
-            parts, size = [whole], len(whole)
+            body = as_gzip(pieces)
+            parts, size = [body], len(body)
         self.send_header("Content-Length", str(size))
         self.end_headers()
         if self.command != "HEAD":

@@ -44,7 +44,7 @@ Page = Mapping[Family, Sequence[tuple[Subject, bytes]]]
 """The samples of one cluster, without the cluster label. Each line starts with its line break."""
 
 
-class _Block(NamedTuple):
+class _SampleBlock(NamedTuple):
     """A compressed run of samples from one family and cluster, in single-cluster and multi-cluster form."""
 
     alone: Packed
@@ -54,7 +54,7 @@ class _Block(NamedTuple):
     """The number of lines for each subject."""
 
 
-PackedPage = Mapping[Family, Sequence[_Block]]
+PackedPage = Mapping[Family, Sequence[_SampleBlock]]
 """A page that is ready to send. Compressing a large page takes seconds, so it is done before the scrape."""
 
 
@@ -75,8 +75,8 @@ class PageWriter:
     def add(self, family: Family, labelled: str, value: float | None) -> None:
         """Add one sample with the given labels. An unknown value (None) is omitted."""
         if value is not None:
-            told = f"{{{labelled}}}" if labelled else ""
-            self._put(family, f"\n{family.name}{told} {value}")
+            label_text = f"{{{labelled}}}" if labelled else ""
+            self._append_lines(family, f"\n{family.name}{label_text} {value}")
 
     def add_folded(self, family: Family, labelled: str, values: Sequence[float | None]) -> None:
         """Add one sample that aggregates the values.
@@ -96,10 +96,15 @@ class PageWriter:
         if not self.each_partition:
             self.add_folded(family, labelled, values)
             return
-        head, told = f"\n{family.name}{{{labelled},", zip(partitions, values, strict=True)
-        self._put(family, "".join([f"{head}{own}}} {value}" for own, value in told if value is not None]))
+        prefix, samples = f"\n{family.name}{{{labelled},", zip(partitions, values, strict=True)
+        self._append_lines(
+            family,
+            "".join(
+                [f"{prefix}{extra_labels}}} {value}" for extra_labels, value in samples if value is not None]
+            ),
+        )
 
-    def _put(self, family: Family, lines: str) -> None:
+    def _append_lines(self, family: Family, lines: str) -> None:
         if lines:
             self._lines[family].append((self.subject, lines.encode(errors="replace")))
 
@@ -110,40 +115,46 @@ class PageWriter:
 
 def pack_page(page: Page, cluster: str) -> PackedPage:
     """Compress a page's samples into blocks that are ready to serve, with and without the cluster label."""
-    return {family: list(_blocks(samples, family, cluster)) for family, samples in page.items()}
+    return {family: list(_compress_blocks(samples, family, cluster)) for family, samples in page.items()}
 
 
-def _blocks(samples: Sequence[tuple[Subject, bytes]], family: Family, cluster: str) -> Iterator[_Block]:
+def _compress_blocks(
+    samples: Sequence[tuple[Subject, bytes]], family: Family, cluster: str
+) -> Iterator[_SampleBlock]:
     """Split one family's samples into blocks of about `_BLOCK_BYTES`, and compress each block."""
     size = first = 0
-    for end, (_, more) in enumerate(samples, 1):
-        size += len(more)
+    for end, (_, sample) in enumerate(samples, 1):
+        size += len(sample)
         if size >= _BLOCK_BYTES or end == len(samples):
             subjects, texts = zip(*samples[first:end], strict=True)
             lines, counts = b"".join(texts), tuple(text.count(b"\n") for text in texts)
-            named = pack(_with_cluster(lines, family, cluster))
-            yield _Block(named if family.names_cluster else pack(lines), named, subjects, counts)
+            with_cluster = pack(_add_cluster_label(lines, family, cluster))
+            yield _SampleBlock(
+                with_cluster if family.names_cluster else pack(lines), with_cluster, subjects, counts
+            )
             size, first = 0, end
 
 
 def without(page: PackedPage, topics: Set[str], groups: Set[str]) -> PackedPage:
     """Return the page without the samples of these topics and groups. Only the affected blocks are recompressed."""
-    return {family: [_without(one, topics, groups) for one in blocks] for family, blocks in page.items()}
+    return {
+        family: [_filter_block(block, topics, groups) for block in blocks] for family, blocks in page.items()
+    }
 
 
-def _without(block: _Block, topics: Set[str], groups: Set[str]) -> _Block:
+def _filter_block(block: _SampleBlock, topics: Set[str], groups: Set[str]) -> _SampleBlock:
     """Return the block without the samples of these topics and groups, or the same block if it has none."""
-    stays = [topic not in topics and group not in groups for topic, group in block.subjects]
-    if all(stays):
+    keep_flags = [topic not in topics and group not in groups for topic, group in block.subjects]
+    if all(keep_flags):
         return block
 
     @cache
     def cut(packed: Packed) -> Packed:
-        lines = packed.text().split(b"\n") if any(stays) else []
-        return pack(b"\n".join(compress(lines, chain([True], *map(repeat, stays, block.counts)))))
+        lines = packed.text().split(b"\n") if any(keep_flags) else []
+        return pack(b"\n".join(compress(lines, chain([True], *map(repeat, keep_flags, block.counts)))))
 
-    subjects, counts = tuple(compress(block.subjects, stays)), tuple(compress(block.counts, stays))
-    return _Block(cut(block.alone), cut(block.among_others), subjects, counts)
+    subjects, counts = tuple(compress(block.subjects, keep_flags)), tuple(compress(block.counts, keep_flags))
+    return _SampleBlock(cut(block.alone), cut(block.among_others), subjects, counts)
 
 
 def answer(pages: Sequence[PackedPage]) -> Iterator[Packed]:
@@ -161,9 +172,9 @@ def _heading(family: Family) -> Packed:
     return pack(f"# HELP {family.name} {family.help}\n# TYPE {family.name} gauge".encode())
 
 
-def _with_cluster(lines: bytes, family: Family, cluster: str) -> bytes:
+def _add_cluster_label(lines: bytes, family: Family, cluster: str) -> bytes:
     """Add the `cluster_name` label to each sample line. This relies on label values containing no line breaks."""
-    begin, label = f"\n{family.name}".encode(), labels(cluster_name=cluster).encode(errors="replace")
-    if lines.startswith(begin + b" "):
-        return begin + b"{" + label + b"}" + lines[len(begin) :]
-    return lines.replace(begin + b"{", begin + b"{" + label + b",")
+    prefix, label = f"\n{family.name}".encode(), labels(cluster_name=cluster).encode(errors="replace")
+    if lines.startswith(prefix + b" "):
+        return prefix + b"{" + label + b"}" + lines[len(prefix) :]
+    return lines.replace(prefix + b"{", prefix + b"{" + label + b",")

@@ -50,35 +50,35 @@ def write_brokers(writer: PageWriter, snapshot: ClusterSnapshot) -> None:
         if broker.host is not None and broker.port is not None:
             writer.add(BROKER, labels(address=Address(broker.host, broker.port), id=broker.id), 1)
         for directory in snapshot.sizes.directories.get(broker.id, ()):
-            where = labels(broker=broker.id, path=directory.path)
-            writer.add(DISK_SIZE, where, directory.total_bytes)
-            writer.add(DISK_FREE, where, directory.usable_bytes)
+            directory_labels = labels(broker=broker.id, path=directory.path)
+            writer.add(DISK_SIZE, directory_labels, directory.total_bytes)
+            writer.add(DISK_FREE, directory_labels, directory.usable_bytes)
 
 
 def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRanges) -> None:
     """Write each topic's partition count, size, offsets and replication state, skipping topics that are being
     deleted.
     """
-    own: list[str] = []
+    partition_labels: list[str] = []
     for topic in snapshot.topics:
         if topic.is_deleting:
             continue
         writer.subject = Subject(topic.name)
-        named, count = labels(topic=topic.name), topic.partition_count
-        own += (labels(partition=index) for index in range(len(own), count))
-        writer.add(PARTITIONS, named, count)
-        writer.add(TOPIC_SIZE, named, snapshot.sizes.by_topic.get(topic.name))
+        topic_labels, count = labels(topic=topic.name), topic.partition_count
+        partition_labels += (labels(partition=index) for index in range(len(partition_labels), count))
+        writer.add(PARTITIONS, topic_labels, count)
+        writer.add(TOPIC_SIZE, topic_labels, snapshot.sizes.by_topic.get(topic.name))
         keys = [(topic.name, index) for index in range(count)]
-        ends = [None if told is None else told[0] for told in map(ranges.ends.get, keys)]
+        ends = [None if end is None else end[0] for end in map(ranges.ends.get, keys)]
         starts = list(map(ranges.starts.get, keys))
         for family, offsets in ((END, ends), (START, starts), (LATEST, ends), (EARLIEST, starts)):
-            writer.add_partitions(family, named, own[:count], offsets)
+            writer.add_partitions(family, topic_labels, partition_labels[:count], offsets)
         if not topic.health.not_loaded:
-            for family, values in _states(topic).items():
-                writer.add_partitions(family, named, own[:count], values)
+            for family, values in _partition_state_values(topic).items():
+                writer.add_partitions(family, topic_labels, partition_labels[:count], values)
 
 
-def _states(topic: Topic) -> dict[Family, list[int]]:
+def _partition_state_values(topic: Topic) -> dict[Family, list[int]]:
     """Return the per-partition values of a topic's leader, replica and ISR metrics, by family."""
     leaders = column(topic.table, Column.LEADER).tolist()
     replicas = list(map(replicas_of, column(topic.table, Column.REPLICAS)))
@@ -89,12 +89,14 @@ def _states(topic: Topic) -> dict[Family, list[int]]:
         OFFLINE: [int(leader < 0) for leader in leaders],
         REPLICAS: counts,
         IN_SYNC: in_sync,
-        PREFERRED: [int(held[:1] == (leader,)) for leader, held in zip(leaders, replicas, strict=True)],
-        SHORT: [int(synced < count) for synced, count in zip(in_sync, counts, strict=True)],
+        PREFERRED: [
+            int(assigned[:1] == (leader,)) for leader, assigned in zip(leaders, replicas, strict=True)
+        ],
+        SHORT: [int(isr_size < count) for isr_size, count in zip(in_sync, counts, strict=True)],
     }
-    if (least := topic.settings.min_isr) is not None:
-        needed = [least if topic.settings.is_strict else min(least, count) for count in counts]
+    if (min_isr := topic.settings.min_isr) is not None:
+        needed = [min_isr if topic.settings.is_strict else min(min_isr, count) for count in counts]
         pairs = list(zip(in_sync, needed, strict=True))
-        states[UNDER_MIN] = [int(synced < wanted) for synced, wanted in pairs]
-        states[AT_MIN] = [int(synced == wanted) for synced, wanted in pairs]
+        states[UNDER_MIN] = [int(isr_size < required) for isr_size, required in pairs]
+        states[AT_MIN] = [int(isr_size == required) for isr_size, required in pairs]
     return states

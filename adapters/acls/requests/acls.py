@@ -20,8 +20,8 @@ _KINDS: Final[Mapping[int, str]] = dict(enumerate(ResourceKind, 2))
 _PATTERNS: Final[Mapping[int, str]] = dict(enumerate(Pattern, 3))
 _PERMISSIONS: Final[Mapping[int, str]] = {2: Permission.DENY, 3: Permission.ALLOW}
 _OPERATIONS: Final[Mapping[int, str]] = {2: ALL, **dict(enumerate(AclOperation, 3))}
-_READS: Final = "Describe on Cluster"
-_CHANGES: Final = "Alter on Cluster"
+_READ_PERMISSION: Final = "Describe on Cluster"
+_ALTER_PERMISSION: Final = "Alter on Cluster"
 NO_AUTHORIZER: Final = "no authorizer is configured, so every principal has full access"
 
 
@@ -31,7 +31,7 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
     Raises RequestError (SECURITY_DISABLED) without an authorizer, and AuthorizationError without Describe on Cluster.
     """
     request = {
-        "resource_type_filter": _ANY if kind is None else _code(_KINDS, kind),
+        "resource_type_filter": _ANY if kind is None else _encode(_KINDS, kind),
         "resource_name_filter": None,
         "pattern_type_filter": _ANY,
         "principal_filter": None,
@@ -39,22 +39,24 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
         "operation": _ANY,
         "permission_type": _ANY,
     }
-    answer = await exchange(link, ApiKey.DESCRIBE_ACLS, request)
-    if answer.error_code == ErrorCode.SECURITY_DISABLED:
-        raise _refusal(answer.error_code, answer.error_message, _READS)
-    check(answer.error_code, answer.error_message, needs=_READS, asked=ApiKey.DESCRIBE_ACLS.title)
+    response = await exchange(link, ApiKey.DESCRIBE_ACLS, request)
+    if response.error_code == ErrorCode.SECURITY_DISABLED:
+        raise _request_error(response.error_code, response.error_message, _READ_PERMISSION)
+    check(
+        response.error_code, response.error_message, needs=_READ_PERMISSION, asked=ApiKey.DESCRIBE_ACLS.title
+    )
     return tuple(
         sorted(
             AclEntry(
                 acl.principal,
-                _word(_KINDS, resource.resource_type, "kind"),
+                _decode(_KINDS, resource.resource_type, "kind"),
                 resource.resource_name,
-                _word(_PATTERNS, resource.pattern_type, "pattern"),
-                _word(_OPERATIONS, acl.operation, "operation"),
-                _word(_PERMISSIONS, acl.permission_type, "permission"),
+                _decode(_PATTERNS, resource.pattern_type, "pattern"),
+                _decode(_OPERATIONS, acl.operation, "operation"),
+                _decode(_PERMISSIONS, acl.permission_type, "permission"),
                 acl.host,
             )
-            for resource in answer.resources
+            for resource in response.resources
             for acl in resource.acls
         )
     )
@@ -67,20 +69,22 @@ async def create_acls(link: Link, entries: Sequence[AclEntry]) -> list[RequestEr
     """
     creations = [
         {
-            "resource_type": _code(_KINDS, entry.kind),
+            "resource_type": _encode(_KINDS, entry.kind),
             "resource_name": entry.name,
-            "resource_pattern_type": _code(_PATTERNS, entry.pattern),
+            "resource_pattern_type": _encode(_PATTERNS, entry.pattern),
             "principal": entry.principal,
             "host": entry.host,
-            "operation": _code(_OPERATIONS, entry.operation),
-            "permission_type": _code(_PERMISSIONS, entry.permission),
+            "operation": _encode(_OPERATIONS, entry.operation),
+            "permission_type": _encode(_PERMISSIONS, entry.permission),
         }
         for entry in entries
     ]
-    answer = await exchange(link, ApiKey.CREATE_ACLS, {"creations": creations})
+    response = await exchange(link, ApiKey.CREATE_ACLS, {"creations": creations})
     return [
-        _refusal(result.error_code, result.error_message, _CHANGES) if result.error_code else None
-        for result in answer.results
+        _request_error(result.error_code, result.error_message, _ALTER_PERMISSION)
+        if result.error_code
+        else None
+        for result in response.results
     ]
 
 
@@ -88,44 +92,44 @@ async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | Req
     """Delete ACLs, and return an error or the number deleted for each entry: 1, or 0 if the ACL no longer existed."""
     filters = [
         {
-            "resource_type_filter": _code(_KINDS, entry.kind),
+            "resource_type_filter": _encode(_KINDS, entry.kind),
             "resource_name_filter": entry.name,
-            "pattern_type_filter": _code(_PATTERNS, entry.pattern),
+            "pattern_type_filter": _encode(_PATTERNS, entry.pattern),
             "principal_filter": entry.principal,
             "host_filter": entry.host,
-            "operation": _code(_OPERATIONS, entry.operation),
-            "permission_type": _code(_PERMISSIONS, entry.permission),
+            "operation": _encode(_OPERATIONS, entry.operation),
+            "permission_type": _encode(_PERMISSIONS, entry.permission),
         }
         for entry in entries
     ]
-    answer = await exchange(link, ApiKey.DELETE_ACLS, {"filters": filters})
-    told: list[int | RequestError] = []
-    for result in answer.filter_results:
+    response = await exchange(link, ApiKey.DELETE_ACLS, {"filters": filters})
+    outcomes: list[int | RequestError] = []
+    for result in response.filter_results:
         failed = next((match for match in result.matching_acls if match.error_code), None)
         if result.error_code:
-            told.append(_refusal(result.error_code, result.error_message, _CHANGES))
+            outcomes.append(_request_error(result.error_code, result.error_message, _ALTER_PERMISSION))
         elif failed is not None:
-            told.append(_refusal(failed.error_code, failed.error_message, _CHANGES))
+            outcomes.append(_request_error(failed.error_code, failed.error_message, _ALTER_PERMISSION))
         else:
-            told.append(len(result.matching_acls))
-    return told
+            outcomes.append(len(result.matching_acls))
+    return outcomes
 
 
-def _refusal(code: int, message: str | None, needs: str) -> RequestError:
+def _request_error(code: int, message: str | None, needs: str) -> RequestError:
     """Return the exception for an error code, with a clearer message if the cluster has no authorizer."""
     if code == ErrorCode.SECURITY_DISABLED:
         return refusal(code, NO_AUTHORIZER)
     return refusal(code, message, needs=needs)
 
 
-def _word(words: Mapping[int, str], code: int, what: str) -> str:
+def _decode(names: Mapping[int, str], code: int, label: str) -> str:
     """Return the name for a protocol code, or a placeholder such as `kind 9` if the code is not recognized."""
-    return words.get(code) or f"{what} {code}"
+    return names.get(code) or f"{label} {code}"
 
 
-def _code(words: Mapping[int, str], word: str) -> int:
+def _encode(names: Mapping[int, str], name: str) -> int:
     """Return the protocol code for a name. Raises ConfigError if the name is not recognized."""
-    code = next((code for code, known in words.items() if known == word), None)
+    code = next((code for code, known in names.items() if known == name), None)
     if code is None:
-        raise ConfigError(f"{word!r} is not recognized, so this ACL cannot be created or deleted.")
+        raise ConfigError(f"{name!r} is not recognized, so this ACL cannot be created or deleted.")
     return code

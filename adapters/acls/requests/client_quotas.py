@@ -19,10 +19,10 @@ async def describe_quotas(link: Link) -> tuple[Quota, ...]:
 
     Raises AuthorizationError without DescribeConfigs on Cluster, and NotSupported before Kafka 2.6.
     """
-    answer = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
+    response = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
     check(
-        answer.error_code,
-        answer.error_message,
+        response.error_code,
+        response.error_message,
         needs="DescribeConfigs on Cluster",
         asked=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
     )
@@ -34,9 +34,9 @@ async def describe_quotas(link: Link) -> tuple[Quota, ...]:
             },
             {value.key: value.value for value in sorted(entry.values, key=lambda v: v.key)},
         )
-        for entry in answer.entries or ()
+        for entry in response.entries or ()
     ]
-    return tuple(sorted(quotas, key=_order))
+    return tuple(sorted(quotas, key=_sort_key))
 
 
 async def alter_quota(
@@ -52,12 +52,12 @@ async def alter_quota(
             {"key": key, "value": value or 0.0, "remove": value is None} for key, value in limits.items()
         ],
     }
-    answer = await _exchange(
+    response = await _exchange(
         link, ApiKey.ALTER_CLIENT_QUOTAS, {"entries": [entry], "validate_only": validate_only}
     )
-    if not answer.entries:
+    if not response.entries:
         raise ProtocolError(f"{ApiKey.ALTER_CLIENT_QUOTAS.title}: the response does not include the quota")
-    return ChangeResult.by(answer.entries[0])
+    return ChangeResult.by(response.entries[0])
 
 
 async def _exchange(link: Link, api: ApiKey, values: Fields) -> Any:
@@ -67,6 +67,6 @@ async def _exchange(link: Link, api: ApiKey, values: Fields) -> Any:
     return await exchange(link, api, values)
 
 
-def _order(quota: Quota) -> list[tuple[str, bool, str]]:
+def _sort_key(quota: Quota) -> list[tuple[str, bool, str]]:
     """Return a key that sorts quotas by entity, with named entities before defaults."""
     return [(kind, name is None, name or "") for kind, name in sorted(quota.entity.items())]

@@ -26,7 +26,7 @@ _MECHANISMS: Final = {1: SHA_256, 2: SHA_512}
 _CODES: Final = {name: code for code, name in _MECHANISMS.items()}
 _DIGESTS: Final = {SHA_256: "sha256", SHA_512: "sha512"}
 _SALT_BYTES: Final = 20
-_SINCE: Final = "managing SCRAM users requires Kafka 2.7 or later (3.5 or later with KRaft)"
+_VERSION_HINT: Final = "managing SCRAM users requires Kafka 2.7 or later (3.5 or later with KRaft)"
 
 
 async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[ScramUser, ...]:
@@ -35,26 +35,26 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
     Raises AuthorizationError without Describe on Cluster.
     """
     # An empty array and null both mean all users, but with null a 4.4 broker that denies access never responds.
-    answer = await _exchange(
+    response = await _exchange(
         link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
     )
-    asked = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
-    check(answer.error_code, answer.error_message, needs="Describe on Cluster", asked=asked)
-    for one in answer.results if names else ():
+    api_name = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
+    check(response.error_code, response.error_message, needs="Describe on Cluster", asked=api_name)
+    for result in response.results if names else ():
         if (
-            one.error_code != ErrorCode.RESOURCE_NOT_FOUND
+            result.error_code != ErrorCode.RESOURCE_NOT_FOUND
         ):  # Ignoring another error would make the user appear not to exist.
-            check(one.error_code, one.error_message, needs="Describe on Cluster", asked=asked)
+            check(result.error_code, result.error_message, needs="Describe on Cluster", asked=api_name)
     users = [
         ScramUser(
-            one.user,
+            result.user,
             {
                 _MECHANISMS.get(c.mechanism, f"mechanism {c.mechanism}"): c.iterations
-                for c in one.credential_infos
+                for c in result.credential_infos
             },
         )
-        for one in answer.results
-        if not one.error_code
+        for result in response.results
+        if not result.error_code
     ]
     return tuple(sorted(users, key=lambda user: user.name))
 
@@ -97,10 +97,10 @@ async def delete_credential(link: Link, user: str, mechanism: str) -> ChangeResu
 
 async def _alter(link: Link, user: str, request: Mapping[str, object]) -> ChangeResult:
     """Send an AlterUserScramCredentials request, and return the result for this user."""
-    answer = await _exchange(link, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, request)
-    for one in answer.results:
-        if one.user == user:
-            return ChangeResult.by(one)
+    response = await _exchange(link, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, request)
+    for result in response.results:
+        if result.user == user:
+            return ChangeResult.by(result)
     raise ProtocolError(f"{ApiKey.ALTER_USER_SCRAM_CREDENTIALS.title}: the response does not include {user}")
 
 
@@ -109,4 +109,4 @@ async def _exchange(link: Link, api: ApiKey, request: Mapping[str, object]) -> A
     try:
         return await exchange(link, api, request)
     except NotSupported as error:
-        raise NotSupported(f"{error}; {_SINCE}") from None
+        raise NotSupported(f"{error}; {_VERSION_HINT}") from None
