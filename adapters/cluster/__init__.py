@@ -1,24 +1,24 @@
-"""The model of a cluster: brokers, topics, partitions and their health, and the events that change them. No I/O.
+"""Models a cluster's brokers, topics, partitions and health, and the events that change them. It does no I/O.
 
-ZooKeeper clusters end at about 200,000 partitions, KRaft clusters at more than a million, so the model is
-columns:
+Start with `model.py` for the snapshot and `events.py` for the events. ZooKeeper clusters reach about 200,000
+partitions and KRaft clusters more than a million, so the model is columnar:
 
-- The partitions of a topic are one immutable `bytes`, column after column (`partitions.py`). A `Partition`
-  is a view, made when somebody asks for it. Replica sets are interned (`replica_sets.py`).
-- A `Topic` is frozen and holds the counts of its health. A topic that did not change is the same object in
-  the next snapshot: nothing downstream compares, counts or draws it again.
-- Topics stand in frozen chunks of some hundreds (`topics.py`). A change replaces one chunk. Row numbers are
-  running sums, so no list of rows exists.
-- A `ClusterSnapshot` (`model.py`) is frozen and compared by identity.
+- A topic's partitions are stored column by column in one immutable `bytes` object (`partitions.py`). A `Partition`
+  is unpacked on demand. Replica sets are interned (`replica_sets.py`).
+- A `Topic` is immutable and caches its health counts. An unchanged topic is the same object in the next snapshot,
+  so no other code has to compare, count or draw it again.
+- Topics are stored in immutable chunks of a few hundred (`topics.py`). A change replaces one chunk. Rows are located
+  by running totals, so there is no list of rows.
+- A `ClusterSnapshot` is immutable and compared by identity.
 
-Unknown, not loaded, not permitted, stale and zero are five different things. What is missing is None, never
-0, and a `Fault` says why.
+Unknown, not loaded, not permitted, stale and zero are five different states. A missing value is None, never 0, and
+a `Fault` gives the reason.
 
-| Word | Meaning |
+| Term | Meaning |
 |---|---|
-| broker `up` | unfenced (KRaft), registered (ZooKeeper) |
-| `fenced` | registered, fenced, and still answering |
-| `missing` | in a replica list, or seen before, and not active |
-| class of a partition | the worst that holds: offline > under min ISR > at min ISR > under-replicated > ok |
-| min | min.insync.replicas, but no more than there are replicas, as brokers count |
+| `up` broker | unfenced (KRaft) or registered (ZooKeeper) |
+| `fenced` broker | registered and fenced, but still responding |
+| `missing` broker | in a replica list or seen earlier, but not active |
+| partition class | the worst that applies: offline > under min ISR > at min ISR > under-replicated > ok |
+| min ISR | min.insync.replicas, capped at the replica count, as brokers apply it |
 """

@@ -37,9 +37,9 @@ def shares_of(groups: Iterable[tuple[Sequence[bytes], bool]]) -> Shares:
     replicas in the group are in sync and all leaders are the preferred ones.
     """
     counts = _ShareDelta()
-    for tables, is_well in groups:
-        counts.add(tables, is_well=is_well)
-    return counts.put_on({})
+    for tables, is_healthy in groups:
+        counts.add(tables, is_healthy=is_healthy)
+    return counts.apply_to({})
 
 
 def in_sync_counts(groups: Iterable[Sequence[bytes]]) -> Mapping[int, int]:
@@ -57,8 +57,8 @@ def shares_after(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | Non
     """
     counts = _ShareDelta()
     for old, new, rows in steps:
-        counts.step(old, new, rows)
-    return counts.put_on(before)
+        counts.add_change(old, new, rows)
+    return counts.apply_to(before)
 
 
 class _ShareDelta:
@@ -72,14 +72,14 @@ class _ShareDelta:
         self._healthy: Counter[int] = Counter()
         """The counts of replica sets that are fully in sync and led by their preferred leader."""
 
-    def add(self, tables: Sequence[bytes], *, is_well: bool) -> None:
-        """Count all partitions in the tables. If `is_well` is set, only the replicas column needs to be read."""
+    def add(self, tables: Sequence[bytes], *, is_healthy: bool) -> None:
+        """Count all partitions in the tables. If `is_healthy` is set, only the replicas column needs to be read."""
         for column_id, counter in (
-            ((Column.REPLICAS, self._healthy),) if is_well else self._counters_by_column()
+            ((Column.REPLICAS, self._healthy),) if is_healthy else self._counters_by_column()
         ):
             counter.update(joined_columns(tables, column_id).tolist())
 
-    def step(self, old: bytes, new: bytes, rows: bytes | None) -> None:
+    def add_change(self, old: bytes, new: bytes, rows: bytes | None) -> None:
         """Count the difference between two versions of a table, using only the changed rows if they are known."""
         if rows is None:
             for column_id, counter in self._counters_by_column():
@@ -89,7 +89,7 @@ class _ShareDelta:
         if rows:
             self._rows.append(rows)
 
-    def put_on(self, before: Shares) -> Shares:
+    def apply_to(self, before: Shares) -> Shares:
         """Return `before` with the accumulated changes applied. Brokers that hold nothing are omitted."""
         for number, occurrences in self._healthy.items():
             self._leaders[preferred_of(number)] += occurrences

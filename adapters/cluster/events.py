@@ -148,7 +148,7 @@ class ConfigsChanged:
 
 @frozen
 class AclsChanged:
-    """An event that lists added and removed ACLs as text, such as "User:a ALLOW READ on TOPIC LITERAL orders from *"."""
+    """An event with added and removed ACLs as text, such as "User:a ALLOW READ on TOPIC LITERAL orders from *"."""
 
     stamp: Stamp
     added: Sequence[str] = ()

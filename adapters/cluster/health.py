@@ -73,7 +73,7 @@ class Health:
         return PartitionClass.UNDER_REPLICATED if self.under_replicated else PartitionClass.OK
 
     def of_class(self, which: PartitionClass) -> int:
-        """Return the number of partitions in a class. UNDER_REPLICATED counts every partition with an incomplete ISR."""
+        """Return the number of partitions in a class. UNDER_REPLICATED includes every incomplete ISR."""
         return {
             PartitionClass.OFFLINE: self.offline,
             PartitionClass.UNDER_MIN_ISR: self.under_min_isr,
@@ -99,7 +99,7 @@ def _pack_health(health: Health) -> int:
 
 
 @lru_cache(maxsize=4096)
-def _health(number: int) -> Health:
+def _unpack_health(number: int) -> Health:
     """Unpack an integer into health counts. The result is cached, because many topics have the same counts."""
     if not number:
         return ALL_WELL
@@ -194,7 +194,7 @@ def health_of(table: bytes, min_isr: int | None, moving: int = 0, is_strict: boo
     total = _pack_health(Health(moving=moving)) if moving else 0
     if is_strict or not _is_trivially_healthy(table):
         total += sum(map(_health_cache(min_isr, is_strict).__getitem__, _health_keys(table)))
-    return _health(total)
+    return _unpack_health(total)
 
 
 def healths_of(tables: Sequence[bytes], min_isr: int | None, is_strict: bool = False) -> Iterator[Health]:
@@ -221,7 +221,7 @@ def _classify_batch(tables: Sequence[bytes], min_isr: int | None, is_strict: boo
     counts = map(_health_cache(min_isr, is_strict).__getitem__, keys)
     ends = list(accumulate(map(count, tables)))
     pieces = [marks[start:end] for start, end in zip((0, *ends), ends, strict=False)]
-    return [_health(sum(islice(counts, len(piece) - piece.count(0)))) for piece in pieces]
+    return [_unpack_health(sum(islice(counts, len(piece) - piece.count(0)))) for piece in pieces]
 
 
 def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, Iterator[Kind]]:
@@ -250,7 +250,7 @@ def health_after(before: Health, rows: bytes, min_isr: int | None, is_strict: bo
         step += cache[leader_now, replicas, isr_now] - cache[leader, replicas, isr]
     if not step:
         return before
-    return _health(step if before is ALL_WELL else _pack_health(before) + step)
+    return _unpack_health(step if before is ALL_WELL else _pack_health(before) + step)
 
 
 def _is_trivially_healthy(table: bytes) -> bool:
@@ -262,12 +262,12 @@ def _is_trivially_healthy(table: bytes) -> bool:
 
 def health_in_all(parts: Iterable[Health]) -> Health:
     """Return the sum of the health counts, or `ALL_WELL` if all are zero."""
-    return _health(_packed_sum(parts))
+    return _unpack_health(_packed_sum(parts))
 
 
 def health_with(before: Health, gone: Iterable[Health], come: Iterable[Health]) -> Health:
     """Return `before` minus the counts in `gone`, plus the counts in `come`."""
-    return _health(_pack_health(before) - _packed_sum(gone) + _packed_sum(come))
+    return _unpack_health(_pack_health(before) - _packed_sum(gone) + _packed_sum(come))
 
 
 def _packed_sum(parts: Iterable[Health]) -> int:

@@ -204,7 +204,7 @@ class DirectoryUse:
 
 @frozen(eq=False)
 class Sizes:
-    """The sizes on disk of topics, replicas and brokers, kept separately because they change while the topics do not."""
+    """The sizes on disk of topics, replicas and brokers, stored separately because they change independently."""
 
     revision: int = 0
     by_topic: Mapping[str, int] = field(default_factory=dict)
@@ -284,7 +284,7 @@ class ClusterSnapshot:
 
     @property
     def listener_fault(self) -> Fault | None:
-        """Return the failure that says that only the bootstrap address responds, or None if there is none."""
+        """Return the failure reported when only the bootstrap address responds, or None if there is none."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == UNREACHABLE_LISTENERS)
         return None if self.is_unanswered else next(found, None)
 

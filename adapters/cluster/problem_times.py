@@ -40,7 +40,7 @@ class _UnhealthyTopicHistory:
         self.steps: int = 1 + before.steps if isinstance(before, _UnhealthyTopicHistory) else 1
         """The number of tables retained until this history is evaluated."""
 
-    def is_only_judged_by(self, topic: Topic) -> bool:
+    def is_only_min_isr_update(self, topic: Topic) -> bool:
         """Return whether `topic` only adds a previously unknown min ISR, and no problem has been seen to start."""
         was_unknown = self.topic.settings.min_isr is None
         return self._is_first and was_unknown and topic.table is self.topic.table
@@ -52,7 +52,7 @@ class _UnhealthyTopicHistory:
         if known is None:
             known = {}
             if isinstance(before, _UnhealthyTopicHistory):
-                before = before.judged(self.topic.settings)
+                before = before.reclassify(self.topic.settings)
             for index, partition_class in self.topic.troubles():
                 previous_entry = before.get(index)
                 known[index] = (
@@ -63,14 +63,14 @@ class _UnhealthyTopicHistory:
             self._known, self._before, self.steps = known, _NO_PROBLEMS, 1
         return known
 
-    def judged(self, rule: TopicSettings) -> KnownProblems:
+    def reclassify(self, settings: TopicSettings) -> KnownProblems:
         """Return the unhealthy partitions, reclassified with the given min ISR if it was unknown before.
 
         Learning the setting is not a change, so the start times are kept.
         """
-        if rule.min_isr is None or self.topic.settings.min_isr is not None:
+        if settings.min_isr is None or self.topic.settings.min_isr is not None:
             return self.known
-        unhealthy = troubles(self.topic.table, rule.min_isr, rule.is_strict)
+        unhealthy = troubles(self.topic.table, settings.min_isr, settings.is_strict)
         return {
             index: (partition_class, self.known.get(index, _NOT_SEEN)[1])
             for index, partition_class in unhealthy
@@ -132,7 +132,7 @@ class ProblemTimes:
             else:
                 has_changed = True
                 previous = by_topic.get(new.name)
-                if previous is not None and previous.is_only_judged_by(new):
+                if previous is not None and previous.is_only_min_isr_update(new):
                     by_topic[new.name] = _UnhealthyTopicHistory(new, None, _NO_PROBLEMS)
                     continue
                 if previous is not None and previous.steps >= MOST_STEPS:

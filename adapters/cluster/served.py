@@ -25,7 +25,7 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 
 
 class ServedTopics:
-    """A view of the topics with down brokers removed as leaders and from ISRs. Unaffected topics keep their identity."""
+    """A view of the topics with down brokers removed as leaders and from ISRs. Unaffected topics are reused."""
 
     def __init__(self, screen: ScreenPriority | None = None) -> None:
         self._screen = screen or ScreenPriority()

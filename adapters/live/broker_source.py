@@ -67,11 +67,7 @@ class PollSource:
         counts_hidden: bool = False,
         ahead: HeadStart | None = None,
     ) -> None:
-        """Create the pollers.
-
-        Without `with_settings`, only the topic configs that determine a problem's severity are read. See
-        `TopicsPoller` for `counts_hidden`.
-        """
+        """Without `with_settings`, read only the configs needed for severity. `TopicsPoller` takes `counts_hidden`."""
         self._find_brokers = find_brokers
         self._find_error: AdapterError | None = None
         log = LogStanding(is_wanted=target.live_log, on_change=self._on_log_change)
@@ -95,12 +91,12 @@ class PollSource:
         self._snapshot, self._on_rates = snapshot, on_rates
         self.log_dirs = LogDirsPoller(self.state, self.rates.take_sizes if with_rates else None)
         self.visible = VisibleTopicsPoller(self.state, self.topics)
-        self._questions: list[Poller] = [
+        self._pollers: list[Poller] = [
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
             self.moving, self.advertised, self.mismatches,
         ]  # fmt: skip
         if with_settings:
-            self._questions.append(EligibleLeadersPoller(self.state, snapshot))
+            self._pollers.append(EligibleLeadersPoller(self.state, snapshot))
         self._add_slow_pollers(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
         if with_rates:
             self._add_rate_pollers()
@@ -112,14 +108,14 @@ class PollSource:
         self.certificates = CertificatesPoller(self.state)
         pool, controllers = self.state.pool, self.state.controllers
         if any(broker_pool.security.protocol.has_tls for broker_pool in (pool, controllers)):
-            self._questions.append(self.certificates)
+            self._pollers.append(self.certificates)
         self.throttles = ThrottlesPoller(self.state, (self.moving, self.topics), self._topic_names)
         self.disks = DisksPoller(self.state)
         self.internal_topics = InternalTopicsPoller(self.state, self._snapshot)
-        self._questions.append(self.internal_topics)
+        self._pollers.append(self.internal_topics)
         if with_log_dirs or counts_hidden:
-            self._questions += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
-        self._questions += [DefaultsPoller(self.state)] if self.state.target.live_log else []
+            self._pollers += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
+        self._pollers += [DefaultsPoller(self.state)] if self.state.target.live_log else []
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
         """Pass changed topic names to the settings poller, and poll the brokers at once if more topics are
@@ -152,11 +148,11 @@ class PollSource:
     def _add_rate_pollers(self) -> None:
         from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 
-        self._questions += [self.rates, IdleTopicsPoller(self.rates)]
+        self._pollers += [self.rates, IdleTopicsPoller(self.rates)]
         if self.state.target.metrics_urls:
             from ktui.adapters.rates.sampling.broker_counters import MetricsPoller
 
-            self._questions.append(MetricsPoller(self.state, self.rates.store.exact))
+            self._pollers.append(MetricsPoller(self.state, self.rates.store.exact))
 
     async def run(self, sink: Sink) -> None:
         """Find the bootstrap addresses if necessary, then run every poller until cancelled."""
@@ -166,7 +162,7 @@ class PollSource:
         if self._find_brokers is not None:
             self.state.pool.set_bootstrap(await self._find_bootstrap_addresses(self._find_brokers))
         async with asyncio.TaskGroup() as group:
-            for poller in self._questions:
+            for poller in self._pollers:
                 group.create_task(poller.keep_asking(), name=f"ask for {poller.what}")
 
     async def first_round(self) -> None:
@@ -178,14 +174,14 @@ class PollSource:
         )
         if self.each_controller.is_troubled:
             await self.each_controller.first_round.wait()
-        if self.certificates in self._questions:
+        if self.certificates in self._pollers:
             await self.certificates.ask()
-        if self.throttles in self._questions:
+        if self.throttles in self._pollers:
             await self.throttles.first_round.wait()
         for poller in (self.log_dirs, self.disks):
-            if poller in self._questions:
+            if poller in self._pollers:
                 await poller.first_round.wait()
-        if self.log_dirs in self._questions and not self.topics.is_covered:
+        if self.log_dirs in self._pollers and not self.topics.is_covered:
             await self.topics.hidden.look_again(self.topics.names, self.topics.bytes)
         self.mismatches.report()
 
@@ -196,7 +192,7 @@ class PollSource:
         """
         pending: dict[tuple[str, str], str] = {}
         for poller in (self.brokers, self.kind, self.topics, self.moving, self.log_dirs):
-            if poller in self._questions and not poller.first_round.is_set():
+            if poller in self._pollers and not poller.first_round.is_set():
                 pending[poller.what, poller.where] = ""
         if not self.controller.is_decided.is_set():
             pending[self.controller.what, self.controller.where] = ""
@@ -222,7 +218,7 @@ class PollSource:
     def refresh(self) -> None:
         """Run every poller immediately."""
         self.settings.ask_all()
-        for poller in self._questions:
+        for poller in self._pollers:
             poller.hurry()
 
     def tell_all(self) -> None:

@@ -228,11 +228,11 @@ def _is_step_applicable(step: ConnectStep, security: Security) -> bool:
 
 
 async def _check_addresses(
-    what: str, addresses: Sequence[Address], opener: ConnectionOpener, timeout_s: float
+    role: str, addresses: Sequence[Address], opener: ConnectionOpener, timeout_s: float
 ) -> list[Reached]:
     """Test the connections to all addresses concurrently."""
     return await asyncio.gather(
-        *(reach(what, address, opener.security, timeout_s=timeout_s, opener=opener) for address in addresses)
+        *(reach(role, address, opener.security, timeout_s=timeout_s, opener=opener) for address in addresses)
     )
 
 

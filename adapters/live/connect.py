@@ -213,7 +213,7 @@ class Cluster(Generic[Maker]):
             pool.retry_now()
 
     async def switch_to_replacement(self) -> bool:
-        """Continue with the cluster that has taken over the bootstrap address. Return False if there is none.
+        """Switch to the cluster that has taken over the bootstrap address. Return False if there is none.
 
         Changes are locked, because the profile and the user's intentions were about the previous cluster.
         """
@@ -253,8 +253,8 @@ def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> 
         raise error
     for address, message in poll.controller.foreign.items():
         raise WrongCluster(f"{address}: {message}")
-    if zookeeper is not None and (wrong := zookeeper.wrong_cluster()):
-        raise WrongCluster(wrong)
+    if zookeeper is not None and (mismatch := zookeeper.wrong_cluster()):
+        raise WrongCluster(mismatch)
 
 
 def make_cluster(

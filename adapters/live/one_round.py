@@ -230,7 +230,7 @@ class OpenCluster:
         )
 
     def _raise_if_wrong_cluster(self) -> None:
-        """Raise WrongCluster if a source belongs to another cluster, or if any address does and no change is planned."""
+        """Raise WrongCluster if a source or, unless opened for a change, any address belongs to another cluster."""
         require_one_cluster(self._cluster.poll, self._cluster.zookeeper)
         if not self._for_change:
             for problem in mismatched(self._publisher.snapshot()):

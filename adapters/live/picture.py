@@ -159,17 +159,17 @@ class PictureMaker(SnapshotMaker):
         self._rates = view
         for listener in self._listeners:
             listener.rates(view)
-        self._make_soon()
+        self._schedule_update()
 
     def take_groups(self, view: GroupsView) -> None:
         """Store new consumer group data and schedule a new cluster state."""
         self._groups = view
-        self._make_soon()
+        self._schedule_update()
 
     def take_connectors(self, view: ConnectorsView) -> None:
         """Store new connector data and schedule a new cluster state."""
         self._connectors = view
-        self._make_soon()
+        self._schedule_update()
 
     def between_pictures(self, work: Callable[[], None]) -> None:
         """Run a short function that needs the reducer, either now or when the state being built is finished."""
@@ -178,19 +178,19 @@ class PictureMaker(SnapshotMaker):
         else:
             work()
 
-    def _make_soon(self) -> None:
+    def _schedule_update(self) -> None:
         """Schedule the next cluster state, unless one is already scheduled or being built."""
         is_due, self._is_due = self._is_due, True
         if not (is_due or self._is_building):
             loop = asyncio.get_running_loop()
-            loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._make)
+            loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._run_scheduled_update)
 
-    def _make(self) -> None:
-        """Build the next cluster state if one is due, on the worker thread if enabled. Retry shortly while `is_held`."""
+    def _run_scheduled_update(self) -> None:
+        """Build the next state if one is due, on the worker thread if enabled. Retry shortly while `is_held`."""
         if self._is_building or not self._is_due:
             return
         if self.is_held():
-            asyncio.get_running_loop().call_later(HELD_S, self._make)
+            asyncio.get_running_loop().call_later(HELD_S, self._run_scheduled_update)
         elif self._uses_worker_thread:
             self._is_due, self._is_building, updates = False, True, self._take_pending_updates()
             future = daemon_thread.start(partial(self._build_state, updates), "ktui-picture")
@@ -220,11 +220,11 @@ class PictureMaker(SnapshotMaker):
             self._publish(updates, *outcome)
         finally:
             if self._is_due:
-                asyncio.get_running_loop().call_at(self._next_at, self._make)
+                asyncio.get_running_loop().call_at(self._next_at, self._run_scheduled_update)
 
     def _take_pending_updates(self) -> _PendingUpdates:
         """Remove the pending events, and return them with the latest rates, groups and connectors."""
-        events, self._waiting = self._waiting, []
+        events, self._pending_events = self._pending_events, []
         return _PendingUpdates(events, self._rates, self._groups, self._connectors, time.time())
 
     @kept(least=WORTH_KEEPING)
@@ -284,7 +284,9 @@ class PictureMaker(SnapshotMaker):
             self._problem_timer.cancel()
         delay_s, self._problem_timer = self.problems.changes_at - time.time(), None
         if delay_s < inf:
-            self._problem_timer = asyncio.get_running_loop().call_later(max(0.0, delay_s), self._make_soon)
+            self._problem_timer = asyncio.get_running_loop().call_later(
+                max(0.0, delay_s), self._schedule_update
+            )
 
     def _resync(self) -> None:
         """Discard the stored topics and have the sources report everything again.
@@ -305,7 +307,7 @@ class PictureMaker(SnapshotMaker):
 
     def _on_timeline_due(self) -> None:
         self._timeline_timer = None
-        self._make_soon()
+        self._schedule_update()
 
 
 def prepared(picture: ClusterPicture) -> ClusterPicture:

@@ -42,7 +42,7 @@ class Reducer(SnapshotReducer):
         screen = screen or ScreenPriority()
         super().__init__(snapshot, screen=screen)
         self.timeline = timeline or Timeline(screen=screen)
-        self._observer = TimelineFeed(self._held, self.timeline)
+        self._observer = TimelineFeed(self._sources, self.timeline)
 
     def memory(self) -> Memory:
         """Return all state that future snapshots depend on, so that another reducer can resume from it."""
@@ -78,24 +78,24 @@ class Reducer(SnapshotReducer):
         def stamp(source: SourceName = SourceName.POLL) -> Stamp:
             return Stamp(source, snapshot.taken_at)
 
-        yield from self._kinds.told(snapshot)
+        yield from self._modes.told(snapshot)
         yield MovingChanged(stamp(), self._moving)
         yield SettingsChanged(stamp(), dict(self._settings))
         for source in BEST_FIRST:  # polled topics would be dropped if the metadata log came after them
-            if source in self._held.views:
-                yield self._held.views[source].told(stamp(source))
+            if source in self._sources.views:
+                yield self._sources.views[source].told(stamp(source))
         if snapshot.leader_candidates:
             yield EligibleLeadersObserved(stamp(), snapshot.leader_candidates)
-        for source, brokers in self._held.registered.items():
+        for source, brokers in self._sources.registered.items():
             yield BrokersChanged(stamp(source), brokers)
         yield VersionsInferred(stamp(), dict(self._brokers.versions))
         for origin, report in self._controllers.items():
-            by = SourceName.ZOOKEEPER if origin == "zookeeper" else SourceName.POLL
-            yield ControllerChanged(stamp(by), report.controller, report.reason, report.is_absent)
+            reporter = SourceName.ZOOKEEPER if origin == "zookeeper" else SourceName.POLL
+            yield ControllerChanged(stamp(reporter), report.controller, report.reason, report.is_absent)
         yield QuorumObserved(stamp(), snapshot.quorum)
         yield ControllersAsked(stamp(), snapshot.controllers)
         for broker, (directories, sizes) in self._sizes.told().items():
             yield LogDirsObserved(stamp(), broker, directories, sizes)
-        for (source, what, where), fault in self._held.faults.items():
+        for (source, what, where), fault in self._sources.faults.items():
             details = (fault.reason, fault.blocks, fault.until, fault.is_urgent)
             yield SourceState(Stamp(source, fault.since), what, where, *details)

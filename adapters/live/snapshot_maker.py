@@ -44,7 +44,7 @@ class SnapshotMaker:
         self.on_lost: Callable[[], None] = lambda: None
         """A callback that asks the sources to report everything again."""
         self._on_change = on_change
-        self._waiting: list[ClusterEvent] = []
+        self._pending_events: list[ClusterEvent] = []
         self._is_due = False
         self._next_at = 0.0
         """The loop time before which no further batch is reduced."""
@@ -61,9 +61,9 @@ class SnapshotMaker:
 
     def __call__(self, events: Sequence[ClusterEvent]) -> None:
         """Queue events for the next batch."""
-        self._waiting.extend(events)
-        if self._waiting:
-            self._make_soon()
+        self._pending_events.extend(events)
+        if self._pending_events:
+            self._schedule_update()
 
     def set_limits(self, limits: OwnLimits) -> None:
         """Ignore the profile's limits: no problems are tracked here."""
@@ -87,22 +87,22 @@ class SnapshotMaker:
         if self._failure is not None:
             raise self._failure
 
-    def _make_soon(self) -> None:
+    def _schedule_update(self) -> None:
         """Schedule the next batch, unless one is already scheduled."""
         if not self._is_due:
             self._is_due, loop = True, asyncio.get_running_loop()
-            loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._make)
+            loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._run_scheduled_update)
 
-    def _make(self) -> None:
+    def _run_scheduled_update(self) -> None:
         """Reduce the scheduled batch, or retry shortly while `is_held` returns True."""
         if self._is_due and self.is_held():
-            asyncio.get_running_loop().call_later(HELD_S, self._make)
+            asyncio.get_running_loop().call_later(HELD_S, self._run_scheduled_update)
         elif self._is_due:
             self._reduce()
 
     def _reduce(self) -> None:
         """Apply the pending events, and call `on_change` if the snapshot changed. An error is stored for `flush`."""
-        events, self._waiting, self._is_due = self._waiting, [], False
+        events, self._pending_events, self._is_due = self._pending_events, [], False
         before = self.reducer.snapshot
         try:
             self.reducer.apply(events)

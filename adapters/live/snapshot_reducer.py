@@ -74,7 +74,7 @@ class SnapshotReducer:
     ) -> None:
         screen = screen or ScreenPriority()
         self.snapshot = snapshot or ClusterSnapshot()
-        self._held = SourcesHeld(screen)
+        self._sources = SourcesHeld(screen)
         self._settings: dict[str, TopicSettings] = {}
         self._is_strict = False
         """Whether any running broker rejects writes if there are fewer replicas than min.insync.replicas."""
@@ -83,7 +83,7 @@ class SnapshotReducer:
         self._last_controller: Controller | None = None
         """The last known controller, which is kept while there is none during an election."""
         self._candidates: CandidatesByTopic = {}
-        self._kinds = KindsTold()
+        self._modes = KindsTold()
         self._brokers = BrokerRegistry()
         self._sizes = SizeStore(screen)
         self._served = ServedTopics(screen)
@@ -107,13 +107,13 @@ class SnapshotReducer:
         self._observer.settle(self.snapshot)
 
     def _apply_event(self, event: ClusterEvent, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """Apply one event to the reducer's state, and return the snapshot with any identity or quorum fields updated."""
+        """Apply one event, and return the snapshot with any identity or quorum fields updated."""
         mode = snapshot.mode
         match event:
             case ClusterIdentified():
-                if self._kinds.is_another_cluster(event):
+                if self._modes.is_another_cluster(event):
                     self._reset_for_new_cluster(event.stamp)
-                updated = self._kinds.take(snapshot, event)
+                updated = self._modes.take(snapshot, event)
                 self._observer.identity(event.stamp, snapshot, updated)
                 return updated
             case TopicsReplaced() | PartitionsChanged():
@@ -139,7 +139,7 @@ class SnapshotReducer:
             case LogDirsObserved():
                 self._sizes.take(event)
             case SourceState():
-                self._held.take_fault(event)
+                self._sources.take_fault(event)
                 self._observer.source(event, mode)
             case ConfigsChanged() | AclsChanged() | FeaturesChanged() | Gap():
                 self._observer.other(event)
@@ -158,7 +158,7 @@ class SnapshotReducer:
 
     def _apply_brokers(self, event: BrokersChanged, mode: Mode) -> None:
         """Store the brokers that a source reports as registered."""
-        self._held.registered[event.stamp.source] = tuple(sorted(event.brokers, key=lambda b: b.id))
+        self._sources.registered[event.stamp.source] = tuple(sorted(event.brokers, key=lambda b: b.id))
         if event.is_whole:
             self._brokers.keep_only([broker.id for broker in event.brokers])
         self._observer.brokers(event.stamp, mode, is_fresh=True)
@@ -170,7 +170,7 @@ class SnapshotReducer:
 
         Only brokers that are up count, because only they can lead.
         """
-        registered = (broker for brokers in self._held.registered.values() for broker in brokers)
+        registered = (broker for brokers in self._sources.registered.values() for broker in brokers)
         up = {broker.id for broker in registered if broker.state is BrokerState.UP}
         is_strict = any_strict(self._brokers.versions.get(broker) for broker in up)
         if is_strict is not self._is_strict:
@@ -188,7 +188,7 @@ class SnapshotReducer:
         """Discard all sources' topics after events were lost. The old topics are shown until the sources report
         again.
         """
-        self._held.views.clear()
+        self._sources.views.clear()
 
     def forget_broker(self, broker: int) -> None:
         """Stop expecting a broker that ktui has unregistered. Brokers before Kafka 4.0 do not report this."""
@@ -200,7 +200,7 @@ class SnapshotReducer:
         While the metadata log reports all topics, they are not polled, so the last polled topics are dropped.
         """
         source = event.stamp.source
-        view = self._held.view(source)
+        view = self._sources.view(source)
         before = view.topics
         diffs = view.take(event, self._settings, self._moving)
         is_complete = isinstance(event, TopicsReplaced) and event.is_complete
@@ -214,13 +214,13 @@ class SnapshotReducer:
         changes = {source: (before, real_changes)}
         self._observer.topics(event.stamp, changes, is_fresh=is_complete, unclean=unclean)
         self._forget_settings(diff.before.name for diff in diffs if diff.before and diff.after is None)
-        is_live_log = source is SourceName.METADATA_LOG and not self._held.is_stale(source, "topics")
+        is_live_log = source is SourceName.METADATA_LOG and not self._sources.is_stale(source, "topics")
         if is_complete and is_live_log:
-            self._held.views.pop(SourceName.POLL, None)
+            self._sources.views.pop(SourceName.POLL, None)
 
     def _forget_settings(self, removed: Iterable[str]) -> None:
         """Drop the settings of these topics, unless another source still reports them."""
-        views = self._held.views.values()
+        views = self._sources.views.values()
         for name in removed:
             if all(view.topics.get(name) is None for view in views):
                 self._settings.pop(name, None)
@@ -234,7 +234,7 @@ class SnapshotReducer:
         self._moving = moving
         updates = {name: moving.get(name, ()) for name in changed}
         changes = {
-            source: (view.topics, view.set_moving(updates)) for source, view in self._held.views.items()
+            source: (view.topics, view.set_moving(updates)) for source, view in self._sources.views.items()
         }
         self._observer.topics(event.stamp, changes)
         self._observer.moves_listed(event.stamp)
@@ -250,7 +250,7 @@ class SnapshotReducer:
         changed = {name: value for name, value in settings.items() if self._settings.get(name) != value}
         self._settings.update(changed)
         changes = {
-            source: (view.topics, view.set_settings(changed)) for source, view in self._held.views.items()
+            source: (view.topics, view.set_settings(changed)) for source, view in self._sources.views.items()
         }
         self._observer.topics(stamp, changes)
 
@@ -280,15 +280,15 @@ class SnapshotReducer:
     ) -> ClusterSnapshot:
         """Build the next snapshot from the best source for each field, or return `before` if nothing has changed."""
         mode = identity.mode
-        loaded = self._held.loaded
+        loaded = self._sources.loaded
         is_loaded = before.is_loaded or bool(loaded)
-        owner = self._held.topics_owner(loaded if is_loaded else self._held.views)
-        reported_topics = self._held.views[owner].topics if owner else before.topics
-        brokers_owner = self._held.brokers_owner(mode)
-        registered = self._held.registered[brokers_owner] if brokers_owner else None
+        owner = self._sources.topics_owner(loaded if is_loaded else self._sources.views)
+        reported_topics = self._sources.views[owner].topics if owner else before.topics
+        brokers_owner = self._sources.brokers_owner(mode)
+        registered = self._sources.registered[brokers_owner] if brokers_owner else None
         if brokers_owner is SourceName.METADATA_LOG and registered is not None:
-            registered = as_seen_by_us(registered, self._held.registered.get(SourceName.POLL))
-        if brokers_owner is SourceName.POLL and registered is not None and self._held.is_unanswered:
+            registered = as_seen_by_us(registered, self._sources.registered.get(SourceName.POLL))
+        if brokers_owner is SourceName.POLL and registered is not None and self._sources.is_unanswered:
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
         brokers = self._brokers.call(registered, reported_topics.shares if is_loaded else {}, seen_at)
         missing = {broker.id for broker in brokers if broker.state is BrokerState.MISSING}
@@ -306,9 +306,9 @@ class SnapshotReducer:
             controller=controller,
             controller_reason=reason,
             has_no_controller=is_absent,
-            sources=tuple(sorted({*self._held.views, *self._held.registered})),
+            sources=tuple(sorted({*self._sources.views, *self._sources.registered})),
             sizes=self._sizes.follow(reported_topics),
-            faults=tuple(sorted(self._held.faults.values(), key=lambda fault: (fault.what, fault.where))),
+            faults=tuple(sorted(self._sources.faults.values(), key=lambda fault: (fault.what, fault.where))),
             problem_since=self._problems.current,
             leader_candidates=self._candidates,
             unclean_elections=self._observer.unclean_elections,
@@ -330,11 +330,11 @@ class SnapshotReducer:
         return self._last_controller, None, False
 
     def _best_controller_report(self, mode: Mode) -> _ControllerReport:
-        """Return the most authoritative report about the controller. A quorum that has not taken over yet ranks last."""
+        """Return the most authoritative controller report. A quorum that has not taken over yet ranks last."""
         order = BEFORE_A_MIGRATION if mode is Mode.ZOOKEEPER else CONTROLLER_BEST_FIRST
         for origin in order:
             report = self._controllers.get(origin)
-            is_stale = origin == "zookeeper" and self._held.is_stale(SourceName.ZOOKEEPER, "controller")
+            is_stale = origin == "zookeeper" and self._sources.is_stale(SourceName.ZOOKEEPER, "controller")
             if report is not None and not is_stale:
                 return report
         return _NO_REPORT

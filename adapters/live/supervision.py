@@ -22,11 +22,11 @@ RESTART_MOST_S: Final = 15.0
 async def supervise(source: Source, sink: Sink, *, pause_s: float = RESTART_S) -> None:
     """Run a source until cancelled, reporting each failure to the sink and restarting it with exponential backoff."""
 
-    def tell(reason: str | None) -> None:
+    def report(reason: str | None) -> None:
         stamp = Stamp(source.name, time.time())
         sink([SourceState(stamp, "source", str(source.name), reason, blocks=True)])
 
-    await _keep_running(lambda: source.run(sink), f"source {source.name}", tell, pause_s)
+    await _keep_running(lambda: source.run(sink), f"source {source.name}", report, pause_s)
 
 
 async def supervise_watch(
@@ -37,10 +37,10 @@ async def supervise_watch(
     Its failures are not blocking, because broker and partition data remain valid.
     """
 
-    def tell(reason: str | None) -> None:
+    def report(reason: str | None) -> None:
         sink([SourceState(Stamp(SourceName.POLL, time.time()), name, "cluster", reason)])
 
-    await _keep_running(run, name, tell, pause_s)
+    await _keep_running(run, name, report, pause_s)
 
 
 async def _keep_running(

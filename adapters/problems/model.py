@@ -54,7 +54,7 @@ class Kind(StrEnum):
 
 @frozen
 class About:
-    """The resource that a problem concerns, used to navigate to it. If all fields are empty, it is the whole cluster."""
+    """The resource that a problem concerns, for navigation. If all fields are empty, it is the whole cluster."""
 
     broker: int | None = None
     controller: int | None = None

@@ -62,7 +62,7 @@ def _folded(before: list[TopicState]) -> tuple[float, Story]:
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
     scripted.reducer = Reducer(timeline=Timeline(clock=lambda: scripted.now))
     scripted.load(*before)
-    view = scripted.reducer._held.view(SourceName.METADATA_LOG)
+    view = scripted.reducer._sources.view(SourceName.METADATA_LOG)
     held, stamp = view.topics, scripted.stamp()
     pairs = view.take(TopicsReplaced(stamp, struck(before)), {}, {})
     timeline = scripted.reducer.timeline

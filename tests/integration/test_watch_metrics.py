@@ -38,9 +38,7 @@ pytestmark = pytest.mark.integration
 
 RATE: Final = 50
 ODD: Final = 'a "b" \\c ü'
-ADVICE: Final = re.compile(
-    r'kafka_consumergroup_(lag|current_offset)_packed_sum .* should not have "_packed_sum" suffix'
-)
+ADVICE: Final = re.compile(r'kafka_consumergroup_(lag|current_offset)_sum .* should not have "_sum" suffix')
 """Dashboards know them by these names."""
 Values = Mapping[tuple[str, ...], float]
 

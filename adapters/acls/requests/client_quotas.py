@@ -1,4 +1,4 @@
-"""Implements DescribeClientQuotas (48) and AlterClientQuotas (49), for the quotas of users, clients and IP addresses."""
+"""Implements DescribeClientQuotas (48) and AlterClientQuotas (49), for user, client and IP address quotas."""
 
 from __future__ import annotations
 

@@ -41,9 +41,8 @@ async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[S
     api_name = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
     check(response.error_code, response.error_message, needs="Describe on Cluster", asked=api_name)
     for result in response.results if names else ():
-        if (
-            result.error_code != ErrorCode.RESOURCE_NOT_FOUND
-        ):  # Ignoring another error would make the user appear not to exist.
+        # Ignoring any other error would make the user appear not to exist.
+        if result.error_code != ErrorCode.RESOURCE_NOT_FOUND:
             check(result.error_code, result.error_message, needs="Describe on Cluster", asked=api_name)
     users = [
         ScramUser(

@@ -40,7 +40,7 @@ class DiskGrowth:
         return tuple(self._forecast_directory(directory, by_path[directory.path], at) for directory in told)
 
     def _forecast_directory(self, directory: DirectoryUse, samples: Looks, now: float) -> DirectoryUse:
-        """Add a sample if one is due, and return the directory with `full_in_s` estimated if there is enough history."""
+        """Add a sample if one is due, and return the directory with `full_in_s` estimated once history allows."""
         free = directory.usable_bytes
         if free is None:
             return directory

@@ -151,7 +151,7 @@ def _has_start_order_cycle(broker: int, order: Mapping[int, tuple[int, ...] | No
 
 
 def _is_drained(snapshot: ClusterSnapshot, broker: int) -> bool:
-    """Return whether the broker is known to hold no replicas while other brokers do, so that its absence is harmless."""
+    """Return whether the broker is known to hold no replicas while others do, which makes its absence harmless."""
     knows_all = snapshot.knows_topics and not snapshot.hides_topics
     return knows_all and bool(snapshot.shares) and broker not in snapshot.shares
 
@@ -182,7 +182,7 @@ def _deficits_by_broker(deficits: Lacks, down: frozenset[int]) -> Mapping[int, L
 
 
 def _only_unavailable_topic(topics: TopicMap, affected: Lacks) -> str | None:
-    """Return the only topic that these deficits take offline, or failing that below min ISR.
+    """Return the one topic that these deficits leave offline or, if none is offline, under min ISR.
 
     The result is None if there is no such topic or more than one.
     """

@@ -120,7 +120,7 @@ def _missing_controller_problem(
 
 
 def _combined_node_keys(snapshot: ClusterSnapshot, controller: int | None) -> tuple[str, ...]:
-    """Return the key of the down broker with the same node ID, if any, so that a combined node counts as one failure."""
+    """Return the key of the down broker with the same node ID, if any, so that a combined node is reported once."""
     is_combined = controller is not None and snapshot.broker(controller) is not None
     return keys_of_away(snapshot.brokers, (controller,))[1:] if is_combined and controller is not None else ()
 
@@ -144,5 +144,5 @@ def _check_voters(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 
 def _failed_probe(snapshot: ClusterSnapshot, voter: QuorumReplica) -> AskedController | None:
-    """Return the voter's failed direct query, or None if it responds or no controller is reachable from this machine."""
+    """Return the voter's failed direct query, or None if it responds or ktui cannot reach any controller."""
     return next((probe for probe in surely_gone(snapshot.controllers) if probe.id == voter.id), None)

@@ -21,7 +21,7 @@ the next.
 
 
 class UncleanProblems:
-    """A cache of one problem per topic with recent unclean elections, recomputed only after an election or an expiry."""
+    """A cache of one problem per topic with recent unclean elections, recomputed only on a new or expired election."""
 
     def __init__(self) -> None:
         self.keep_s = UNATTENDED_S
