@@ -36,7 +36,7 @@ _TUNNEL_ADVICE: Final = (
     ("cannot open an SSH connection to", "check that you can connect to this host with ssh"),
     ("no response through", "check that the --via host or proxy is reachable"),
     ("the SSH connection to", "ktui will reconnect automatically"),
-    ("cannot be started", "install it, or choose another route with --via"),
+    ("cannot be started", "install the missing program, or use a different --via value"),
     ("exited with status", "check the --via command, and that it can reach this address"),
     ("was killed by signal", "check the --via command"),
     ("is not a valid host name, so", "fix advertised.listeners on this broker"),
@@ -51,7 +51,8 @@ _ADVICE_BY_TEXT: Final = (
     *_TUNNEL_ADVICE,
     (
         "belongs to cluster",
-        "check advertised.listeners, any port forwarding, and which server listens at this address",
+        "check advertised.listeners and any port forwarding, and find out which server listens at this "
+        "address",
     ),
     ("its address is unknown", "check the broker ID, and that the broker is running"),
     ("not valid before", "check this machine's clock, or use a certificate that is already valid"),
@@ -98,12 +99,12 @@ _ZOOKEEPER_ADVICE_BY_TEXT: Final = (
     ("client certificate", "set zookeeper.ssl.keystore.location (PEM) in the --zk-config file"),
     (
         "certificate was rejected",
-        "add its CA certificate to zookeeper.ssl.truststore.location (PEM) in the --zk-config file",
+        "add the server's CA certificate to zookeeper.ssl.truststore.location (PEM) in the --zk-config file",
     ),
     (
         "requires TLS",
-        "check that a majority of the servers are running; for a secureClientPort, set "
-        "zookeeper.ssl.client.enable=true",
+        "check that a majority of the ZooKeeper servers are running, or set zookeeper.ssl.client.enable=true "
+        "if this is a secureClientPort",
     ),
     (
         "does not use TLS",

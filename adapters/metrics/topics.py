@@ -23,7 +23,7 @@ START: Final = Family("kafka_topic_partition_oldest_offset", "Log start offset o
 LEADER: Final = Family(
     "kafka_topic_partition_leader", "Broker ID of the leader, or -1 if there is none.", fold=None
 )
-REPLICAS: Final = Family("kafka_topic_partition_replicas", "Replicas.", fold=min)
+REPLICAS: Final = Family("kafka_topic_partition_replicas", "Number of replicas.", fold=min)
 IN_SYNC: Final = Family("kafka_topic_partition_in_sync_replica", "Number of in-sync replicas.", fold=min)
 PREFERRED: Final = Family(
     "kafka_topic_partition_leader_is_preferred", "1 if the leader is the preferred replica.", fold=min

@@ -32,14 +32,14 @@ AWAY: Final = {
 A broker that is shutting down leaves on purpose and has handed over its leaderships, so it is not listed.
 """
 _STALE_WARNING: Final = (
-    "its replicas are stale: if it starts first, an unclean leader election would lose records"
+    "this broker's replicas are stale, so starting it first would lose records in an unclean leader election"
 )
 _MAYBE_STALE_WARNING: Final = (
     "start with the broker that stopped last, or an unclean leader election could lose records"
 )
 _ALL_STALE_WARNING: Final = (
-    "no start order avoids stale replicas: make sure that unclean.leader.election.enable is false, "
-    "or records may be lost"
+    "every start order risks electing a stale replica; set unclean.leader.election.enable=false to avoid "
+    "losing records"
 )
 UNREACHABLE: Final = key_of(Kind.CLUSTER_UNREACHABLE, About())
 
