@@ -146,6 +146,7 @@ class PollSource:
         )
 
     def _add_rate_pollers(self) -> None:
+        """Enable the pollers for throughput, idle topics and, if configured, broker metrics."""
         from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 
         self._pollers += [self.rates, IdleTopicsPoller(self.rates)]

@@ -35,6 +35,7 @@ class DetectedSecurity:
 
     @property
     def protocol(self) -> SecurityProtocol:
+        """Return the security protocol that matches the detected TLS and SASL support."""
         if self.mechanisms:
             return SecurityProtocol.SASL_SSL if self.has_tls else SecurityProtocol.SASL_PLAINTEXT
         return SecurityProtocol.SSL if self.has_tls else SecurityProtocol.PLAINTEXT

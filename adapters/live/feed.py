@@ -153,10 +153,10 @@ class Feed:
             outcome.set_exception(NoResponseError("the console is closing"))
             return outcome
 
-        async def on_the_loop() -> T:
+        async def run_work() -> T:
             return await work(self.cluster)
 
-        return asyncio.run_coroutine_threadsafe(on_the_loop(), loop)
+        return asyncio.run_coroutine_threadsafe(run_work(), loop)
 
     def _publish(self, picture: ClusterPicture) -> None:
         """Pass a new cluster state to `witness` and to the subscriber."""
@@ -197,7 +197,7 @@ class Feed:
 def _chain_future(source: concurrent.futures.Future[T], target: concurrent.futures.Future[T]) -> None:
     """Copy the result, exception or cancellation of `source` to `target` when it completes."""
 
-    def over(_: object) -> None:
+    def on_done(_: object) -> None:
         if source.cancelled() or not target.set_running_or_notify_cancel():
             target.cancel()
         elif (error := source.exception()) is not None:
@@ -205,4 +205,4 @@ def _chain_future(source: concurrent.futures.Future[T], target: concurrent.futur
         else:
             target.set_result(source.result())
 
-    source.add_done_callback(over)
+    source.add_done_callback(on_done)

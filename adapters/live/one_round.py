@@ -197,6 +197,7 @@ class OpenCluster:
         return self._publisher.snapshot()
 
     async def close(self) -> None:
+        """Stop the sources and close every connection."""
         self._running.cancel()
         await asyncio.wait([self._running], timeout=0.5)
         await self._cluster.close()

@@ -306,6 +306,7 @@ class PictureMaker(SnapshotMaker):
             self._timeline_timer = asyncio.get_running_loop().call_later(delay_s, self._on_timeline_due)
 
     def _on_timeline_due(self) -> None:
+        """Schedule a new state, so that the timeline releases its buffered entries."""
         self._timeline_timer = None
         self._schedule_update()
 

@@ -143,6 +143,7 @@ def page_of(
 
 
 def _count_group_partitions(view: GroupsView) -> int:
+    """Return the total number of partitions across all consumer groups."""
     return sum(len(detail.parts or ()) for detail in view.details.values())
 
 

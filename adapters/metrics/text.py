@@ -105,6 +105,7 @@ class PageWriter:
         )
 
     def _append_lines(self, family: Family, lines: str) -> None:
+        """Store sample lines for a family under the current subject."""
         if lines:
             self._lines[family].append((self.subject, lines.encode(errors="replace")))
 
@@ -150,6 +151,7 @@ def _filter_block(block: _SampleBlock, topics: Set[str], groups: Set[str]) -> _S
 
     @cache
     def cut(packed: Packed) -> Packed:
+        """Recompress a piece without the lines of the removed subjects."""
         lines = packed.text().split(b"\n") if any(keep_flags) else []
         return pack(b"\n".join(compress(lines, chain([True], *map(repeat, keep_flags, block.counts)))))
 
