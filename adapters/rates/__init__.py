@@ -1,7 +1,10 @@
-"""Throughput: series, windows and sums. A missing sample is a gap, never a zero.
+"""Throughput of topics, partitions, brokers and the cluster, with its history.
 
-Messages a second are differences of end offsets. A series starts again when an offset goes down, the topic
-is another one, or a leader epoch explains it. Bytes a second are the growth of the leaders' logs, shown as
-an estimate, unless a broker's own counters are read. Partitions have a history while they are on screen,
-marked or in a chart, at most 5,000. Screens read a frozen `RatesView`, a new one at most once a second.
+Message rates are differences between end offsets. A missing sample is a gap, never a zero. A series restarts
+when an offset decreases, the topic is recreated, or a leader epoch decreases. Byte rates are estimated from the
+growth of the leaders' logs, unless the brokers' own metrics are available. Partitions have a history only while
+they are visible, marked or charted, up to 5,000 partitions.
+
+Start with `snapshot.py`, the immutable snapshot that screens read, which is replaced at most once per second.
+`store.py` builds it from the samples that `sampling/` collects.
 """

@@ -1,36 +1,36 @@
-"""Which topics have just begun to move and which have just stopped."""
+"""Detect topics that have recently started or stopped receiving records."""
 
 from __future__ import annotations
 
 from typing import Final, NamedTuple
 
 STEADY: Final = 5
-"""Samples with movement that make a topic one that moves."""
+"""The number of samples with traffic after which a topic counts as steadily active."""
 STILL: Final = 3
-"""Samples without movement after which a topic has stopped that moved in every one."""
+"""The number of samples without traffic after which a continuously active topic counts as stopped."""
 PATIENCE: Final = 12
-"""One that pauses is given this many of its usual pauses more."""
+"""The number of its usual pauses that an intermittently active topic is additionally allowed."""
 LONGEST_PAUSE: Final = 30
-"""Samples: a longer one says little of what is usual."""
+"""The cap on a pause, in samples. A longer pause says little about the usual interval."""
 NEWEST_PART: Final = 0.3
-"""What the newest pause counts in the usual one."""
+"""The weight of the latest pause in the moving average of the interval."""
 IDLE_S: Final = 10.0
-"""It must have been idle for this long to count as having begun."""
+"""The minimum time a topic must have been idle for new traffic to count as a start."""
 KEPT: Final = 100
 
 
 class ActivityChange(NamedTuple):
-    """A topic that began to move or stopped."""
+    """The start or end of traffic on a topic."""
 
     topic: str
     at: float
-    """Seconds since the epoch: its first movement or its last."""
+    """The time of the first traffic (start) or last traffic (end), in seconds since the epoch."""
     before: float
-    """Its rate until then."""
+    """The topic's message rate before the change."""
 
 
 class Activity:
-    """What one topic did of late."""
+    """The recent traffic pattern of one topic, used to decide when it has started or stopped."""
 
     __slots__ = ("idle_since", "interval", "last_number", "moved_at", "moving", "number_before", "still")
 
@@ -38,30 +38,36 @@ class Activity:
         self.moving = 0
         self.still = 0
         self.interval = 1.0
-        """Samples from one movement to the next, usually."""
+        """The usual number of samples from one sample with traffic to the next."""
         self.moved_at = 0.0
-        """Its last movement, seconds since the epoch."""
+        """The time of the last traffic, in seconds since the epoch."""
         self.idle_since: float | None = None
-        """Clock of the first sample without movement; None: it moves, or its past is not known."""
+        """The monotonic time of the first sample without traffic, or None if the topic is active or its history
+        is unknown.
+        """
         self.last_number = 0.0
         self.number_before = 0.0
-        """The last number but one: the last may be that of half a second."""
+        """The second most recent rate. The most recent rate may reflect only half a second of traffic."""
 
     @property
     def patience(self) -> int:
-        """Samples without movement that mean that it has stopped."""
+        """Return the number of samples without traffic after which the topic counts as stopped."""
         return STILL + round(PATIENCE * (self.interval - 1.0))
 
 
 class ActivityChanges:
-    """The newest changes, of which each topic has one at most."""
+    """A tracker of the topics that most recently started or stopped, with at most one change per topic."""
 
     def __init__(self) -> None:
         self._began: dict[str, ActivityChange] = {}
         self._stopped: dict[str, ActivityChange] = {}
 
     def note(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
-        """Take a sample: the number shown after it. Zero means that nothing came since the sample before."""
+        """Update a topic's activity with a sample, and record a start or stop if one is detected.
+
+        `number` is the displayed rate after the sample. Zero means that no records arrived since the previous
+        sample.
+        """
         if number > 0:
             self._moved(name, activity, number, at, clock)
             return
@@ -75,6 +81,7 @@ class ActivityChanges:
             activity.moving = 0
 
     def _moved(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
+        """Handle a sample with traffic, and record a start if the topic had been idle long enough."""
         idle_since, activity.idle_since = activity.idle_since, None
         patience_s = max(IDLE_S, activity.patience)
         pause = min(activity.still + 1, LONGEST_PAUSE)
@@ -87,20 +94,21 @@ class ActivityChanges:
             _put(self._began, ActivityChange(name, at, 0.0))
 
     def forget(self, name: str) -> None:
-        """The topic is gone."""
+        """Remove the changes recorded for a deleted topic."""
         self._began.pop(name, None)
         self._stopped.pop(name, None)
 
     def began(self) -> tuple[ActivityChange, ...]:
-        """Newest first."""
+        """Return the topics that recently became active, newest first."""
         return tuple(reversed(self._began.values()))
 
     def stopped(self) -> tuple[ActivityChange, ...]:
-        """Newest first; a topic that moves again is no longer there."""
+        """Return the topics that recently stopped and have not resumed, newest first."""
         return tuple(sorted(self._stopped.values(), key=lambda change: change.at, reverse=True))
 
 
 def _put(changes: dict[str, ActivityChange], change: ActivityChange) -> None:
+    """Store a change as the newest entry, evicting the oldest entry if there are too many."""
     changes.pop(change.topic, None)
     changes[change.topic] = change
     if len(changes) > KEPT:

@@ -1,4 +1,4 @@
-"""A number by topic, written by one thread, of which others get pictures."""
+"""A mapping from topic to number that one thread writes and other threads read as snapshots."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ktui import old_names_of
 
 
 class RatesStore:
-    """A picture is copied only when something has changed since the last one."""
+    """A mapping from topic name to number, with snapshots that are copied only after a change."""
 
     def __init__(self) -> None:
         self._values: dict[str, float] = {}
@@ -19,24 +19,24 @@ class RatesStore:
         return self._values.get(topic)
 
     def put(self, topic: str, value: float) -> None:
-        """Take down a number, unless there is one already."""
+        """Store a value for a topic, unless the topic already has one."""
         if topic not in self._values:
             self._values[topic] = value
             self._is_changed = True
 
     def replace(self, topic: str, value: float) -> None:
-        """Take down a number in the place of what was there."""
+        """Store a value for a topic, overwriting any existing value."""
         self._values[topic] = value
         self._is_changed = True
 
     def drop(self, topic: str) -> float | None:
-        """Strike it out; returns what was there."""
+        """Remove and return a topic's value, or return None if it has none."""
         value = self._values.pop(topic, None)
         self._is_changed = self._is_changed or value is not None
         return value
 
     def picture(self) -> Mapping[str, float]:
-        """All of it, for any thread."""
+        """Return a copy of all values that is safe to read from any thread."""
         if self._is_changed:
             self._picture, self._is_changed = dict(self._values), False
         return self._picture

@@ -1,4 +1,4 @@
-"""The busiest topics by the mean of the last half minute, so that one quiet second changes no order."""
+"""Rank topics by their mean rate over the last 30 seconds, so that one quiet second does not reorder them."""
 
 from __future__ import annotations
 
@@ -13,21 +13,21 @@ from ktui.adapters.rates.view import RatesView
 
 RECENT_S: Final = 30
 KNOWN_S: Final = 10
-"""A topic of which nothing is known for longer, such as one that is offline, is not called busy."""
+"""The time without a known rate after which a topic, such as an offline one, is no longer ranked."""
 
 
 class BusyTopic(NamedTuple):
-    """Messages a second."""
+    """A topic with its recent and earlier rates, in messages per second."""
 
     name: str
     per_s: float
-    """The mean of the last half minute: what the order goes by."""
+    """The mean rate over the last 30 seconds, which determines the ranking."""
     before: float | None
-    """The mean of the minutes before that; None: not known."""
+    """The mean rate over the preceding minutes, or None if unknown."""
 
 
 def busiest_topics(rates: RatesView, count: int) -> Generator[None, None, tuple[BusyTopic, ...]]:
-    """The busiest first, in steps; topics that do not move are left out."""
+    """Return up to `count` topics, busiest first, yielding to the event loop. Idle topics are omitted."""
     frames = rates.topics.tiers[0]
     recent, earlier = frames[-RECENT_S:], frames[:-RECENT_S]
     means = array("f")
@@ -42,6 +42,7 @@ def busiest_topics(rates: RatesView, count: int) -> Generator[None, None, tuple[
 
 
 def _means(frames: Sequence[Frame], start: int) -> Iterator[float]:
+    """Return the mean across `frames` of each slot in the chunk that begins at `start`."""
     columns = [frame.values[start : start + AT_ONCE] for frame in frames]
     size = max(map(len, columns))
     padded = (column + array("f", [nan]) * (size - len(column)) for column in columns)
@@ -49,7 +50,7 @@ def _means(frames: Sequence[Frame], start: int) -> Iterator[float]:
 
 
 def _mean(values: tuple[float, ...]) -> float:
-    """Of those that are known."""
+    """Return the mean of the values that are not NaN, or NaN if there are none."""
     total = sum(values)
     if total == total:
         return total / len(values)
@@ -58,6 +59,7 @@ def _mean(values: tuple[float, ...]) -> float:
 
 
 def _mean_of(frames: Sequence[Frame], slot: int) -> float | None:
+    """Return the mean of one slot across `frames`, or None if it has no known value."""
     values = [frame.values[slot] for frame in frames if slot < len(frame.values)]
     mean = _mean(tuple(values)) if values else nan
     return mean if mean == mean else None

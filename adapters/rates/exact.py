@@ -1,4 +1,4 @@
-"""Rates from the brokers' own counters, where an address for them was given: counters in, rates out."""
+"""Compute exact byte rates from the brokers' own counters, for brokers with a configured metrics URL."""
 
 from __future__ import annotations
 
@@ -10,29 +10,29 @@ from ktui.adapters.rates.sleep import SleepWatch
 from ktui.frozen import frozen
 
 FRESH_S: Final = 20.0
-"""Rates that are older are not used any more."""
+"""The age after which rates are no longer used."""
 
 
 @frozen
 class Counters:
-    """What one broker has counted since its start. None or absent: it does not tell."""
+    """The cumulative counters of one broker since it started. Unreported counters are None or absent."""
 
     bytes_in: float | None = None
     bytes_out: float | None = None
     topic_bytes_in: Mapping[str, float] = field(default_factory=dict)
     topic_bytes_out: Mapping[str, float] = field(default_factory=dict)
     handler_idle: float | None = None
-    """Part of the time in which its request handlers have nothing to do, 0 to 1."""
+    """The fraction of time that the request handlers are idle, from 0 to 1."""
     handler_idle_ns: float | None = None
-    """The time that they had nothing to do since its start, a thread on average."""
+    """The total idle time of the request handlers since the broker started, averaged per thread."""
 
 
 @frozen
 class BrokerRates:
-    """Bytes a second of one broker. None or absent: not known."""
+    """The rates of one broker, in bytes per second. Unknown rates are None or absent."""
 
     clock: float
-    """`time.monotonic()` of the counters they were made of."""
+    """The `time.monotonic()` at which the underlying counters were read."""
     bytes_in: float | None
     bytes_out: float | None
     topic_bytes_in: Mapping[str, float]
@@ -41,7 +41,7 @@ class BrokerRates:
 
 
 class ExactRates:
-    """The rates of every broker with counters."""
+    """A tracker that turns successive counter readings into rates for each broker."""
 
     def __init__(self) -> None:
         self._before: dict[int, tuple[float, Counters]] = {}
@@ -49,7 +49,10 @@ class ExactRates:
         self._sleep = SleepWatch()
 
     def take(self, broker: int, counters: Counters, clock: float) -> None:
-        """New counters. One that went down was begun anew with its broker: its rate is not known."""
+        """Update a broker's rates from a new reading of its counters.
+
+        A counter that decreased was reset by a broker restart, so its rate is unknown.
+        """
         if self._sleep.is_over():
             self._before.clear()
         before = self._before.get(broker)
@@ -70,22 +73,27 @@ class ExactRates:
         )
 
     def picture(self, clock: float) -> Mapping[int, BrokerRates]:
-        """By broker, those that are fresh."""
+        """Return the rates that are recent enough to use, by broker ID."""
         return {broker: rates for broker, rates in self._rates.items() if clock - rates.clock <= FRESH_S}
 
 
 def _idle(before: Counters, now: Counters, seconds: float) -> float | None:
-    """By the counter where there is one: what is told as a part may be the mean since the broker began."""
+    """Return the fraction of time that the request handlers were idle between two readings.
+
+    The idle time counter is preferred, because the reported ratio may be the mean since the broker started.
+    """
     counted = _rate(before.handler_idle_ns, now.handler_idle_ns, seconds)
     return now.handler_idle if counted is None else min(counted / 1e9, 1.0)
 
 
 def _rate(before: float | None, now: float | None, seconds: float) -> float | None:
+    """Return a counter's increase per second, or None if a reading is missing or the counter decreased."""
     if before is None or now is None or now < before:
         return None
     return (now - before) / seconds
 
 
 def _rates(before: Mapping[str, float], now: Mapping[str, float], seconds: float) -> dict[str, float]:
+    """Return the increase per second of each topic's counter, omitting topics whose rate is unknown."""
     found = ((topic, _rate(before.get(topic), count, seconds)) for topic, count in now.items())
     return {topic: rate for topic, rate in found if rate is not None}

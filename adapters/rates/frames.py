@@ -1,7 +1,7 @@
-"""Rates over time, one array for each moment: a slot of the array for each thing that has a rate.
+"""Store rates over time as frames: one array per timestamp, with one slot per series.
 
-Writing a moment is one copy, reading a thing's history is one look into each of its moments, and a picture for another
-thread is a tuple of references. A missing value is NaN; it may be filled in later, when a sample turns out to cover it.
+Writing a frame is one copy, reading a series is one lookup per frame, and a snapshot for another thread is a
+tuple of references. A missing value is NaN. It may be backfilled when a later sample covers its time.
 """
 
 from __future__ import annotations
@@ -15,24 +15,24 @@ from typing import Final, NamedTuple
 from ktui.frozen import frozen
 
 AT_ONCE: Final = 2_000
-"""Slots that are worked on in one step."""
+"""The number of slots processed before yielding to the event loop."""
 VALUE_BYTES: Final = 4
 
 Steps = Generator[None, None, None]
 
 
 class Frame(NamedTuple):
-    """One moment: the mean rates of the time that ends there."""
+    """The mean rates of all series over the interval that ends at one timestamp."""
 
     at: float
-    """Seconds since the epoch."""
+    """The end of the interval, in seconds since the epoch."""
     clock: float
-    """`time.monotonic()`."""
+    """The end of the interval, as `time.monotonic()`."""
     values: array[float]
-    """By slot; may be shorter than the slots there are now."""
+    """The rates, indexed by slot. The array does not include slots that were allocated later."""
 
     def value(self, slot: int) -> float | None:
-        """None: not known then."""
+        """Return the rate in a slot, or None if it was unknown at that time."""
         if slot >= len(self.values):
             return None
         value = self.values[slot]
@@ -41,14 +41,14 @@ class Frame(NamedTuple):
 
 @frozen
 class Tier:
-    """A resolution and how far back it reaches when there is room."""
+    """One resolution of the history: the interval between frames, and how many are retained if memory allows."""
 
     step_s: float
     count: int
 
 
 class Filled(NamedTuple):
-    """A sample turned out to cover earlier moments (by the clock)."""
+    """A journal entry for a value that was written into earlier frames. Times are monotonic."""
 
     slot: int
     after: float
@@ -57,17 +57,20 @@ class Filled(NamedTuple):
 
 
 class Wiped(NamedTuple):
-    """A slot lost its history."""
+    """A journal entry for a slot whose history was erased."""
 
     slot: int
 
 
 TIERS: Final = (Tier(1.0, 300), Tier(10.0, 360), Tier(300.0, 288))
-"""Five minutes, an hour, a day."""
+"""The default resolutions, which cover five minutes, an hour and a day."""
 
 
 class Frames:
-    """The moments of all tiers. A coarse one is the mean of its fine ones, of which at least half must be known."""
+    """A history of frames at several resolutions.
+
+    A coarse value is the mean of the finer values that it spans, of which at least half must be known.
+    """
 
     def __init__(self, tiers: Sequence[Tier] = TIERS) -> None:
         self.tiers = tuple(tiers)
@@ -77,7 +80,7 @@ class Frames:
 
     @classmethod
     def of(cls, kept: Sequence[Sequence[Frame]], tiers: Sequence[Tier] = TIERS) -> Frames:
-        """Go on with the moments of another one."""
+        """Create a history that continues from existing frames, given as one sequence per tier."""
         frames = cls(tiers)
         frames._kept = tuple(map(deque, kept))
         for number, (tier, moments) in enumerate(zip(tiers, kept, strict=True)):
@@ -86,12 +89,15 @@ class Frames:
         return frames
 
     def changes(self) -> list[Filled | Wiped]:
-        """What has happened to earlier moments since the last time; noted from the first time on."""
+        """Return the edits made to earlier frames since the previous call. The first call starts the journal."""
         changes, self._journal = self._journal or [], []
         return changes
 
     def push(self, frame: Frame, limits: Sequence[int]) -> Steps:
-        """Add the newest moment, in steps; of each tier no more than this many are kept."""
+        """Append a frame and downsample it into the coarser tiers, yielding to the event loop.
+
+        `limits` is the maximum number of frames to retain in each tier.
+        """
         self._kept[0].append(frame)
         for number, tier in enumerate(self.tiers[1:], 1):
             end = self._bucket_ends[number]
@@ -107,6 +113,7 @@ class Frames:
                 kept.popleft()
 
     def _push_mean(self, number: int, newest: Frame, finer: Sequence[Frame]) -> Steps:
+        """Append the mean of the `finer` frames to a coarser tier, yielding to the event loop."""
         size = len(newest.values)
         mean = array("f")
         for start in range(0, size, AT_ONCE):
@@ -117,7 +124,7 @@ class Frames:
         self._kept[number].append(Frame(newest.at, newest.clock, mean))
 
     def fill(self, slot: int, after: float, until: float, value: float) -> None:
-        """Write a value into the fine moments of this time (by the clock): a sample covers them all."""
+        """Backfill a slot with `value` in the finest frames between two monotonic times."""
         if self._journal is not None:
             self._journal.append(Filled(slot, after, until, value))
         for frame in reversed(self._kept[0]):
@@ -130,7 +137,7 @@ class Frames:
                 frame.values[slot] = value
 
     def wipe(self, slot: int) -> None:
-        """Forget the history of a slot that is to be used for something else."""
+        """Erase the history of a slot so that the slot can be reused."""
         if self._journal is not None:
             self._journal.append(Wiped(slot))
         for kept in self._kept:
@@ -139,12 +146,12 @@ class Frames:
                     frame.values[slot] = nan
 
     def picture(self) -> tuple[tuple[Frame, ...], ...]:
-        """The moments of each tier, oldest first."""
+        """Return the frames of each tier, oldest first."""
         return tuple(tuple(kept) for kept in self._kept)
 
     @property
     def bytes(self) -> int:
-        """What the values take."""
+        """Return the memory used by the values, in bytes."""
         return sum(len(frame.values) * VALUE_BYTES for kept in self._kept for frame in kept)
 
 
@@ -153,6 +160,7 @@ def _padded(values: array[float], size: int) -> array[float]:
 
 
 def _mean(values: tuple[float, ...]) -> float:
+    """Return the mean of the values that are not NaN, or NaN if fewer than half are known."""
     total = sum(values)
     if total == total:
         return total / len(values)
@@ -161,7 +169,7 @@ def _mean(values: tuple[float, ...]) -> float:
 
 
 def limits_for(tiers: Sequence[Tier], slots: int, room_bytes: int) -> tuple[int, ...]:
-    """How many moments of each tier fit: the finest come first, so the coarsest go first."""
+    """Return how many frames of each tier fit in `room_bytes`. Finer tiers have priority."""
     limits, left = [], max(room_bytes, 0) // (VALUE_BYTES * max(slots, 1))
     for tier in tiers:
         limits.append(min(tier.count, left))

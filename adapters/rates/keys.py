@@ -1,4 +1,4 @@
-"""What has a rate: a topic by its name, a broker by its id, a partition by both, and the whole cluster."""
+"""Keys that identify a rate series (topic, broker, partition or cluster), and types for measured rates."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ktui.frozen import frozen
 
 
 class Whole(Enum):
-    """The cluster as a key."""
+    """The sentinel key for the rates of the whole cluster."""
 
     CLUSTER = "cluster"
 
@@ -17,22 +17,22 @@ class Whole(Enum):
 CLUSTER: Final = Whole.CLUSTER
 
 Key = str | int | tuple[str, int] | Whole
-"""A topic, a broker, a partition (topic, index), or the cluster."""
+"""A topic name, a broker ID, a partition as (topic, index), or the cluster."""
 
 
 class Method(StrEnum):
-    """How a rate was found."""
+    """The method by which a rate was measured."""
 
     OFFSETS = "offsets"
-    """End-offset deltas: records that were replicated, transaction markers and aborted records included."""
+    """End offset deltas. These count replicated records, including transaction markers and aborted records."""
     LOG_GROWTH = "log-growth"
-    """An estimate: messages times the mean record size by which the leaders' logs grew."""
+    """An estimate: the message rate times the mean record size, derived from the growth of the leaders' logs."""
     METRICS = "metrics"
     """The brokers' own counters."""
 
 
 class BytesRate(NamedTuple):
-    """Bytes a second, and how they were found."""
+    """A rate in bytes per second, with the method that measured it."""
 
     per_s: float
     method: Method
@@ -40,7 +40,10 @@ class BytesRate(NamedTuple):
 
 @frozen
 class MeasuredRate:
-    """Of one topic. None: not known, because a partition could not be sampled twice or was cut in between."""
+    """The measured throughput of one topic.
+
+    A rate is None if a partition could not be sampled twice or was truncated between the samples.
+    """
 
     messages_per_s: float | None
     bytes_per_s: float | None

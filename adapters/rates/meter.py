@@ -1,4 +1,4 @@
-"""What the program itself asks of a cluster."""
+"""Measure the load that ktui itself puts on a cluster."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ WINDOW_S: Final = 5.0
 
 
 class OwnTraffic(NamedTuple):
-    """Means over the last five seconds."""
+    """The request and byte rates caused by ktui itself, averaged over the last five seconds."""
 
     requests_per_s: float
     bytes_per_s: float
-    """Both directions together."""
+    """The bytes sent and received per second."""
 
 
 class Meter:
-    """Makes rates of counters that only grow."""
+    """A meter that turns cumulative request and byte counters into rates over a sliding window."""
 
     def __init__(self) -> None:
         self._kept: deque[tuple[float, int, int]] = deque()
 
     def take(self, requests: int, bytes_: int, clock: float) -> OwnTraffic | None:
-        """The counters now; None with the first ones."""
+        """Add a reading of the counters and return the current rates, or None for the first reading."""
         self._kept.append((clock, requests, bytes_))
         while len(self._kept) > 2 and self._kept[1][0] <= clock - WINDOW_S:
             self._kept.popleft()

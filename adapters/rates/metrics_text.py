@@ -1,8 +1,8 @@
-"""Counters of a broker from what exporters make of its MBeans: Prometheus text, or JSON of Jolokia.
+"""Parse a broker's JMX counters from Prometheus text or a Jolokia JSON response.
 
-The names in Prometheus text depend on rules that everybody writes for himself, so they are recognised by their parts:
-`kafka_server_brokertopicmetrics_bytesin_total{topic="t"}` and
-`kafka_server_BrokerTopicMetrics_Count{name="BytesInPerSec",topic="t"}` mean the same.
+Prometheus metric names depend on exporter rules that differ between sites, so they are matched by their parts.
+For example, `kafka_server_brokertopicmetrics_bytesin_total{topic="t"}` and
+`kafka_server_BrokerTopicMetrics_Count{name="BytesInPerSec",topic="t"}` are the same metric.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ _OTHERS: Final = ("replicationbytes", "reassignmentbytes", "rejectedbytes")
 _COUNTERS: Final = ("total", "count")
 _IDLE: Final = "requesthandleravgidle"
 _OF_CONTROLLER: Final = f"controller{_IDLE}"
-"""Since Kafka 4.2 a node that is both has a metric for each pool of handlers, besides one for both (KIP-1207)."""
+"""Since Kafka 4.2, a combined node has one metric per handler pool, plus one for both pools (KIP-1207)."""
 _OF_BROKER: Final = f"broker{_IDLE}"
 _IDLE_ENDS: Final = ("percent", "oneminuterate", "idle")
 _MOST_IDLE: Final = 1.2
-"""The broker's own meter goes a little above 1."""
+"""The highest accepted idle ratio. The broker's own meter can slightly exceed 1."""
 
 BYTES_IN: Final = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec"
 BYTES_OUT: Final = "kafka.server:type=BrokerTopicMetrics,name=BytesOutPerSec"
@@ -36,6 +36,8 @@ _TOPIC: Final = re.compile(r'[:,]topic=("(?:[^"\\]|\\.)*"|[^,]+)')
 
 @dataclass(slots=True)
 class _Found:
+    """An accumulator for the metric values found while parsing one response."""
+
     bytes_in: float | None = None
     bytes_out: float | None = None
     topic_in: dict[str, float] = field(default_factory=dict)
@@ -43,9 +45,10 @@ class _Found:
     idle: float | None = None
     idle_ns: float | None = None
     is_of_broker: bool = False
-    """Whether what is known of idle handlers is said to be of the broker's own."""
+    """Whether the idle values come from the metric that covers only the broker's handler pool."""
 
     def put(self, *, is_in: bool, topic: str | None, value: float) -> None:
+        """Store a bytes-in or bytes-out counter for a topic, or for the whole broker if `topic` is None."""
         if topic is not None:
             (self.topic_in if is_in else self.topic_out)[topic] = value
         elif is_in:
@@ -54,6 +57,7 @@ class _Found:
             self.bytes_out = value
 
     def counters(self) -> Counters:
+        """Build the broker's counters from the collected values."""
         return Counters(
             _total(self.bytes_in, self.topic_in),
             _total(self.bytes_out, self.topic_out),
@@ -64,7 +68,10 @@ class _Found:
         )
 
     def put_idle(self, what: str, plain: str, value: float) -> None:
-        """The broker's own pool counts before a sum with the controller's."""
+        """Store a handler idle metric, preferring the broker's pool over the combined broker and controller pools.
+
+        `plain` is the normalised metric name, and `what` is that name followed by its `name` label.
+        """
         is_of_broker = _OF_BROKER in what
         if _OF_CONTROLLER in what or (self.is_of_broker and not is_of_broker):
             return
@@ -77,12 +84,12 @@ class _Found:
 
 
 def _total(told: float | None, topics: Mapping[str, float]) -> float | None:
-    """Some exporters leave out the total of all topics."""
+    """Return the reported total, or the sum over all topics if the exporter omits the total."""
     return sum(topics.values()) if told is None and topics else told
 
 
 def parse_prometheus(lines: Iterable[str]) -> Counters:
-    """From the text of an exporter; what it does not tell is None."""
+    """Parse a broker's counters from Prometheus text. Counters that are not exported are None."""
     found = _Found()
     for line in lines:
         if line.startswith("#") or ("ytes" not in line and "dle" not in line):
@@ -96,6 +103,7 @@ def parse_prometheus(lines: Iterable[str]) -> Counters:
 
 
 def _take(name: str, labels: Mapping[str, str], value: float, found: _Found) -> None:
+    """Add one Prometheus sample to the builder if it is a byte counter or a handler idle metric."""
     plain = _NOT_ALPHANUMERIC.sub("", name.lower())
     what = plain + _NOT_ALPHANUMERIC.sub("", labels.get("name", "").lower())
     if _IDLE in what:
@@ -110,6 +118,7 @@ def _take(name: str, labels: Mapping[str, str], value: float, found: _Found) -> 
 
 
 def _number(text: str) -> float | None:
+    """Return the text as a float, or None if it is invalid or NaN."""
     try:
         value = float(text)
     except ValueError:
@@ -118,7 +127,7 @@ def _number(text: str) -> float | None:
 
 
 def jolokia_request() -> bytes:
-    """What to post to Jolokia: one bulk read."""
+    """Return the body of a Jolokia bulk read request for the byte counters and the handler idle ratio."""
     reads = [
         {"type": "read", "mbean": mbean + pattern, "attribute": "Count"}
         for mbean in (BYTES_IN, BYTES_OUT)
@@ -129,7 +138,10 @@ def jolokia_request() -> bytes:
 
 
 def parse_jolokia(text: str) -> Counters:
-    """From the answer to that request; ValueError when it is none."""
+    """Parse a broker's counters from the response to `jolokia_request`.
+
+    Raises ValueError if the text is not a Jolokia response.
+    """
     answers = json.loads(text)
     if not isinstance(answers, list) or not all(isinstance(answer, dict) for answer in answers):
         raise ValueError("not a Jolokia response")
@@ -146,7 +158,11 @@ def parse_jolokia(text: str) -> Counters:
 
 
 def _values(value: Any) -> Iterator[tuple[str | None, float]]:
-    """A number, or by MBean (a pattern was asked for) its attributes."""
+    """Yield (topic, number) pairs from the value of a Jolokia response.
+
+    The value is either a single number, which has no topic, or the attributes of each MBean that matched a
+    pattern.
+    """
     if isinstance(value, int | float):
         yield None, float(value)
     elif isinstance(value, dict):

@@ -1,4 +1,4 @@
-"""Five minutes of the partitions that somebody looks at or has pinned, and of no others."""
+"""Retain five minutes of per-partition rates, only for topics that are visible or pinned."""
 
 from __future__ import annotations
 
@@ -14,20 +14,26 @@ from ktui.adapters.rates.track import Track
 MOST_PARTITIONS: Final = 5_000
 MOMENTS: Final = 300
 ARRAY_BYTES: Final = 80
-"""What an array takes beside its values."""
+"""The memory overhead of an array, excluding its values."""
 
 
 class PartitionHistory:
-    """Frames of one topic at a time; a topic that does not fit any more is cut to its first partitions."""
+    """The per-partition rate history of selected topics.
+
+    A topic that exceeds the partition limit has a history only for its first partitions.
+    """
 
     def __init__(self) -> None:
         self._kept: dict[str, deque[Frame]] = {}
         self._sizes: dict[str, int] = {}
         self.left_out = 0
-        """Partitions that are pinned and do not fit."""
+        """The number of pinned partitions that exceed the limit."""
 
     def keep(self, pinned: Sequence[tuple[str, int]], seen: Sequence[tuple[str, int]] = ()) -> None:
-        """These topics, with as many partitions each, the most important first; others are forgotten."""
+        """Set the topics that have a history, and discard the history of all others.
+
+        `pinned` and `seen` (visible) are (topic, partition count) pairs, most important first.
+        """
         self.left_out = max(0, sum(count for _, count in pinned) - MOST_PARTITIONS)
         left, sizes = MOST_PARTITIONS, dict[str, int]()
         for name, count in dict([*pinned, *seen]).items():
@@ -39,23 +45,25 @@ class PartitionHistory:
         self._sizes = sizes
 
     def put(self, tracks: Mapping[str, Track], at: float, clock: float, since: float) -> None:
-        """The newest rates; a partition whose last sample is not younger than `since` has none."""
+        """Append the latest rates of each selected topic. Partitions not sampled after `since` get no value."""
         for name, kept in self._kept.items():
             track = tracks.get(name)
             if track is not None:
                 kept.append(Frame(at, clock, _fresh(track, self._sizes[name], since)))
 
     def repeat(self, at: float, clock: float) -> None:
-        """The newest moment once more."""
+        """Append a copy of each topic's latest frame with a new timestamp."""
         for kept in self._kept.values():
             if kept:
                 kept.append(Frame(at, clock, kept[-1].values))
 
     def picture(self) -> Mapping[str, tuple[Frame, ...]]:
+        """Return the frames of each topic, oldest first."""
         return {name: tuple(kept) for name, kept in self._kept.items()}
 
     @property
     def bytes(self) -> int:
+        """Return the approximate memory used by the history, in bytes."""
         return sum(
             len(kept) * (ARRAY_BYTES + self._sizes[name] * array("f").itemsize)
             for name, kept in self._kept.items()
@@ -63,6 +71,7 @@ class PartitionHistory:
 
 
 def _fresh(track: Track, size: int, since: float) -> array[float]:
+    """Return the rates of the first `size` partitions, with NaN for those leaderless or not sampled after `since`."""
     if since < track.sampled_at() and max(track.stamps, default=inf) < inf:
         return array("f", track.rates[:size])
     pairs: Iterable[tuple[float, float]] = zip(track.rates[:size], track.stamps[:size], strict=True)

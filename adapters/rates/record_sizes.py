@@ -1,7 +1,8 @@
-"""The mean size of a topic's records on disk, from the growth of the leaders' logs.
+"""Estimate the mean on-disk record size of each topic from the growth of the leaders' logs.
 
-A log also shrinks: retention and DeleteRecords take whole segments away, compaction rewrites them. So a size that went
-down says nothing, one that grew far too little is not believed at once, and the median of some samples counts.
+Logs also shrink, because retention and DeleteRecords remove segments and compaction rewrites them. A decrease
+is therefore ignored, unusually small growth needs confirmation, and the estimate is the median of several
+samples.
 """
 
 from __future__ import annotations
@@ -17,15 +18,15 @@ from ktui.adapters.rates.track import Track
 
 SAMPLES: Final = 5
 SUSPICIOUS: Final = 0.5
-"""A sample below this part of the mean is believed when the next one agrees."""
+"""A sample below this fraction of the mean is accepted only if the next sample confirms it."""
 AT_ONCE: Final = 300
 
 _Place = tuple[int, float]
-"""Bytes and end offset."""
+"""A partition's size in bytes and its end offset."""
 
 
 class RecordSizes:
-    """Mean bytes of a record by topic."""
+    """An estimator of the mean record size of each topic, in bytes."""
 
     def __init__(self) -> None:
         self._before: dict[int, dict[str, dict[int, _Place]]] = {}
@@ -34,17 +35,20 @@ class RecordSizes:
         self._means = RatesStore()
 
     def mean(self, topic: str) -> float | None:
-        """None: not known yet."""
+        """Return a topic's mean record size in bytes, or None if it is not known yet."""
         return self._means.get(topic)
 
     def picture(self) -> Mapping[str, float]:
-        """All of them, for another thread."""
+        """Return the mean record sizes of all topics, safe to read from another thread."""
         return self._means.picture()
 
     def observe(
         self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float, tracks: Iterable[Track]
     ) -> Steps:
-        """Take the bytes of a broker's replicas, as they were at this time (`time.monotonic()`), in steps."""
+        """Update the estimates from a broker's replica sizes, yielding to the event loop.
+
+        `at` is the `time.monotonic()` at which the sizes were read.
+        """
         before, now = self._before.get(broker, {}), dict[str, dict[int, _Place]]()
         for number, track in enumerate(tracks, 1):
             of_topic = sizes.get(track.name)
@@ -57,6 +61,7 @@ class RecordSizes:
         self._before[broker] = now
 
     def _compare(self, name: str, before: Mapping[int, _Place], now: Mapping[int, _Place]) -> None:
+        """Add a record size sample from the partitions whose size and end offset both grew."""
         grown, records = 0, 0.0
         for index, (size, offset) in now.items():
             was = before.get(index)
@@ -67,6 +72,7 @@ class RecordSizes:
             self._add(name, grown / records)
 
     def _add(self, name: str, sample: float) -> None:
+        """Add a sample and update the topic's median, skipping an unconfirmed low outlier."""
         mean = self._means.get(name)
         if mean is not None and sample < mean * SUSPICIOUS and name not in self._suspects:
             self._suspects.add(name)
@@ -80,7 +86,7 @@ class RecordSizes:
         self._means.replace(name, median(samples))
 
     def forget(self, name: str) -> None:
-        """The topic is gone or is another."""
+        """Discard the samples and estimate of a deleted or recreated topic."""
         self._samples.pop(name, None)
         self._suspects.discard(name)
         self._means.drop(name)
@@ -89,5 +95,6 @@ class RecordSizes:
 
 
 def _places(track: Track, led: Iterable[int], sizes: Mapping[int, int], at: float) -> dict[int, _Place]:
+    """Return the size and end offset at time `at` of each partition in `led` for which both are known."""
     found = ((index, sizes.get(index), track.offset_at(index, at)) for index in led)
     return {index: (size, offset) for index, size, offset in found if size is not None and offset is not None}

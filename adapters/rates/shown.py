@@ -1,4 +1,4 @@
-"""The number beside a sparkline: steady while the rate is, and at once another when the rate is another."""
+"""Smooth the rate shown beside a sparkline, so that it is stable but follows a sudden change immediately."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from typing import Final
 
 WINDOW_S: Final = 5.0
 STEP: Final = 0.5
-"""The part of the mean by which a sample must differ to begin a new mean."""
+"""The fraction of the mean by which a sample must differ to restart the mean."""
 LEAST_RECORDS: Final = 2.0
-"""A difference of no more records than this is the grain of counting and no step, unless one has just been."""
+"""A difference of up to this many records is counting noise, unless the mean has just restarted."""
 _SLACK_S: Final = 0.5
 
 
 class Shown:
-    """A mean of the samples of the last five seconds that restarts on a step of more than half."""
+    """A five-second moving average of a rate that restarts when a sample differs from it by more than half."""
 
     __slots__ = ("_samples", "_seconds", "value")
 
@@ -23,7 +23,7 @@ class Shown:
         self.value: float | None = None
 
     def add(self, rate: float, seconds: float) -> float:
-        """Take the mean rate over this many seconds back; returns the new number."""
+        """Add the mean rate over the last `seconds`, and return the updated average."""
         mean = self.value
         if mean is not None:
             difference = abs(rate - mean)
@@ -42,7 +42,7 @@ class Shown:
         return self.value
 
     def forget(self) -> None:
-        """Nothing is known now."""
+        """Discard all samples, so that the value is unknown."""
         self._samples.clear()
         self._seconds = 0.0
         self.value = None

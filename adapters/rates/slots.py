@@ -1,4 +1,4 @@
-"""Frames with names: which slot belongs to what, and the values of the moment that is being written."""
+"""Keyed rate series: map each key to a slot in a frame history, and build the current frame."""
 
 from __future__ import annotations
 
@@ -15,21 +15,24 @@ NO_VALUE: Final = nan
 
 
 class RatesSnapshot(NamedTuple, Generic[K]):
-    """What readers of other threads get. Slots, frames and numbers never change their meaning."""
+    """A snapshot of keyed rate series for other threads: the slots, the frames and the displayed rates.
+
+    The meaning of its slots, frames and rates never changes.
+    """
 
     slots: Mapping[K, int]
     tiers: tuple[tuple[Frame, ...], ...]
     shown: array[float]
 
     def number(self, key: K) -> float | None:
-        """The number shown; None: not known now."""
+        """Return the smoothed rate that is displayed for a key, or None if it is unknown."""
         slot = self.slots.get(key)
         value = self.shown[slot] if slot is not None and slot < len(self.shown) else NO_VALUE
         return value if value == value else None
 
 
 class SlotFrames(Generic[K]):
-    """Frames of things that come and go."""
+    """A set of rate series with a shared frame history, in which keys can be added and removed."""
 
     def __init__(self, tiers: Sequence[Tier] = TIERS) -> None:
         self.frames = Frames(tiers)
@@ -38,7 +41,7 @@ class SlotFrames(Generic[K]):
         self._is_told = True
         self._free: list[int] = []
         self._resting = array("f")
-        """What a slot is worth in a moment in which nobody says anything about it."""
+        """The value that each slot has in a frame for which it receives no sample."""
         self._now = array("f")
         self._shown = array("f")
 
@@ -53,7 +56,7 @@ class SlotFrames(Generic[K]):
         return self._slots.keys()
 
     def slot(self, key: K) -> int:
-        """The slot of this thing; a new one when it has none."""
+        """Return the slot of a key, allocating one if necessary."""
         slot = self._slots.get(key)
         if slot is None:
             slot = self._free.pop() if self._free else len(self._resting)
@@ -65,7 +68,7 @@ class SlotFrames(Generic[K]):
         return slot
 
     def release(self, key: K) -> None:
-        """Forget a thing and its history."""
+        """Remove a key, erase its history and free its slot."""
         slot = self._slots.pop(key, None)
         if slot is None:
             return
@@ -75,31 +78,32 @@ class SlotFrames(Generic[K]):
         self._is_told = False
 
     def begin(self) -> None:
-        """A new moment begins."""
+        """Start a new frame in which every slot has its default value."""
         self._now = self._resting[:]
 
     def put(self, key: K, value: float, shown: float | None) -> None:
-        """A rate (NaN: not known) and the number beside it."""
+        """Set a key's rate in the current frame (NaN if unknown), and its smoothed rate for display."""
         slot = self.slot(key)
         self._now[slot] = value
         self._shown[slot] = NO_VALUE if shown is None else shown
 
     def rest(self, key: K, value: float) -> None:
-        """From now on this value stands, until something else is put."""
+        """Set the rate that a key has from now on in frames for which it receives no sample."""
         slot = self._slots.get(key)
         if slot is not None:
             self._resting[slot] = self._now[slot] = self._shown[slot] = value
 
     def fill(self, key: K, after: float, until: float, value: float) -> None:
-        """A sample covers earlier moments too."""
+        """Backfill a key's rate in the frames between two monotonic times."""
         if after < until:
             self.frames.fill(self.slot(key), after, until, value)
 
     def end(self, at: float, clock: float, limits: Sequence[int]) -> Steps:
-        """The moment is over."""
+        """Append the current frame to the history, yielding to the event loop."""
         yield from self.frames.push(Frame(at, clock, self._now[:]), limits)
 
     def picture(self) -> RatesSnapshot[K]:
+        """Return a snapshot of all series for other threads."""
         if not self._is_told:
             self._told, self._is_told = dict(self._slots), True
         return RatesSnapshot(self._told, self.frames.picture(), self._shown[:])

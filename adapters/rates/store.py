@@ -1,4 +1,7 @@
-"""All rates of a cluster and their history: a store of its own, which never makes a topic look changed."""
+"""Store all rates of a cluster and their history.
+
+Rates are separate from the metadata snapshot, so that a new rate never makes a topic appear changed.
+"""
 
 from __future__ import annotations
 
@@ -20,31 +23,35 @@ from ktui.frozen import frozen
 
 MEMORY_BYTES: Final = 32_000_000
 AT_ONCE: Final = 500
-"""Topics that are worked on in one step."""
+"""The number of topics processed before yielding to the event loop."""
 LATE: Final = 1.5
-"""Ticks after which a sample covers more than its own tick."""
+"""A sample that spans more than this many ticks is backfilled into earlier frames."""
 
 
 @frozen
 class Tick:
-    """One round of samples. Clocks are `time.monotonic()`."""
+    """One sampling interval. All times except `at` are `time.monotonic()` values."""
 
     at: float
-    """Its end, seconds since the epoch."""
+    """The end of the tick, in seconds since the epoch."""
     clock: float
-    """Its end."""
+    """The end of the tick."""
     began: float
-    """The end of the tick before: samples from before belong there."""
+    """The end of the previous tick. Earlier samples belong to that tick."""
     seconds: float
-    """Its length."""
+    """The duration of the tick."""
     patience_s: Callable[[Track], float]
-    """How much older a topic's samples may be because it was not its turn; 0 for one that is due in every tick."""
+    """A function that returns how old a topic's samples may be while it waits for its turn, or 0 if it is
+    sampled every tick.
+    """
     brokers: Mapping[int, bool | None]
-    """All known brokers, and whether what they receive is told; None: gone, so that it leads nothing."""
+    """Whether the incoming rate of each known broker is available. None means that the broker is gone and leads
+    nothing.
+    """
 
 
 class RateStore:
-    """Fed by one thread; what `view` gives is for all."""
+    """The store of all rates of a cluster. One thread writes to it, and any thread may read its snapshots."""
 
     def __init__(self, *, memory_bytes: int = MEMORY_BYTES, tiers: Sequence[Tier] = TIERS) -> None:
         self.topics: SlotFrames[str] = SlotFrames(tiers)
@@ -53,7 +60,9 @@ class RateStore:
         self.sizes = RecordSizes()
         self.exact = ExactRates()
         self._quiet = RatesStore()
-        """Topics without a slot that are known to be idle, and since when (by the clock)."""
+        """The topics without a slot that are known to be idle, with the monotonic time since which they have
+        been idle.
+        """
         self._changes = ActivityChanges()
         self._memory_bytes = memory_bytes
         self._tiers = tuple(tiers)
@@ -61,7 +70,7 @@ class RateStore:
         self._revision = 0
 
     def finish(self, tick: Tick, tracks: Mapping[str, Track]) -> Steps:
-        """Take the samples of a tick, in steps."""
+        """Record a tick's samples for topics, partitions, brokers and the cluster, yielding to the event loop."""
         self.topics.begin()
         sums = TickSums(self.sizes)
         for number, track in enumerate(list(tracks.values()), 1):
@@ -80,16 +89,21 @@ class RateStore:
         yield from self._end(tick.at, tick.clock)
 
     def repeat(self, at: float, clock: float) -> Steps:
-        """A tick in which nothing moved, after one that knew all and in which nothing did."""
+        """Repeat the previous frame for a tick without traffic, yielding to the event loop.
+
+        The previous tick must also have had no traffic and no unknown rates.
+        """
         self.partitions.repeat(at, clock)
         yield from self._end(at, clock)
 
     def _end(self, at: float, clock: float) -> Steps:
+        """Append the current frames to the histories of the totals and the topics."""
         full = [tier.count for tier in self.totals.slots.frames.tiers]
         yield from self.totals.slots.end(at, clock, full)
         yield from self.topics.end(at, clock, self._limits)
 
     def _take(self, track: Track, tick: Tick, since: float, sampled_at: float) -> None:
+        """Record a topic's rate for this tick, or a gap if it has no new, valid sample."""
         if sampled_at <= tick.began:
             if sampled_at > since:
                 self._put(track, NO_VALUE)
@@ -104,6 +118,7 @@ class RateStore:
             self._know(track, rate, tick)
 
     def _know(self, track: Track, rate: float, tick: Tick) -> None:
+        """Record a topic's known rate, and backfill earlier frames if the sample spans several ticks."""
         name, before = track.name, track.covers_from
         seconds = tick.clock - before if before is not None else tick.seconds
         number = track.shown.add(rate, seconds)
@@ -119,13 +134,14 @@ class RateStore:
         self._put(track, rate)
 
     def _begin(self, name: str, until: float) -> None:
-        """Its first movement: until then it was idle, as far as it was sampled."""
+        """Allocate a slot for a topic's first traffic, and backfill zeros for the time it was known to be idle."""
         quiet_since = self._quiet.drop(name)
         self.topics.slot(name)
         if quiet_since is not None:
             self.topics.fill(name, quiet_since, until, 0.0)
 
     def _miss(self, track: Track) -> None:
+        """Record a missed sample, and clear the topic's displayed rate after repeated misses."""
         track.missed += 1
         track.activity.idle_since = None
         if track.missed >= SHOWN_MISSES or not track.has_value:
@@ -134,11 +150,12 @@ class RateStore:
         self._put(track, NO_VALUE)
 
     def _put(self, track: Track, rate: float) -> None:
+        """Write a topic's rate to the current frame if the topic has a slot."""
         if track.name in self.topics:
             self.topics.put(track.name, rate, track.shown.value)
 
     def spread(self, track: Track, after: float, at: float, clock: float) -> None:
-        """A topic that was sampled seldom has moved since then: its mean rate belongs to all of that time."""
+        """Backfill the mean rate of a rarely sampled topic over the whole time since its previous sample, `after`."""
         rate = track.rate()
         if not rate > 0:
             return
@@ -150,7 +167,7 @@ class RateStore:
         track.has_value, track.covers_from = True, clock
 
     def rest(self, track: Track) -> None:
-        """A topic is not sampled in every tick any more, because it does not move."""
+        """Mark a topic as idle, and therefore no longer sampled every tick."""
         self._quiet.drop(track.name)
         is_known = track.has_value and not track.missed
         if track.name in self.topics:
@@ -159,17 +176,17 @@ class RateStore:
             self._quiet.put(track.name, track.covers_from)
 
     def wake(self, name: str) -> None:
-        """A topic is sampled in every tick from now on."""
+        """Mark a topic as sampled every tick, so that a missing sample is a gap instead of zero."""
         self.topics.rest(name, NO_VALUE)
 
     def doubt(self, names: Iterable[str]) -> None:
-        """Whether these idle topics are still idle could not be found out."""
+        """Mark the rates of idle topics as unknown, because they could not be checked."""
         for name in names:
             self._quiet.drop(name)
             self.topics.rest(name, NO_VALUE)
 
     def trust(self, names: Iterable[str], since: float) -> None:
-        """These topics have not moved since then (by the clock)."""
+        """Record that these topics have had no traffic since the monotonic time `since`."""
         for name in names:
             if name in self.topics:
                 self.topics.rest(name, 0.0)
@@ -177,7 +194,7 @@ class RateStore:
                 self._quiet.put(name, since)
 
     def forget(self, names: Collection[str]) -> None:
-        """Topics that are gone, or are others of the same name."""
+        """Discard all data about deleted or recreated topics."""
         for name in names:
             self.topics.release(name)
             self._quiet.drop(name)
@@ -185,12 +202,12 @@ class RateStore:
             self.sizes.forget(name)
 
     def names(self) -> set[str]:
-        """All topics of which anything is known."""
+        """Return the names of all topics that have a series or are known to be idle."""
         return {*self.topics.keys, *self._quiet.picture()}
 
     @property
     def shortened(self) -> str | None:
-        """Why history is shorter than it should be; None: it is not."""
+        """Return a message explaining that the history was shortened to fit in memory, or None if it was not."""
         if all(limit >= tier.count for limit, tier in zip(self._limits, self._tiers, strict=True)):
             return None
         kept = ", ".join(
@@ -201,7 +218,7 @@ class RateStore:
         return f"{len(self.topics)} active topics do not fit in {room} MB of history; keeping {kept}"
 
     def view(self, at: float, clock: float, *, own: OwnTraffic | None, active_period_s: float) -> RatesView:
-        """What is known now, for any thread."""
+        """Return a new snapshot of all rates that is safe to read from any thread."""
         self._revision += 1
         return RatesView(
             revision=self._revision,

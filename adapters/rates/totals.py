@@ -1,4 +1,4 @@
-"""Brokers and the cluster: sums of what their partitions receive, as far as all of it is known."""
+"""Sum partition rates per broker and for the cluster. A total is unknown if part of it is missing."""
 
 from __future__ import annotations
 
@@ -13,37 +13,40 @@ from ktui.adapters.rates.slots import SlotFrames
 from ktui.adapters.rates.track import Track
 
 SHOWN_MISSES: Final = 2
-"""A number is shown until this many samples in a row were missing."""
+"""The number of consecutive missed samples after which a rate is no longer displayed."""
 
 
 class _Sums:
-    """What the partitions of one leader receive in a second."""
+    """The messages and bytes per second received by the partitions of one leader."""
 
     __slots__ = ("bytes", "messages", "sized_messages")
 
     def __init__(self) -> None:
         self.messages = 0.0
         self.sized_messages = 0.0
-        """Those of topics whose mean record size is known."""
+        """The message rate of those topics whose mean record size is known."""
         self.bytes = 0.0
 
 
 class TickSums:
-    """The sums of one tick."""
+    """An accumulator of partition rates by leader for one tick."""
 
     def __init__(self, sizes: RecordSizes) -> None:
         self._sizes = sizes
         self._sums: dict[int, _Sums] = {}
-        """By leader."""
+        """The sums by leader."""
         self._blank: set[int] = set()
         """Leaders with a partition whose rate is not known yet."""
         self._stale: set[int] = set()
-        """Leaders that have not answered for a partition."""
+        """Leaders with a partition that has no recent sample."""
         self._has_lost = False
-        """Whether the rate of a topic is not known that has been."""
+        """Whether a topic's rate was known earlier but is unknown now."""
 
     def add(self, track: Track, since: float, *, is_fresh: bool) -> None:
-        """Count a topic; samples from until `since` do not count. `is_fresh`: it has none of those."""
+        """Add a topic's partition rates to the sums of their leaders.
+
+        Samples taken at or before `since` are stale. `is_fresh` means that the topic has no stale samples.
+        """
         mean, rate_at, stamp_at = (
             self._sizes.mean(track.name),
             track.rates.__getitem__,
@@ -68,15 +71,15 @@ class TickSums:
 
     @property
     def has_gaps(self) -> bool:
-        """Whether a part of the whole is not known."""
+        """Return whether any part of the cluster's total rate is unknown."""
         return self._has_lost or bool(self._stale) or not self._blank <= self._sums.keys()
 
     def total(self) -> float:
-        """Of all brokers, as far as it is known."""
+        """Return the sum of the known message rates of all brokers."""
         return sum(sums.messages for sums in self._sums.values())
 
     def broker(self, broker: int) -> float:
-        """NaN: not known."""
+        """Return a broker's message rate, or NaN if it is unknown."""
         if broker in self._stale:
             return nan
         sums = self._sums.get(broker)
@@ -85,14 +88,17 @@ class TickSums:
         return sums.messages
 
     def record_bytes(self, brokers: Iterable[int]) -> float | None:
-        """Mean bytes of the records that these receive, by the topics of which it is known."""
+        """Return the mean size of the records that these brokers receive, or None if it is unknown.
+
+        Only topics with a known record size are counted.
+        """
         known = [self._sums[broker] for broker in brokers if broker in self._sums]
         messages = sum(sums.sized_messages for sums in known)
         return sum(sums.bytes for sums in known) / messages if messages else None
 
 
 class Totals:
-    """The history of brokers and of the cluster."""
+    """The rate history of each broker and of the whole cluster."""
 
     def __init__(self) -> None:
         self.slots: SlotFrames[int | Whole] = SlotFrames()
@@ -101,7 +107,7 @@ class Totals:
         self._missed: dict[int | Whole, int] = {}
 
     def take(self, sums: TickSums, brokers: Mapping[int, bool | None], seconds: float) -> None:
-        """The sums of a tick; by broker as in `Tick.brokers`."""
+        """Record a tick's totals for each broker and the cluster. `brokers` is as in `Tick.brokers`."""
         for gone in [key for key in self.slots.keys if key is not CLUSTER and key not in brokers]:
             self.slots.release(gone)
             self._shown.pop(gone, None)
@@ -113,13 +119,16 @@ class Totals:
         self._take_sizes(sums, brokers)
 
     def _take_sizes(self, sums: TickSums, brokers: Iterable[int]) -> None:
-        """The mean of the last tick with movement stands while there is none."""
+        """Update the mean record size per broker and for the cluster, retaining the last value while there is
+        no traffic.
+        """
         sizes: dict[int | Whole, float | None] = {CLUSTER: sums.record_bytes(brokers)}
         sizes.update((broker, sums.record_bytes((broker,))) for broker in brokers)
         now = {key: size or self.record_bytes.get(key) for key, size in sizes.items()}
         self.record_bytes = {key: size for key, size in now.items() if size is not None}
 
     def _put(self, key: int | Whole, rate: float, seconds: float) -> None:
+        """Write a total to the current frame and update its smoothed value, which repeated misses clear."""
         shown = self._shown.setdefault(key, Shown())
         if rate == rate:
             shown.add(rate, seconds)

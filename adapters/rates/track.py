@@ -1,4 +1,4 @@
-"""The end offsets of one topic's partitions, and the rates between one sample of a partition and the next."""
+"""Track the end offsets of one topic's partitions, and the rates between consecutive samples."""
 
 from __future__ import annotations
 
@@ -18,13 +18,14 @@ ENTRY_BYTES: Final = 44
 TOPIC_BYTES: Final = 6
 
 Group = tuple[int, tuple[int, ...]]
-"""A leader, and the indexes of the partitions that it leads."""
+"""A leader's broker ID and the indexes of the partitions that it leads."""
 
 
 class Track:
-    """A topic that is sampled. Times are `time.monotonic()`; a rate that is not known is NaN.
+    """The end offsets and message rates of the partitions of one sampled topic.
 
-    A partition without a leader cannot be written to: it is not waited for, and counts nothing.
+    Times are `time.monotonic()` values, and an unknown rate is NaN. A partition without a leader cannot be
+    written to, so its rate is zero and no sample is expected.
     """
 
     __slots__ = (
@@ -54,26 +55,28 @@ class Track:
         self._offsets = array("q")
         self._epochs = array("i")
         self.rates = array("d")
-        """Records a second by partition index, over the time between its last two samples."""
+        """The records per second of each partition, measured between its last two samples."""
         self.stamps = array("d")
-        """When a partition's last sample came; NEVER before the first, +inf without a leader."""
+        """The time of each partition's last sample: `NEVER` before the first sample, or +inf if it has no leader."""
         self.groups: tuple[Group, ...] = ()
         self.cost_bytes = 0
-        """What one sample of it takes on the wire, both directions, about."""
+        """The approximate network cost of one sample, for request and response together."""
         self.moved_at = NEVER
-        """The last sample in which any offset rose."""
+        """The time of the last sample in which any end offset increased."""
         self.shown = Shown()
         self.activity = Activity()
         self.has_value = False
-        """Whether its rate has ever been known."""
+        """Whether the topic's rate has ever been known."""
         self.covers_from: float | None = None
-        """The tick since which the next rate covers the time; None: a sample failed, so that it covers only its own."""
+        """The start of the period that the next rate covers, or None after a failed sample, when it covers only
+        its own tick.
+        """
         self.missed = 0
-        """Ticks in a row in which a sample was due and did not come."""
+        """The number of consecutive ticks in which a due sample was missing."""
         self.follow(topic)
 
     def follow(self, topic: Topic) -> bool:
-        """Take over what the cluster now says of the topic; whether anything has to be asked differently."""
+        """Apply the topic's current metadata, and return whether the offset requests must be rebuilt."""
         if topic.table is self.table and topic.id == self.id:
             return False
         leaders = column(topic.table, Column.LEADER).tolist()
@@ -93,6 +96,7 @@ class Track:
         return True
 
     def _restart(self) -> None:
+        """Discard all samples, because the topic was recreated."""
         self._leaders = []
         for values in (self._offsets, self._epochs, self.rates, self.stamps):
             del values[:]
@@ -101,6 +105,7 @@ class Track:
         self.shown.forget()
 
     def _grow(self, count: int) -> None:
+        """Extend the per-partition arrays to `count` partitions with unknown values."""
         more = count - len(self._offsets)
         self._offsets.extend([UNKNOWN] * more)
         self._epochs.extend([UNKNOWN] * more)
@@ -108,6 +113,7 @@ class Track:
         self.stamps.extend([NEVER] * more)
 
     def _lead(self, index: int, has_leader: bool) -> None:
+        """Update a partition's sampling state when it loses or regains a leader."""
         if not has_leader:
             self._offsets[index] = UNKNOWN
             self.rates[index] = 0.0
@@ -117,7 +123,10 @@ class Track:
             self.stamps[index] = NEVER
 
     def take(self, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
-        """End offsets that came at this time. One lower than before begins anew: the log was cut or is another."""
+        """Record end offsets sampled at time `at`, and compute the partitions' rates.
+
+        A decreased offset makes the rate unknown, because the log was truncated or replaced.
+        """
         known, rates, stamps = self._offsets, self.rates, self.stamps
         for index, offset in zip(indexes, offsets, strict=True):
             before = known[index]
@@ -133,20 +142,22 @@ class Track:
             stamps[index] = at
 
     def confirm(self, indexes: Sequence[int], at: float) -> None:
-        """The end offsets were the same again at this time."""
+        """Record that the end offsets of these partitions were unchanged at time `at`."""
         for index in indexes:
             if self.stamps[index] != inf:
                 self.rates[index] = 0.0
                 self.stamps[index] = at
 
     def wake(self, clock: float, samples: int) -> None:
-        """Nobody looked at it for this many samples, until this tick, because nothing moved."""
+        """Account for `samples` ticks up to `clock` in which this tracker was not updated because there was no
+        traffic.
+        """
         if self.covers_from is not None:
             self.covers_from = clock
         self.activity.still += samples
 
     def take_epochs(self, indexes: Sequence[int], epochs: Sequence[int]) -> None:
-        """Leader epochs; one that is lower than before belongs to another topic of this name."""
+        """Record leader epochs. A decreased epoch means that the topic was recreated, and invalidates the offset."""
         for index, epoch in zip(indexes, epochs, strict=True):
             if 0 <= epoch < self._epochs[index]:
                 self._offsets[index] = UNKNOWN
@@ -154,12 +165,12 @@ class Track:
                 self._epochs[index] = epoch
 
     def knows(self, index: int, offset: int, at: float) -> None:
-        """An earlier sample of this partition, to measure the next one against."""
+        """Set an earlier sample of a partition, against which the next sample is measured."""
         self._offsets[index] = offset
         self.stamps[index] = at
 
     def fail(self, indexes: Sequence[int]) -> None:
-        """These could not be sampled; what was written meanwhile belongs to no moment."""
+        """Mark these partitions as not sampled. Records written in the meantime count towards no rate."""
         for index in indexes:
             if index < len(self._offsets) and self.stamps[index] != inf:
                 self._offsets[index] = UNKNOWN
@@ -167,15 +178,15 @@ class Track:
         self.covers_from = None
 
     def rate(self) -> float:
-        """Of all partitions together; NaN while that of any is not known."""
+        """Return the topic's total message rate, or NaN if the rate of any partition is unknown."""
         return sum(self.rates) if self.groups else nan
 
     def sampled_at(self) -> float:
-        """When the partition was sampled whose sample is the oldest."""
+        """Return the time of the last sample of the least recently sampled partition."""
         return min(self.stamps, default=NEVER)
 
     def offset_at(self, index: int, at: float) -> float | None:
-        """The end offset at a time near the last sample, by the rate of then; None: not known."""
+        """Estimate a partition's end offset shortly after its last sample from its rate, or return None if unknown."""
         if index >= len(self._offsets) or self._offsets[index] < 0:
             return None
         rate = self.rates[index]

@@ -1,4 +1,4 @@
-"""One picture of all rates, for readers in any thread: a new one at most once a second."""
+"""The immutable snapshot of all rates, which any thread may read. It is replaced at most once per second."""
 
 from __future__ import annotations
 
@@ -19,64 +19,68 @@ from ktui.adapters.rates.shown import Shown
 from ktui.adapters.rates.slots import RatesSnapshot
 
 NUMBER_FRAMES: Final = 10
-"""More than go into a number: the oldest only say whether a step lies in between."""
+"""The frames read to smooth a partition's rate. The oldest lie outside the window and only reveal a sudden change."""
 LOOKED_FOR: Final = 100
-"""The busiest topics that are remembered once they were asked for."""
+"""The number of busiest topics that are cached after the first query."""
 
 
 class Point(NamedTuple):
-    """A moment of a history; None: not known then."""
+    """One point in a rate history. Its value is None if the rate was unknown."""
 
     at: float
-    """Seconds since the epoch, at the end of the time that it is the mean of."""
+    """The end of the averaged interval, in seconds since the epoch."""
     value: float | None
 
 
 LOOKED_BACK: Final = 60
-"""Moments, more than any sparkline has."""
+"""The number of recent frames checked for traffic, which is more than any sparkline shows."""
 NO_PICTURE: Final[RatesSnapshot[str]] = RatesSnapshot({}, ((),) * len(TIERS), array("f"))
 NO_TOTALS: Final[RatesSnapshot[int | Whole]] = RatesSnapshot({}, ((),) * len(TIERS), array("f"))
 
 
 @dataclass(frozen=True, eq=False)
 class RatesView:
-    """Messages a second of topics, brokers, partitions and the cluster. 0.0: known to be idle; None: not known.
+    """An immutable snapshot of the throughput of topics, partitions, brokers and the cluster.
 
-    A value that is missing in a history may be there in the next view, when a later sample covered its time.
+    A rate of 0.0 means known to be idle, and None means unknown. A value that is missing from a history may
+    appear in the next snapshot, once a later sample has covered its time.
     """
 
     revision: int = 0
     at: float = 0.0
-    """Of the newest moment, seconds since the epoch."""
+    """The time of the latest frame, in seconds since the epoch."""
     clock: float = 0.0
-    """The same by `time.monotonic()`."""
+    """The time of the latest frame, as `time.monotonic()`."""
     own: OwnTraffic | None = None
-    """What the program itself causes at the cluster."""
+    """The load that ktui itself puts on the cluster."""
     active_period_s: float = 1.0
-    """In which the topics that move are sampled: more than 1 when they are too many for the budget."""
+    """The sampling interval of active topics. It exceeds one second when there are too many for the traffic budget."""
     shortened: str | None = None
-    """Why history is shorter than it should be, in one sentence; None: it is not."""
+    """A sentence explaining why the history was shortened, or None if it was not."""
     began: tuple[ActivityChange, ...] = ()
-    """Topics that began to move after being idle, newest first."""
+    """Topics that became active after being idle, newest first."""
     stopped: tuple[ActivityChange, ...] = ()
-    """Topics that moved steadily and have stopped, newest first."""
+    """Topics that were steadily active and have stopped, newest first."""
     topics: RatesSnapshot[str] = NO_PICTURE
     totals: RatesSnapshot[int | Whole] = NO_TOTALS
     partitions: Mapping[str, tuple[Frame, ...]] = field(default_factory=dict)
     quiet: Mapping[str, float] = field(default_factory=dict)
-    """Topics that never moved and are known to be idle, with the clock since when."""
+    """Topics that have never had traffic, with the monotonic time since which they are known to be idle."""
     record_sizes: Mapping[str, float] = field(default_factory=dict)
     total_record_sizes: Mapping[int | Whole, float] = field(default_factory=dict)
     exact: Mapping[int, BrokerRates] = field(default_factory=dict)
     pins_left_out: int = 0
-    """Partitions that should keep a history and for which there is no room."""
+    """The number of pinned partitions that have no history because of the partition limit."""
 
     def messages_per_s(self, topic: str) -> float | None:
-        """The number shown beside the topic's sparkline."""
+        """Return a topic's smoothed message rate, as shown beside its sparkline."""
         return self.per_s(topic)
 
     def per_s(self, key: Key) -> float | None:
-        """Messages a second: a mean of the last five seconds that begins anew on a step."""
+        """Return the message rate of a topic, partition, broker or the cluster, or None if it is unknown.
+
+        The rate is a five-second average that restarts on a sudden change.
+        """
         if isinstance(key, tuple):
             return self._partition_number(*key)
         if isinstance(key, str):
@@ -85,12 +89,16 @@ class RatesView:
         return self.totals.number(key)
 
     def spark(self, key: Key, width: int) -> tuple[float | None, ...]:
-        """This many of the newest moments, the newest last."""
+        """Return the latest `width` rates for a sparkline, oldest first, padded with None on the left."""
         values = self._values(key, self._frames(key, 0, width))
         return (*(None,) * (width - len(values)), *values)
 
     def history(self, key: Key, span_s: float) -> tuple[Point, ...]:
-        """Oldest first, in steps of 1 s up to five minutes, 10 s up to an hour, 5 min beyond; the end is fine."""
+        """Return the message rates over the last `span_s` seconds, oldest first.
+
+        The resolution is 1 second for up to five minutes, 10 seconds for up to an hour, and 5 minutes beyond
+        that. The most recent points come from the finer tiers.
+        """
         number = next(
             (n for n, tier in enumerate(TIERS) if tier.step_s * tier.count >= span_s), len(TIERS) - 1
         )
@@ -101,7 +109,7 @@ class RatesView:
         return tuple(points)
 
     def bytes_per_s(self, key: str | int | Whole) -> BytesRate | None:
-        """Bytes a second into a topic, a broker or the cluster, replication not counted."""
+        """Return the incoming byte rate of a topic, broker or the cluster, excluding replication, or None if unknown."""
         exact = self._exact_bytes_in(key)
         if exact is not None:
             return BytesRate(exact, Method.METRICS)
@@ -112,7 +120,7 @@ class RatesView:
         return None if size is None else BytesRate(messages * size, Method.LOG_GROWTH)
 
     def bytes_out_per_s(self, key: str | int | Whole) -> float | None:
-        """Bytes a second to consumers; only the brokers' own counters tell."""
+        """Return the byte rate sent to consumers, or None if broker metrics are unavailable."""
         if isinstance(key, int):
             rates = self.exact.get(key)
             return rates.bytes_out if rates else None
@@ -123,16 +131,16 @@ class RatesView:
         return _sum_of(rates.bytes_out for rates in self.exact.values())
 
     def handler_idle(self, broker: int) -> float | None:
-        """Part of the time in which the broker's request handlers wait, 0 to 1; only its own counters tell."""
+        """Return the fraction of time that a broker's request handlers are idle, or None without broker metrics."""
         rates = self.exact.get(broker)
         return rates.handler_idle if rates else None
 
     def record_bytes(self, topic: str) -> float | None:
-        """Mean bytes of a record on disk."""
+        """Return the mean on-disk size of a topic's records, or None if it is unknown."""
         return self.record_sizes.get(topic)
 
     def is_like(self, other: RatesView) -> bool:
-        """Whether only time has passed since the other: no topic has moved as far back as sparklines reach."""
+        """Return whether this snapshot differs from `other` only in time, with no traffic in any sparkline."""
         return (
             self.quiet is other.quiet
             and self.topics.slots is other.topics.slots
@@ -143,34 +151,38 @@ class RatesView:
         )
 
     def busiest(self, count: int) -> tuple[str, ...]:
-        """The topics with the highest numbers, highest first; topics that do not move are left out."""
+        """Return the names of up to `count` topics with the highest rates, highest first. Idle topics are omitted."""
         if count > LOOKED_FOR:
             return tuple(name for _, name in nlargest(count, self._moving()))
         return self._busiest[:count]
 
     @cached_property
     def _busiest(self) -> tuple[str, ...]:
+        """Return the cached ranking of topic names by rate, highest first."""
         return tuple(name for _, name in nlargest(LOOKED_FOR, self._moving()))
 
     def _moving(self) -> Iterator[tuple[float, str]]:
+        """Yield (rate, name) for each topic whose rate is above zero."""
         shown = self.topics.shown
         for name, slot in self.topics.slots.items():
             if slot < len(shown) and shown[slot] > 0:
                 yield shown[slot], name
 
     def _points(self, key: Key, tier: int, count: int) -> list[Point]:
+        """Return the latest `count` points of a series in one tier."""
         frames = self._frames(key, tier, count)
         return [
             Point(frame.at, value) for frame, value in zip(frames, self._values(key, frames), strict=True)
         ]
 
     def _frames(self, key: Key, tier: int, count: int) -> Sequence[Frame]:
-        """This many of the newest moments of a tier."""
+        """Return the latest `count` frames of the tier that holds a key's series."""
         if isinstance(key, tuple):
             return self.partitions.get(key[0], ())[-count:] if tier == 0 else ()
         return (self.topics if isinstance(key, str) else self.totals).tiers[tier][-count:]
 
     def _values(self, key: Key, frames: Sequence[Frame]) -> Sequence[float | None]:
+        """Return a key's rate in each frame: None if unknown, or zero while a topic was known to be idle."""
         if isinstance(key, tuple):
             slot: int | None = key[1]
         elif isinstance(key, str):
@@ -185,6 +197,7 @@ class RatesView:
         return [0.0 if frame.clock > since else None for frame in frames]
 
     def _partition_number(self, topic: str, index: int) -> float | None:
+        """Return a partition's smoothed message rate, or None if its latest rate is unknown."""
         shown = Shown()
         frames = self.partitions.get(topic, ())[-NUMBER_FRAMES:]
         if not frames or frames[-1].value(index) is None:
@@ -196,6 +209,7 @@ class RatesView:
         return shown.value
 
     def _exact_bytes_in(self, key: str | int | Whole) -> float | None:
+        """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""
         if isinstance(key, int):
             rates = self.exact.get(key)
             return rates.bytes_in if rates else None
@@ -208,11 +222,13 @@ class RatesView:
 
     @cached_property
     def _has_all_counters(self) -> bool:
+        """Return whether metrics are available for every broker."""
         brokers = {key for key in self.totals.slots if key is not CLUSTER}
         return bool(self.exact) and brokers <= self.exact.keys()
 
 
 def _sum_of(values: Iterable[float | None]) -> float | None:
+    """Return the sum of the values, or None if any of them is None."""
     known = list(values)
     return None if None in known else sum(value for value in known if value is not None)
 
