@@ -69,7 +69,7 @@ class ActivityChanges:
         sample.
         """
         if number > 0:
-            self._moved(name, activity, number, at, clock)
+            self._record_traffic(name, activity, number, at, clock)
             return
         activity.idle_since = clock if activity.idle_since is None else activity.idle_since
         activity.still += 1
@@ -77,21 +77,21 @@ class ActivityChanges:
             if activity.moving >= STEADY:
                 self._began.pop(name, None)
                 before = max(activity.last_number, activity.number_before)
-                _put(self._stopped, ActivityChange(name, activity.moved_at, before))
+                _add_change(self._stopped, ActivityChange(name, activity.moved_at, before))
             activity.moving = 0
 
-    def _moved(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
+    def _record_traffic(self, name: str, activity: Activity, rate: float, at: float, clock: float) -> None:
         """Handle a sample with traffic, and record a start if the topic had been idle long enough."""
         idle_since, activity.idle_since = activity.idle_since, None
-        patience_s = max(IDLE_S, activity.patience)
+        min_idle_s = max(IDLE_S, activity.patience)
         pause = min(activity.still + 1, LONGEST_PAUSE)
         activity.interval += (pause - activity.interval) * NEWEST_PART
         activity.still, activity.moved_at = 0, at
         activity.moving = min(activity.moving + 1, STEADY)
-        activity.last_number, activity.number_before = number, activity.last_number
+        activity.last_number, activity.number_before = rate, activity.last_number
         self._stopped.pop(name, None)
-        if idle_since is not None and clock - idle_since >= patience_s:
-            _put(self._began, ActivityChange(name, at, 0.0))
+        if idle_since is not None and clock - idle_since >= min_idle_s:
+            _add_change(self._began, ActivityChange(name, at, 0.0))
 
     def forget(self, name: str) -> None:
         """Remove the changes recorded for a deleted topic."""
@@ -107,7 +107,7 @@ class ActivityChanges:
         return tuple(sorted(self._stopped.values(), key=lambda change: change.at, reverse=True))
 
 
-def _put(changes: dict[str, ActivityChange], change: ActivityChange) -> None:
+def _add_change(changes: dict[str, ActivityChange], change: ActivityChange) -> None:
     """Store a change as the newest entry, evicting the oldest entry if there are too many."""
     changes.pop(change.topic, None)
     changes[change.topic] = change

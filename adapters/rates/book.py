@@ -12,7 +12,7 @@ class RatesStore:
 
     def __init__(self) -> None:
         self._values: dict[str, float] = {}
-        self._picture: Mapping[str, float] = {}
+        self._snapshot: Mapping[str, float] = {}
         self._is_changed = False
 
     def get(self, topic: str) -> float | None:
@@ -38,8 +38,8 @@ class RatesStore:
     def picture(self) -> Mapping[str, float]:
         """Return a copy of all values that is safe to read from any thread."""
         if self._is_changed:
-            self._picture, self._is_changed = dict(self._values), False
-        return self._picture
+            self._snapshot, self._is_changed = dict(self._values), False
+        return self._snapshot
 
 
 __getattr__ = old_names_of(__name__)

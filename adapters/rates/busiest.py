@@ -32,24 +32,24 @@ def busiest_topics(rates: RatesView, count: int) -> Generator[None, None, tuple[
     recent, earlier = frames[-RECENT_S:], frames[:-RECENT_S]
     means = array("f")
     for start in range(0, max((len(frame.values) for frame in recent), default=0), AT_ONCE):
-        means.extend(_means(recent, start))
+        means.extend(_chunk_means(recent, start))
         yield
-    moving = ((means[slot], name) for name, slot in rates.topics.slots.items() if slot < len(means))
-    found = nlargest(2 * count, (pair for pair in moving if pair[0] > 0))
+    ranked = ((means[slot], name) for name, slot in rates.topics.slots.items() if slot < len(means))
+    candidates = nlargest(2 * count, (pair for pair in ranked if pair[0] > 0))
     slots = rates.topics.slots
-    known = [each for each in found if _mean_of(recent[-KNOWN_S:], slots[each[1]]) is not None]
-    return tuple(BusyTopic(name, mean, _mean_of(earlier, slots[name])) for mean, name in known[:count])
+    known = [pair for pair in candidates if _slot_mean(recent[-KNOWN_S:], slots[pair[1]]) is not None]
+    return tuple(BusyTopic(name, mean, _slot_mean(earlier, slots[name])) for mean, name in known[:count])
 
 
-def _means(frames: Sequence[Frame], start: int) -> Iterator[float]:
+def _chunk_means(frames: Sequence[Frame], start: int) -> Iterator[float]:
     """Return the mean across `frames` of each slot in the chunk that begins at `start`."""
     columns = [frame.values[start : start + AT_ONCE] for frame in frames]
     size = max(map(len, columns))
     padded = (column + array("f", [nan]) * (size - len(column)) for column in columns)
-    return map(_mean, zip(*padded, strict=True))
+    return map(_mean_ignoring_nan, zip(*padded, strict=True))
 
 
-def _mean(values: tuple[float, ...]) -> float:
+def _mean_ignoring_nan(values: tuple[float, ...]) -> float:
     """Return the mean of the values that are not NaN, or NaN if there are none."""
     total = sum(values)
     if total == total:
@@ -58,8 +58,8 @@ def _mean(values: tuple[float, ...]) -> float:
     return sum(known) / len(known) if known else nan
 
 
-def _mean_of(frames: Sequence[Frame], slot: int) -> float | None:
+def _slot_mean(frames: Sequence[Frame], slot: int) -> float | None:
     """Return the mean of one slot across `frames`, or None if it has no known value."""
     values = [frame.values[slot] for frame in frames if slot < len(frame.values)]
-    mean = _mean(tuple(values)) if values else nan
+    mean = _mean_ignoring_nan(tuple(values)) if values else nan
     return mean if mean == mean else None

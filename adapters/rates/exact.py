@@ -45,7 +45,7 @@ class ExactRates:
 
     def __init__(self) -> None:
         self._before: dict[int, tuple[float, Counters]] = {}
-        self._rates: dict[int, BrokerRates] = {}
+        self._topic_rates: dict[int, BrokerRates] = {}
         self._sleep = SleepWatch()
 
     def take(self, broker: int, counters: Counters, clock: float) -> None:
@@ -59,41 +59,43 @@ class ExactRates:
         self._before[broker] = (clock, counters)
         if before is None:
             return
-        then, old = before
-        seconds = clock - then
+        previous_clock, previous = before
+        seconds = clock - previous_clock
         if seconds <= 0:
             return
-        self._rates[broker] = BrokerRates(
+        self._topic_rates[broker] = BrokerRates(
             clock,
-            _rate(old.bytes_in, counters.bytes_in, seconds),
-            _rate(old.bytes_out, counters.bytes_out, seconds),
-            _rates(old.topic_bytes_in, counters.topic_bytes_in, seconds),
-            _rates(old.topic_bytes_out, counters.topic_bytes_out, seconds),
-            _idle(old, counters, seconds),
+            _counter_rate(previous.bytes_in, counters.bytes_in, seconds),
+            _counter_rate(previous.bytes_out, counters.bytes_out, seconds),
+            _topic_rates(previous.topic_bytes_in, counters.topic_bytes_in, seconds),
+            _topic_rates(previous.topic_bytes_out, counters.topic_bytes_out, seconds),
+            _handler_idle_ratio(previous, counters, seconds),
         )
 
     def picture(self, clock: float) -> Mapping[int, BrokerRates]:
         """Return the rates that are recent enough to use, by broker ID."""
-        return {broker: rates for broker, rates in self._rates.items() if clock - rates.clock <= FRESH_S}
+        return {
+            broker: rates for broker, rates in self._topic_rates.items() if clock - rates.clock <= FRESH_S
+        }
 
 
-def _idle(before: Counters, now: Counters, seconds: float) -> float | None:
+def _handler_idle_ratio(before: Counters, now: Counters, seconds: float) -> float | None:
     """Return the fraction of time that the request handlers were idle between two readings.
 
     The idle time counter is preferred, because the reported ratio may be the mean since the broker started.
     """
-    counted = _rate(before.handler_idle_ns, now.handler_idle_ns, seconds)
+    counted = _counter_rate(before.handler_idle_ns, now.handler_idle_ns, seconds)
     return now.handler_idle if counted is None else min(counted / 1e9, 1.0)
 
 
-def _rate(before: float | None, now: float | None, seconds: float) -> float | None:
+def _counter_rate(before: float | None, now: float | None, seconds: float) -> float | None:
     """Return a counter's increase per second, or None if a reading is missing or the counter decreased."""
     if before is None or now is None or now < before:
         return None
     return (now - before) / seconds
 
 
-def _rates(before: Mapping[str, float], now: Mapping[str, float], seconds: float) -> dict[str, float]:
+def _topic_rates(before: Mapping[str, float], now: Mapping[str, float], seconds: float) -> dict[str, float]:
     """Return the increase per second of each topic's counter, omitting topics whose rate is unknown."""
-    found = ((topic, _rate(before.get(topic), count, seconds)) for topic, count in now.items())
-    return {topic: rate for topic, rate in found if rate is not None}
+    rates = ((topic, _counter_rate(before.get(topic), count, seconds)) for topic, count in now.items())
+    return {topic: rate for topic, rate in rates if rate is not None}

@@ -74,7 +74,7 @@ class Frames:
 
     def __init__(self, tiers: Sequence[Tier] = TIERS) -> None:
         self.tiers = tuple(tiers)
-        self._kept: tuple[deque[Frame], ...] = tuple(deque() for _ in tiers)
+        self._frames: tuple[deque[Frame], ...] = tuple(deque() for _ in tiers)
         self._bucket_ends = [0.0] * len(tiers)
         self._journal: list[Filled | Wiped] | None = None
 
@@ -82,9 +82,9 @@ class Frames:
     def of(cls, kept: Sequence[Sequence[Frame]], tiers: Sequence[Tier] = TIERS) -> Frames:
         """Create a history that continues from existing frames, given as one sequence per tier."""
         frames = cls(tiers)
-        frames._kept = tuple(map(deque, kept))
-        for number, (tier, moments) in enumerate(zip(tiers, kept, strict=True)):
-            last = moments[-1:] or kept[0][:1]
+        frames._frames = tuple(map(deque, kept))
+        for number, (tier, tier_frames) in enumerate(zip(tiers, kept, strict=True)):
+            last = tier_frames[-1:] or kept[0][:1]
             frames._bucket_ends[number] = last[0].clock + tier.step_s if last else 0.0
         return frames
 
@@ -98,36 +98,36 @@ class Frames:
 
         `limits` is the maximum number of frames to retain in each tier.
         """
-        self._kept[0].append(frame)
+        self._frames[0].append(frame)
         for number, tier in enumerate(self.tiers[1:], 1):
             end = self._bucket_ends[number]
             if not end:
                 self._bucket_ends[number] = frame.clock + tier.step_s
             elif frame.clock >= end - self.tiers[0].step_s / 2:
                 self._bucket_ends[number] = frame.clock + tier.step_s
-                finer = [f for f in self._kept[number - 1] if f.clock > end - tier.step_s]
+                finer = [f for f in self._frames[number - 1] if f.clock > end - tier.step_s]
                 if limits[number]:
                     yield from self._push_mean(number, frame, finer)
-        for kept, limit in zip(self._kept, limits, strict=True):
-            while len(kept) > limit:
-                kept.popleft()
+        for frames, limit in zip(self._frames, limits, strict=True):
+            while len(frames) > limit:
+                frames.popleft()
 
-    def _push_mean(self, number: int, newest: Frame, finer: Sequence[Frame]) -> Steps:
+    def _push_mean(self, tier_index: int, newest: Frame, finer: Sequence[Frame]) -> Steps:
         """Append the mean of the `finer` frames to a coarser tier, yielding to the event loop."""
         size = len(newest.values)
         mean = array("f")
         for start in range(0, size, AT_ONCE):
             end = min(start + AT_ONCE, size)
-            columns = [_padded(frame.values[start:end], end - start) for frame in finer]
-            mean.extend(map(_mean, zip(*columns, strict=True)))
+            columns = [_pad_with_nan(frame.values[start:end], end - start) for frame in finer]
+            mean.extend(map(_bucket_mean, zip(*columns, strict=True)))
             yield
-        self._kept[number].append(Frame(newest.at, newest.clock, mean))
+        self._frames[tier_index].append(Frame(newest.at, newest.clock, mean))
 
     def fill(self, slot: int, after: float, until: float, value: float) -> None:
         """Backfill a slot with `value` in the finest frames between two monotonic times."""
         if self._journal is not None:
             self._journal.append(Filled(slot, after, until, value))
-        for frame in reversed(self._kept[0]):
+        for frame in reversed(self._frames[0]):
             if frame.clock <= after:
                 return
             if frame.clock <= until:
@@ -140,26 +140,26 @@ class Frames:
         """Erase the history of a slot so that the slot can be reused."""
         if self._journal is not None:
             self._journal.append(Wiped(slot))
-        for kept in self._kept:
-            for frame in kept:
+        for frames in self._frames:
+            for frame in frames:
                 if slot < len(frame.values):
                     frame.values[slot] = nan
 
     def picture(self) -> tuple[tuple[Frame, ...], ...]:
         """Return the frames of each tier, oldest first."""
-        return tuple(tuple(kept) for kept in self._kept)
+        return tuple(tuple(frames) for frames in self._frames)
 
     @property
     def bytes(self) -> int:
         """Return the memory used by the values, in bytes."""
-        return sum(len(frame.values) * VALUE_BYTES for kept in self._kept for frame in kept)
+        return sum(len(frame.values) * VALUE_BYTES for frames in self._frames for frame in frames)
 
 
-def _padded(values: array[float], size: int) -> array[float]:
+def _pad_with_nan(values: array[float], size: int) -> array[float]:
     return values if len(values) == size else values + array("f", [nan]) * (size - len(values))
 
 
-def _mean(values: tuple[float, ...]) -> float:
+def _bucket_mean(values: tuple[float, ...]) -> float:
     """Return the mean of the values that are not NaN, or NaN if fewer than half are known."""
     total = sum(values)
     if total == total:
@@ -170,9 +170,9 @@ def _mean(values: tuple[float, ...]) -> float:
 
 def limits_for(tiers: Sequence[Tier], slots: int, room_bytes: int) -> tuple[int, ...]:
     """Return how many frames of each tier fit in `room_bytes`. Finer tiers have priority."""
-    limits, left = [], max(room_bytes, 0) // (VALUE_BYTES * max(slots, 1))
+    limits, remaining = [], max(room_bytes, 0) // (VALUE_BYTES * max(slots, 1))
     for tier in tiers:
-        limits.append(min(tier.count, left))
-        left -= limits[-1]
+        limits.append(min(tier.count, remaining))
+        remaining -= limits[-1]
     limits[0] = max(limits[0], 1)
     return tuple(limits)

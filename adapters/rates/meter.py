@@ -20,13 +20,17 @@ class Meter:
     """A meter that turns cumulative request and byte counters into rates over a sliding window."""
 
     def __init__(self) -> None:
-        self._kept: deque[tuple[float, int, int]] = deque()
+        self._readings: deque[tuple[float, int, int]] = deque()
 
     def take(self, requests: int, bytes_: int, clock: float) -> OwnTraffic | None:
         """Add a reading of the counters and return the current rates, or None for the first reading."""
-        self._kept.append((clock, requests, bytes_))
-        while len(self._kept) > 2 and self._kept[1][0] <= clock - WINDOW_S:
-            self._kept.popleft()
-        then, asked, moved = self._kept[0]
-        seconds = clock - then
-        return OwnTraffic((requests - asked) / seconds, (bytes_ - moved) / seconds) if seconds > 0 else None
+        self._readings.append((clock, requests, bytes_))
+        while len(self._readings) > 2 and self._readings[1][0] <= clock - WINDOW_S:
+            self._readings.popleft()
+        oldest_clock, oldest_requests, oldest_bytes = self._readings[0]
+        seconds = clock - oldest_clock
+        return (
+            OwnTraffic((requests - oldest_requests) / seconds, (bytes_ - oldest_bytes) / seconds)
+            if seconds > 0
+            else None
+        )

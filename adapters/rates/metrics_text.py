@@ -18,14 +18,14 @@ from ktui.adapters.rates.exact import Counters
 _LINE: Final = re.compile(r"^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?\s+(\S+)")
 _LABEL: Final = re.compile(r'([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"')
 _NOT_ALPHANUMERIC: Final = re.compile(r"[^a-z0-9]")
-_OTHERS: Final = ("replicationbytes", "reassignmentbytes", "rejectedbytes")
-_COUNTERS: Final = ("total", "count")
+_IGNORED_METRICS: Final = ("replicationbytes", "reassignmentbytes", "rejectedbytes")
+_COUNTER_SUFFIXES: Final = ("total", "count")
 _IDLE: Final = "requesthandleravgidle"
-_OF_CONTROLLER: Final = f"controller{_IDLE}"
+_CONTROLLER_IDLE: Final = f"controller{_IDLE}"
 """Since Kafka 4.2, a combined node has one metric per handler pool, plus one for both pools (KIP-1207)."""
-_OF_BROKER: Final = f"broker{_IDLE}"
-_IDLE_ENDS: Final = ("percent", "oneminuterate", "idle")
-_MOST_IDLE: Final = 1.2
+_BROKER_IDLE: Final = f"broker{_IDLE}"
+_IDLE_SUFFIXES: Final = ("percent", "oneminuterate", "idle")
+_MAX_IDLE_RATIO: Final = 1.2
 """The highest accepted idle ratio. The broker's own meter can slightly exceed 1."""
 
 BYTES_IN: Final = "kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec"
@@ -35,7 +35,7 @@ _TOPIC: Final = re.compile(r'[:,]topic=("(?:[^"\\]|\\.)*"|[^,]+)')
 
 
 @dataclass(slots=True)
-class _Found:
+class _CountersBuilder:
     """An accumulator for the metric values found while parsing one response."""
 
     bytes_in: float | None = None
@@ -59,8 +59,8 @@ class _Found:
     def counters(self) -> Counters:
         """Build the broker's counters from the collected values."""
         return Counters(
-            _total(self.bytes_in, self.topic_in),
-            _total(self.bytes_out, self.topic_out),
+            _total_or_sum(self.bytes_in, self.topic_in),
+            _total_or_sum(self.bytes_out, self.topic_out),
             self.topic_in,
             self.topic_out,
             self.idle,
@@ -72,52 +72,52 @@ class _Found:
 
         `plain` is the normalised metric name, and `what` is that name followed by its `name` label.
         """
-        is_of_broker = _OF_BROKER in what
-        if _OF_CONTROLLER in what or (self.is_of_broker and not is_of_broker):
+        is_of_broker = _BROKER_IDLE in what
+        if _CONTROLLER_IDLE in what or (self.is_of_broker and not is_of_broker):
             return
         if is_of_broker and not self.is_of_broker:
             self.is_of_broker, self.idle, self.idle_ns = True, None, None
-        if plain.endswith(_COUNTERS):
+        if plain.endswith(_COUNTER_SUFFIXES):
             self.idle_ns = value
-        elif plain.endswith(_IDLE_ENDS) and 0 <= value <= _MOST_IDLE:
+        elif plain.endswith(_IDLE_SUFFIXES) and 0 <= value <= _MAX_IDLE_RATIO:
             self.idle = min(value, 1.0)
 
 
-def _total(told: float | None, topics: Mapping[str, float]) -> float | None:
+def _total_or_sum(reported: float | None, topics: Mapping[str, float]) -> float | None:
     """Return the reported total, or the sum over all topics if the exporter omits the total."""
-    return sum(topics.values()) if told is None and topics else told
+    return sum(topics.values()) if reported is None and topics else reported
 
 
 def parse_prometheus(lines: Iterable[str]) -> Counters:
     """Parse a broker's counters from Prometheus text. Counters that are not exported are None."""
-    found = _Found()
+    builder = _CountersBuilder()
     for line in lines:
         if line.startswith("#") or ("ytes" not in line and "dle" not in line):
             continue
         match = _LINE.match(line)
-        value = _number(match[3]) if match else None
+        value = _parse_float(match[3]) if match else None
         if match is None or value is None:
             continue
-        _take(match[1], dict(_LABEL.findall(match[2] or "")), value, found)
-    return found.counters()
+        _collect_sample(match[1], dict(_LABEL.findall(match[2] or "")), value, builder)
+    return builder.counters()
 
 
-def _take(name: str, labels: Mapping[str, str], value: float, found: _Found) -> None:
+def _collect_sample(name: str, labels: Mapping[str, str], value: float, builder: _CountersBuilder) -> None:
     """Add one Prometheus sample to the builder if it is a byte counter or a handler idle metric."""
-    plain = _NOT_ALPHANUMERIC.sub("", name.lower())
-    what = plain + _NOT_ALPHANUMERIC.sub("", labels.get("name", "").lower())
-    if _IDLE in what:
-        found.put_idle(what, plain, value)
+    normalised = _NOT_ALPHANUMERIC.sub("", name.lower())
+    full_name = normalised + _NOT_ALPHANUMERIC.sub("", labels.get("name", "").lower())
+    if _IDLE in full_name:
+        builder.put_idle(full_name, normalised, value)
         return
-    is_counter = plain.endswith(_COUNTERS) and "brokertopicmetrics" in plain
-    if not is_counter or any(other in what for other in _OTHERS):
+    is_counter = normalised.endswith(_COUNTER_SUFFIXES) and "brokertopicmetrics" in normalised
+    if not is_counter or any(other in full_name for other in _IGNORED_METRICS):
         return
     for part, is_in in (("bytesin", True), ("bytesout", False)):
-        if part in what:
-            found.put(is_in=is_in, topic=labels.get("topic") or None, value=value)
+        if part in full_name:
+            builder.put(is_in=is_in, topic=labels.get("topic") or None, value=value)
 
 
-def _number(text: str) -> float | None:
+def _parse_float(text: str) -> float | None:
     """Return the text as a float, or None if it is invalid or NaN."""
     try:
         value = float(text)
@@ -142,22 +142,22 @@ def parse_jolokia(text: str) -> Counters:
 
     Raises ValueError if the text is not a Jolokia response.
     """
-    answers = json.loads(text)
-    if not isinstance(answers, list) or not all(isinstance(answer, dict) for answer in answers):
+    responses = json.loads(text)
+    if not isinstance(responses, list) or not all(isinstance(response, dict) for response in responses):
         raise ValueError("not a Jolokia response")
-    found = _Found()
-    for answer in answers:
-        request = answer.get("request")
+    builder = _CountersBuilder()
+    for response in responses:
+        request = response.get("request")
         mbean = str(request.get("mbean", "")) if isinstance(request, dict) else ""
-        for topic, value in _values(answer.get("value")):
+        for topic, value in _jolokia_values(response.get("value")):
             if "RequestHandlerAvgIdlePercent" in mbean:
-                found.idle = min(max(value, 0.0), 1.0)
+                builder.idle = min(max(value, 0.0), 1.0)
             elif "BytesInPerSec" in mbean or "BytesOutPerSec" in mbean:
-                found.put(is_in="BytesInPerSec" in mbean, topic=topic, value=value)
-    return found.counters()
+                builder.put(is_in="BytesInPerSec" in mbean, topic=topic, value=value)
+    return builder.counters()
 
 
-def _values(value: Any) -> Iterator[tuple[str | None, float]]:
+def _jolokia_values(value: Any) -> Iterator[tuple[str | None, float]]:
     """Yield (topic, number) pairs from the value of a Jolokia response.
 
     The value is either a single number, which has no topic, or the attributes of each MBean that matched a

@@ -24,7 +24,7 @@ class PartitionHistory:
     """
 
     def __init__(self) -> None:
-        self._kept: dict[str, deque[Frame]] = {}
+        self._frames: dict[str, deque[Frame]] = {}
         self._sizes: dict[str, int] = {}
         self.left_out = 0
         """The number of pinned partitions that exceed the limit."""
@@ -35,42 +35,42 @@ class PartitionHistory:
         `pinned` and `seen` (visible) are (topic, partition count) pairs, most important first.
         """
         self.left_out = max(0, sum(count for _, count in pinned) - MOST_PARTITIONS)
-        left, sizes = MOST_PARTITIONS, dict[str, int]()
+        remaining, sizes = MOST_PARTITIONS, dict[str, int]()
         for name, count in dict([*pinned, *seen]).items():
-            if left <= 0:
+            if remaining <= 0:
                 break
-            sizes[name] = min(count, left)
-            left -= sizes[name]
-        self._kept = {name: self._kept.get(name) or deque(maxlen=MOMENTS) for name in sizes}
+            sizes[name] = min(count, remaining)
+            remaining -= sizes[name]
+        self._frames = {name: self._frames.get(name) or deque(maxlen=MOMENTS) for name in sizes}
         self._sizes = sizes
 
     def put(self, tracks: Mapping[str, Track], at: float, clock: float, since: float) -> None:
         """Append the latest rates of each selected topic. Partitions not sampled after `since` get no value."""
-        for name, kept in self._kept.items():
+        for name, frames in self._frames.items():
             track = tracks.get(name)
             if track is not None:
-                kept.append(Frame(at, clock, _fresh(track, self._sizes[name], since)))
+                frames.append(Frame(at, clock, _fresh_rates(track, self._sizes[name], since)))
 
     def repeat(self, at: float, clock: float) -> None:
         """Append a copy of each topic's latest frame with a new timestamp."""
-        for kept in self._kept.values():
-            if kept:
-                kept.append(Frame(at, clock, kept[-1].values))
+        for frames in self._frames.values():
+            if frames:
+                frames.append(Frame(at, clock, frames[-1].values))
 
     def picture(self) -> Mapping[str, tuple[Frame, ...]]:
         """Return the frames of each topic, oldest first."""
-        return {name: tuple(kept) for name, kept in self._kept.items()}
+        return {name: tuple(frames) for name, frames in self._frames.items()}
 
     @property
     def bytes(self) -> int:
         """Return the approximate memory used by the history, in bytes."""
         return sum(
-            len(kept) * (ARRAY_BYTES + self._sizes[name] * array("f").itemsize)
-            for name, kept in self._kept.items()
+            len(frames) * (ARRAY_BYTES + self._sizes[name] * array("f").itemsize)
+            for name, frames in self._frames.items()
         )
 
 
-def _fresh(track: Track, size: int, since: float) -> array[float]:
+def _fresh_rates(track: Track, size: int, since: float) -> array[float]:
     """Return the rates of the first `size` partitions, with NaN for those leaderless or not sampled after `since`."""
     if since < track.sampled_at() and max(track.stamps, default=inf) < inf:
         return array("f", track.rates[:size])

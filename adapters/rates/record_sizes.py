@@ -21,7 +21,7 @@ SUSPICIOUS: Final = 0.5
 """A sample below this fraction of the mean is accepted only if the next sample confirms it."""
 AT_ONCE: Final = 300
 
-_Place = tuple[int, float]
+_LogPosition = tuple[int, float]
 """A partition's size in bytes and its end offset."""
 
 
@@ -29,7 +29,7 @@ class RecordSizes:
     """An estimator of the mean record size of each topic, in bytes."""
 
     def __init__(self) -> None:
-        self._before: dict[int, dict[str, dict[int, _Place]]] = {}
+        self._before: dict[int, dict[str, dict[int, _LogPosition]]] = {}
         self._samples: dict[str, deque[float]] = {}
         self._suspects: set[str] = set()
         self._means = RatesStore()
@@ -49,29 +49,31 @@ class RecordSizes:
 
         `at` is the `time.monotonic()` at which the sizes were read.
         """
-        before, now = self._before.get(broker, {}), dict[str, dict[int, _Place]]()
+        before, now = self._before.get(broker, {}), dict[str, dict[int, _LogPosition]]()
         for number, track in enumerate(tracks, 1):
-            of_topic = sizes.get(track.name)
+            topic_sizes = sizes.get(track.name)
             led = next((indexes for leader, indexes in track.groups if leader == broker), None)
-            if of_topic is not None and led is not None:
-                now[track.name] = _places(track, led, of_topic, at)
-                self._compare(track.name, before.get(track.name, {}), now[track.name])
+            if topic_sizes is not None and led is not None:
+                now[track.name] = _log_positions(track, led, topic_sizes, at)
+                self._sample_growth(track.name, before.get(track.name, {}), now[track.name])
             if number % AT_ONCE == 0:
                 yield
         self._before[broker] = now
 
-    def _compare(self, name: str, before: Mapping[int, _Place], now: Mapping[int, _Place]) -> None:
+    def _sample_growth(
+        self, name: str, before: Mapping[int, _LogPosition], now: Mapping[int, _LogPosition]
+    ) -> None:
         """Add a record size sample from the partitions whose size and end offset both grew."""
-        grown, records = 0, 0.0
+        grown_bytes, records = 0, 0.0
         for index, (size, offset) in now.items():
-            was = before.get(index)
-            if was is not None and size > was[0] and offset - was[1] >= 1:
-                grown += size - was[0]
-                records += offset - was[1]
+            previous = before.get(index)
+            if previous is not None and size > previous[0] and offset - previous[1] >= 1:
+                grown_bytes += size - previous[0]
+                records += offset - previous[1]
         if records:
-            self._add(name, grown / records)
+            self._add_sample(name, grown_bytes / records)
 
-    def _add(self, name: str, sample: float) -> None:
+    def _add_sample(self, name: str, sample: float) -> None:
         """Add a sample and update the topic's median, skipping an unconfirmed low outlier."""
         mean = self._means.get(name)
         if mean is not None and sample < mean * SUSPICIOUS and name not in self._suspects:
@@ -90,11 +92,15 @@ class RecordSizes:
         self._samples.pop(name, None)
         self._suspects.discard(name)
         self._means.drop(name)
-        for places in self._before.values():
-            places.pop(name, None)
+        for positions in self._before.values():
+            positions.pop(name, None)
 
 
-def _places(track: Track, led: Iterable[int], sizes: Mapping[int, int], at: float) -> dict[int, _Place]:
+def _log_positions(
+    track: Track, led: Iterable[int], sizes: Mapping[int, int], at: float
+) -> dict[int, _LogPosition]:
     """Return the size and end offset at time `at` of each partition in `led` for which both are known."""
-    found = ((index, sizes.get(index), track.offset_at(index, at)) for index in led)
-    return {index: (size, offset) for index, size, offset in found if size is not None and offset is not None}
+    positions = ((index, sizes.get(index), track.offset_at(index, at)) for index in led)
+    return {
+        index: (size, offset) for index, size, offset in positions if size is not None and offset is not None
+    }

@@ -27,8 +27,8 @@ class Shown:
         mean = self.value
         if mean is not None:
             difference = abs(rate - mean)
-            is_grain = difference * seconds <= LEAST_RECORDS and len(self._samples) > 1
-            if difference > mean * STEP and not is_grain:
+            is_noise = difference * seconds <= LEAST_RECORDS and len(self._samples) > 1
+            if difference > mean * STEP and not is_noise:
                 self._samples.clear()
                 self._seconds = 0.0
         self._samples.append((rate, seconds))
@@ -36,8 +36,8 @@ class Shown:
         while self._seconds > WINDOW_S + _SLACK_S and len(self._samples) > 1:
             self._seconds -= self._samples.pop(0)[1]
         total = 0.0
-        for each, lasted in self._samples:
-            total += each * lasted
+        for sample, duration in self._samples:
+            total += sample * duration
         self.value = total / self._seconds
         return self.value
 

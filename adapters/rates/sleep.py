@@ -13,14 +13,14 @@ class SleepWatch:
     """A detector of system sleep that compares the wall clock with the monotonic clock."""
 
     def __init__(self) -> None:
-        self._apart_s = self._difference()
+        self._offset_s = self._clock_offset()
 
     def is_over(self) -> bool:
         """Return whether the machine slept, or its clock was changed, since the previous call."""
-        before, self._apart_s = self._apart_s, self._difference()
-        return abs(self._apart_s - before) > NOTICED_S
+        before, self._offset_s = self._offset_s, self._clock_offset()
+        return abs(self._offset_s - before) > NOTICED_S
 
     @staticmethod
-    def _difference() -> float:
+    def _clock_offset() -> float:
         """Return the wall clock minus the monotonic clock, in seconds."""
         return time.time() - time.monotonic()

@@ -37,16 +37,16 @@ class SlotFrames(Generic[K]):
     def __init__(self, tiers: Sequence[Tier] = TIERS) -> None:
         self.frames = Frames(tiers)
         self._slots: dict[K, int] = {}
-        self._told: Mapping[K, int] = {}
-        self._is_told = True
+        self._published_slots: Mapping[K, int] = {}
+        self._is_published = True
         self._free: list[int] = []
-        self._resting = array("f")
+        self._defaults = array("f")
         """The value that each slot has in a frame for which it receives no sample."""
-        self._now = array("f")
+        self._current = array("f")
         self._shown = array("f")
 
     def __len__(self) -> int:
-        return len(self._resting)
+        return len(self._defaults)
 
     def __contains__(self, key: K) -> bool:
         return key in self._slots
@@ -59,12 +59,12 @@ class SlotFrames(Generic[K]):
         """Return the slot of a key, allocating one if necessary."""
         slot = self._slots.get(key)
         if slot is None:
-            slot = self._free.pop() if self._free else len(self._resting)
-            if slot == len(self._resting):
-                for values in (self._resting, self._now, self._shown):
+            slot = self._free.pop() if self._free else len(self._defaults)
+            if slot == len(self._defaults):
+                for values in (self._defaults, self._current, self._shown):
                     values.append(NO_VALUE)
             self._slots[key] = slot
-            self._is_told = False
+            self._is_published = False
         return slot
 
     def release(self, key: K) -> None:
@@ -73,25 +73,25 @@ class SlotFrames(Generic[K]):
         if slot is None:
             return
         self.frames.wipe(slot)
-        self._resting[slot] = self._now[slot] = self._shown[slot] = NO_VALUE
+        self._defaults[slot] = self._current[slot] = self._shown[slot] = NO_VALUE
         self._free.append(slot)
-        self._is_told = False
+        self._is_published = False
 
     def begin(self) -> None:
         """Start a new frame in which every slot has its default value."""
-        self._now = self._resting[:]
+        self._current = self._defaults[:]
 
     def put(self, key: K, value: float, shown: float | None) -> None:
         """Set a key's rate in the current frame (NaN if unknown), and its smoothed rate for display."""
         slot = self.slot(key)
-        self._now[slot] = value
+        self._current[slot] = value
         self._shown[slot] = NO_VALUE if shown is None else shown
 
     def rest(self, key: K, value: float) -> None:
         """Set the rate that a key has from now on in frames for which it receives no sample."""
         slot = self._slots.get(key)
         if slot is not None:
-            self._resting[slot] = self._now[slot] = self._shown[slot] = value
+            self._defaults[slot] = self._current[slot] = self._shown[slot] = value
 
     def fill(self, key: K, after: float, until: float, value: float) -> None:
         """Backfill a key's rate in the frames between two monotonic times."""
@@ -100,13 +100,13 @@ class SlotFrames(Generic[K]):
 
     def end(self, at: float, clock: float, limits: Sequence[int]) -> Steps:
         """Append the current frame to the history, yielding to the event loop."""
-        yield from self.frames.push(Frame(at, clock, self._now[:]), limits)
+        yield from self.frames.push(Frame(at, clock, self._current[:]), limits)
 
     def picture(self) -> RatesSnapshot[K]:
         """Return a snapshot of all series for other threads."""
-        if not self._is_told:
-            self._told, self._is_told = dict(self._slots), True
-        return RatesSnapshot(self._told, self.frames.picture(), self._shown[:])
+        if not self._is_published:
+            self._published_slots, self._is_published = dict(self._slots), True
+        return RatesSnapshot(self._published_slots, self.frames.picture(), self._shown[:])
 
 
 __getattr__ = old_names_of(__name__)

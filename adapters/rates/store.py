@@ -74,19 +74,19 @@ class RateStore:
         self.topics.begin()
         sums = TickSums(self.sizes)
         for number, track in enumerate(list(tracks.values()), 1):
-            patience_s = tick.patience_s(track)
-            since = tick.clock - patience_s if patience_s else tick.began
+            max_age_s = tick.patience_s(track)
+            since = tick.clock - max_age_s if max_age_s else tick.began
             sampled_at = track.sampled_at()
-            self._take(track, tick, since, sampled_at)
+            self._record_topic(track, tick, since, sampled_at)
             sums.add(track, since, is_fresh=sampled_at > since)
             if number % AT_ONCE == 0:
                 yield
         self.totals.take(sums, tick.brokers, tick.seconds)
         self.partitions.put(tracks, tick.at, tick.clock, tick.began)
-        room = self._memory_bytes - self.partitions.bytes - self.totals.slots.frames.bytes
-        self._limits = limits_for(self._tiers, len(self.topics), room)
+        available_bytes = self._memory_bytes - self.partitions.bytes - self.totals.slots.frames.bytes
+        self._limits = limits_for(self._tiers, len(self.topics), available_bytes)
         yield
-        yield from self._end(tick.at, tick.clock)
+        yield from self._push_frames(tick.at, tick.clock)
 
     def repeat(self, at: float, clock: float) -> Steps:
         """Repeat the previous frame for a tick without traffic, yielding to the event loop.
@@ -94,62 +94,62 @@ class RateStore:
         The previous tick must also have had no traffic and no unknown rates.
         """
         self.partitions.repeat(at, clock)
-        yield from self._end(at, clock)
+        yield from self._push_frames(at, clock)
 
-    def _end(self, at: float, clock: float) -> Steps:
+    def _push_frames(self, at: float, clock: float) -> Steps:
         """Append the current frames to the histories of the totals and the topics."""
         full = [tier.count for tier in self.totals.slots.frames.tiers]
         yield from self.totals.slots.end(at, clock, full)
         yield from self.topics.end(at, clock, self._limits)
 
-    def _take(self, track: Track, tick: Tick, since: float, sampled_at: float) -> None:
+    def _record_topic(self, track: Track, tick: Tick, since: float, sampled_at: float) -> None:
         """Record a topic's rate for this tick, or a gap if it has no new, valid sample."""
         if sampled_at <= tick.began:
             if sampled_at > since:
-                self._put(track, NO_VALUE)
+                self._write_rate(track, NO_VALUE)
             else:
-                self._miss(track)
+                self._record_miss(track)
             return
         rate = track.rate()
         if rate != rate:
             track.covers_from = tick.clock
-            self._miss(track)
+            self._record_miss(track)
         else:
-            self._know(track, rate, tick)
+            self._record_rate(track, rate, tick)
 
-    def _know(self, track: Track, rate: float, tick: Tick) -> None:
+    def _record_rate(self, track: Track, rate: float, tick: Tick) -> None:
         """Record a topic's known rate, and backfill earlier frames if the sample spans several ticks."""
         name, before = track.name, track.covers_from
         seconds = tick.clock - before if before is not None else tick.seconds
-        number = track.shown.add(rate, seconds)
+        smoothed = track.shown.add(rate, seconds)
         track.missed, track.has_value, track.covers_from = 0, True, tick.clock
-        self._changes.note(name, track.activity, number if rate else 0.0, tick.at, tick.clock)
+        self._changes.note(name, track.activity, smoothed if rate else 0.0, tick.at, tick.clock)
         if name not in self.topics:
             if not rate:
                 self._quiet.put(name, tick.clock - seconds)
                 return
-            self._begin(name, before if before is not None else tick.clock - seconds)
+            self._start_series(name, before if before is not None else tick.clock - seconds)
         if before is not None and seconds > LATE * tick.seconds:
             self.topics.fill(name, before, tick.clock, rate)
-        self._put(track, rate)
+        self._write_rate(track, rate)
 
-    def _begin(self, name: str, until: float) -> None:
+    def _start_series(self, name: str, until: float) -> None:
         """Allocate a slot for a topic's first traffic, and backfill zeros for the time it was known to be idle."""
         quiet_since = self._quiet.drop(name)
         self.topics.slot(name)
         if quiet_since is not None:
             self.topics.fill(name, quiet_since, until, 0.0)
 
-    def _miss(self, track: Track) -> None:
+    def _record_miss(self, track: Track) -> None:
         """Record a missed sample, and clear the topic's displayed rate after repeated misses."""
         track.missed += 1
         track.activity.idle_since = None
         if track.missed >= SHOWN_MISSES or not track.has_value:
             track.shown.forget()
             self._quiet.drop(track.name)
-        self._put(track, NO_VALUE)
+        self._write_rate(track, NO_VALUE)
 
-    def _put(self, track: Track, rate: float) -> None:
+    def _write_rate(self, track: Track, rate: float) -> None:
         """Write a topic's rate to the current frame if the topic has a slot."""
         if track.name in self.topics:
             self.topics.put(track.name, rate, track.shown.value)
@@ -162,7 +162,7 @@ class RateStore:
         idle_since = self._quiet.get(track.name)
         track.activity.idle_since = after if idle_since is None and track.name in self.topics else idle_since
         self._changes.note(track.name, track.activity, rate, at, clock)
-        self._begin(track.name, after)
+        self._start_series(track.name, after)
         self.topics.fill(track.name, after, clock, rate)
         track.has_value, track.covers_from = True, clock
 
@@ -210,12 +210,12 @@ class RateStore:
         """Return a message explaining that the history was shortened to fit in memory, or None if it was not."""
         if all(limit >= tier.count for limit, tier in zip(self._limits, self._tiers, strict=True)):
             return None
-        kept = ", ".join(
+        retained = ", ".join(
             f"{limit * tier.step_s:.0f} s in steps of {tier.step_s:.0f} s"
             for limit, tier in zip(self._limits, self._tiers, strict=True)
         )
-        room = self._memory_bytes // 1_000_000
-        return f"{len(self.topics)} active topics do not fit in {room} MB of history; keeping {kept}"
+        limit_mb = self._memory_bytes // 1_000_000
+        return f"{len(self.topics)} active topics do not fit in {limit_mb} MB of history; keeping {retained}"
 
     def view(self, at: float, clock: float, *, own: OwnTraffic | None, active_period_s: float) -> RatesView:
         """Return a new snapshot of all rates that is safe to read from any thread."""

@@ -16,7 +16,7 @@ SHOWN_MISSES: Final = 2
 """The number of consecutive missed samples after which a rate is no longer displayed."""
 
 
-class _Sums:
+class _LeaderSums:
     """The messages and bytes per second received by the partitions of one leader."""
 
     __slots__ = ("bytes", "messages", "sized_messages")
@@ -33,13 +33,13 @@ class TickSums:
 
     def __init__(self, sizes: RecordSizes) -> None:
         self._sizes = sizes
-        self._sums: dict[int, _Sums] = {}
+        self._sums: dict[int, _LeaderSums] = {}
         """The sums by leader."""
-        self._blank: set[int] = set()
+        self._pending: set[int] = set()
         """Leaders with a partition whose rate is not known yet."""
         self._stale: set[int] = set()
         """Leaders with a partition that has no recent sample."""
-        self._has_lost = False
+        self._has_lost_rate = False
         """Whether a topic's rate was known earlier but is unknown now."""
 
     def add(self, track: Track, since: float, *, is_fresh: bool) -> None:
@@ -53,26 +53,26 @@ class TickSums:
             track.stamps.__getitem__,
         )
         for leader, indexes in track.groups:
-            part = sum(map(rate_at, indexes))
+            leader_rate = sum(map(rate_at, indexes))
             if not is_fresh and min(map(stamp_at, indexes)) <= since:
                 self._stale.add(leader)
-            elif part == part:
+            elif leader_rate == leader_rate:
                 sums = self._sums.get(leader)
                 if sums is None:
-                    sums = self._sums[leader] = _Sums()
-                if part:
-                    sums.messages += part
+                    sums = self._sums[leader] = _LeaderSums()
+                if leader_rate:
+                    sums.messages += leader_rate
                     if mean is not None:
-                        sums.sized_messages += part
-                        sums.bytes += part * mean
+                        sums.sized_messages += leader_rate
+                        sums.bytes += leader_rate * mean
             else:
-                self._blank.add(leader)
-                self._has_lost = self._has_lost or track.has_value
+                self._pending.add(leader)
+                self._has_lost_rate = self._has_lost_rate or track.has_value
 
     @property
     def has_gaps(self) -> bool:
         """Return whether any part of the cluster's total rate is unknown."""
-        return self._has_lost or bool(self._stale) or not self._blank <= self._sums.keys()
+        return self._has_lost_rate or bool(self._stale) or not self._pending <= self._sums.keys()
 
     def total(self) -> float:
         """Return the sum of the known message rates of all brokers."""
@@ -84,7 +84,7 @@ class TickSums:
             return nan
         sums = self._sums.get(broker)
         if sums is None:
-            return nan if broker in self._blank else 0.0
+            return nan if broker in self._pending else 0.0
         return sums.messages
 
     def record_bytes(self, brokers: Iterable[int]) -> float | None:
@@ -108,17 +108,17 @@ class Totals:
 
     def take(self, sums: TickSums, brokers: Mapping[int, bool | None], seconds: float) -> None:
         """Record a tick's totals for each broker and the cluster. `brokers` is as in `Tick.brokers`."""
-        for gone in [key for key in self.slots.keys if key is not CLUSTER and key not in brokers]:
-            self.slots.release(gone)
-            self._shown.pop(gone, None)
+        for removed in [key for key in self.slots.keys if key is not CLUSTER and key not in brokers]:
+            self.slots.release(removed)
+            self._shown.pop(removed, None)
         self.slots.begin()
-        for broker, answers in brokers.items():
-            self._put(broker, sums.broker(broker) if answers else nan, seconds)
-        is_whole = bool(brokers) and not sums.has_gaps and False not in brokers.values()
-        self._put(CLUSTER, sums.total() if is_whole else nan, seconds)
-        self._take_sizes(sums, brokers)
+        for broker, is_available in brokers.items():
+            self._record_rate(broker, sums.broker(broker) if is_available else nan, seconds)
+        is_complete = bool(brokers) and not sums.has_gaps and False not in brokers.values()
+        self._record_rate(CLUSTER, sums.total() if is_complete else nan, seconds)
+        self._update_record_sizes(sums, brokers)
 
-    def _take_sizes(self, sums: TickSums, brokers: Iterable[int]) -> None:
+    def _update_record_sizes(self, sums: TickSums, brokers: Iterable[int]) -> None:
         """Update the mean record size per broker and for the cluster, retaining the last value while there is
         no traffic.
         """
@@ -127,7 +127,7 @@ class Totals:
         now = {key: size or self.record_bytes.get(key) for key, size in sizes.items()}
         self.record_bytes = {key: size for key, size in now.items() if size is not None}
 
-    def _put(self, key: int | Whole, rate: float, seconds: float) -> None:
+    def _record_rate(self, key: int | Whole, rate: float, seconds: float) -> None:
         """Write a total to the current frame and update its smoothed value, which repeated misses clear."""
         shown = self._shown.setdefault(key, Shown())
         if rate == rate:

@@ -80,22 +80,22 @@ class Track:
         if topic.table is self.table and topic.id == self.id:
             return False
         leaders = column(topic.table, Column.LEADER).tolist()
-        is_other = topic.id != self.id and None not in (topic.id, self.id)
-        if is_other or len(leaders) < len(self._leaders):
-            self._restart()
+        is_recreated = topic.id != self.id and None not in (topic.id, self.id)
+        if is_recreated or len(leaders) < len(self._leaders):
+            self._reset()
         self.id = topic.id or self.id
         self.table = topic.table
         if leaders == self._leaders:
-            return is_other
+            return is_recreated
         self._grow(len(leaders))
         for index, leader in enumerate(leaders):
-            self._lead(index, leader >= 0)
+            self._set_has_leader(index, leader >= 0)
         self._leaders = leaders
         self.groups = led_by(topic.table)
         self.cost_bytes = ENTRY_BYTES * len(leaders) + len(self.groups) * (TOPIC_BYTES + 2 * len(self.name))
         return True
 
-    def _restart(self) -> None:
+    def _reset(self) -> None:
         """Discard all samples, because the topic was recreated."""
         self._leaders = []
         for values in (self._offsets, self._epochs, self.rates, self.stamps):
@@ -112,7 +112,7 @@ class Track:
         self.rates.extend([nan] * more)
         self.stamps.extend([NEVER] * more)
 
-    def _lead(self, index: int, has_leader: bool) -> None:
+    def _set_has_leader(self, index: int, has_leader: bool) -> None:
         """Update a partition's sampling state when it loses or regains a leader."""
         if not has_leader:
             self._offsets[index] = UNKNOWN
@@ -135,8 +135,8 @@ class Track:
             elif before < 0 or offset < before:
                 rates[index] = nan
             else:
-                passed = at - stamps[index]
-                rates[index] = (offset - before) / passed if passed > 0 else nan
+                elapsed = at - stamps[index]
+                rates[index] = (offset - before) / elapsed if elapsed > 0 else nan
                 self.moved_at = at
             known[index] = offset
             stamps[index] = at
@@ -190,5 +190,5 @@ class Track:
         if index >= len(self._offsets) or self._offsets[index] < 0:
             return None
         rate = self.rates[index]
-        late_s = min(max(at - self.stamps[index], 0.0), 5.0)
-        return self._offsets[index] + (rate * late_s if rate == rate else 0.0)
+        elapsed_s = min(max(at - self.stamps[index], 0.0), 5.0)
+        return self._offsets[index] + (rate * elapsed_s if rate == rate else 0.0)

@@ -82,10 +82,10 @@ class RatesView:
         The rate is a five-second average that restarts on a sudden change.
         """
         if isinstance(key, tuple):
-            return self._partition_number(*key)
+            return self._partition_rate(*key)
         if isinstance(key, str):
-            number = self.topics.number(key)
-            return 0.0 if number is None and key in self.quiet else number
+            rate = self.topics.number(key)
+            return 0.0 if rate is None and key in self.quiet else rate
         return self.totals.number(key)
 
     def spark(self, key: Key, width: int) -> tuple[float | None, ...]:
@@ -99,11 +99,11 @@ class RatesView:
         The resolution is 1 second for up to five minutes, 10 seconds for up to an hour, and 5 minutes beyond
         that. The most recent points come from the finer tiers.
         """
-        number = next(
+        coarsest = next(
             (n for n, tier in enumerate(TIERS) if tier.step_s * tier.count >= span_s), len(TIERS) - 1
         )
         points: list[Point] = []
-        for tier in range(number, -1, -1):
+        for tier in range(coarsest, -1, -1):
             last = points[-1].at if points else self.at - span_s
             points += [point for point in self._points(key, tier, TIERS[tier].count) if point.at > last]
         return tuple(points)
@@ -128,7 +128,7 @@ class RatesView:
             return None
         if isinstance(key, str):
             return sum(rates.topic_bytes_out.get(key, 0.0) for rates in self.exact.values())
-        return _sum_of(rates.bytes_out for rates in self.exact.values())
+        return _sum_or_none(rates.bytes_out for rates in self.exact.values())
 
     def handler_idle(self, broker: int) -> float | None:
         """Return the fraction of time that a broker's request handlers are idle, or None without broker metrics."""
@@ -153,15 +153,15 @@ class RatesView:
     def busiest(self, count: int) -> tuple[str, ...]:
         """Return the names of up to `count` topics with the highest rates, highest first. Idle topics are omitted."""
         if count > LOOKED_FOR:
-            return tuple(name for _, name in nlargest(count, self._moving()))
+            return tuple(name for _, name in nlargest(count, self._active_topics()))
         return self._busiest[:count]
 
     @cached_property
     def _busiest(self) -> tuple[str, ...]:
         """Return the cached ranking of topic names by rate, highest first."""
-        return tuple(name for _, name in nlargest(LOOKED_FOR, self._moving()))
+        return tuple(name for _, name in nlargest(LOOKED_FOR, self._active_topics()))
 
-    def _moving(self) -> Iterator[tuple[float, str]]:
+    def _active_topics(self) -> Iterator[tuple[float, str]]:
         """Yield (rate, name) for each topic whose rate is above zero."""
         shown = self.topics.shown
         for name, slot in self.topics.slots.items():
@@ -196,17 +196,17 @@ class RatesView:
             return (0.0,) * len(frames)
         return [0.0 if frame.clock > since else None for frame in frames]
 
-    def _partition_number(self, topic: str, index: int) -> float | None:
+    def _partition_rate(self, topic: str, index: int) -> float | None:
         """Return a partition's smoothed message rate, or None if its latest rate is unknown."""
-        shown = Shown()
+        smoothed = Shown()
         frames = self.partitions.get(topic, ())[-NUMBER_FRAMES:]
         if not frames or frames[-1].value(index) is None:
             return None
         for frame in frames:
             value = frame.value(index)
             if value is not None:
-                shown.add(value, 1.0)
-        return shown.value
+                smoothed.add(value, 1.0)
+        return smoothed.value
 
     def _exact_bytes_in(self, key: str | int | Whole) -> float | None:
         """Return the incoming byte rate according to broker metrics, or None if they are missing or incomplete."""
@@ -216,9 +216,9 @@ class RatesView:
         if not self._has_all_counters:
             return None
         if isinstance(key, str):
-            told = [r.topic_bytes_in[key] for r in self.exact.values() if key in r.topic_bytes_in]
-            return sum(told) if told else None
-        return _sum_of(rates.bytes_in for rates in self.exact.values())
+            reported = [r.topic_bytes_in[key] for r in self.exact.values() if key in r.topic_bytes_in]
+            return sum(reported) if reported else None
+        return _sum_or_none(rates.bytes_in for rates in self.exact.values())
 
     @cached_property
     def _has_all_counters(self) -> bool:
@@ -227,7 +227,7 @@ class RatesView:
         return bool(self.exact) and brokers <= self.exact.keys()
 
 
-def _sum_of(values: Iterable[float | None]) -> float | None:
+def _sum_or_none(values: Iterable[float | None]) -> float | None:
     """Return the sum of the values, or None if any of them is None."""
     known = list(values)
     return None if None in known else sum(value for value in known if value is not None)
