@@ -1,13 +1,13 @@
-"""What happened in a cluster, in which order, and why.
+"""The timeline of cluster events: what happened, in which order, and why. Start with `timeline.py`.
 
-Entries are made from the steps of the reducer, event by event, not from differences of snapshots: the
-columns of a topic are compared before and after (`differ.py`). A storm of 100,000 changes is a few arrays
-(`changes.py`); an `Entry` is made when a row is asked for. Only the source that owns a field reports its
+Entries come from the reducer's steps, event by event, not from differences between snapshots. `differ.py`
+compares a topic's columns before and after each event. `changes.py` stores a burst of 100,000 changes in a few
+arrays, and creates an entry only when a row is requested. Only the source that owns a field reports its
 changes.
 
-`incidents.py` ties changes to causes: a change knows which brokers it took something from or gave something
-to. KRaft writes the changes before the fence that caused them, and polling asks two questions. So an entry
-without a cause is shown at once, reported by `ktui events` a little later, and adopted when its cause is
-seen. Numbers are given when an entry is reported: a cause always has a lower number than its effects.
-`incident_store.py` keeps incidents within a limit of bytes.
+`incidents.py` links changes to causes, using the brokers that each change removed or added. KRaft writes the
+changes before the fencing that caused them, and polling reads brokers and topics in separate requests. An entry
+without a cause is therefore displayed immediately, reported by `ktui events` slightly later, and attached to
+its cause once that is seen. Sequence numbers are assigned on reporting, so a cause always has a lower number
+than its effects. `incident_store.py` retains incidents within a memory limit.
 """

@@ -1,4 +1,4 @@
-"""From one list of brokers to the next: who came, who went, who is the same and yet another."""
+"""Detect brokers that joined, left, restarted or changed state between successive broker lists."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from ktui.adapters.cluster.model import Broker, BrokerState
 from ktui.adapters.timeline.kinds import Kind
 
 BrokerStep: TypeAlias = tuple[Kind, int, BrokerState, str | None]
-"""Kind, broker id, its state now, and a word more."""
+"""The event kind, the broker ID, the broker's new state, and optional detail text."""
 
 
 @dataclass(slots=True)
 class BrokersTold:
-    """The brokers as they were told of last."""
+    """A detector that compares each broker list with the previous one."""
 
     source: SourceName | None = None
     _held: Mapping[int, Broker] = field(default_factory=dict)
     _epochs: dict[int, int] = field(default_factory=dict)
-    """Of every broker that was ever registered, the last one."""
+    """The latest epoch of every broker that has ever registered."""
     _seen: set[int] = field(default_factory=set)
 
     def follow(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerStep]:
-        """What is different now; nothing at the first look."""
+        """Store a new broker list and return the changes since the previous list. The first list yields none."""
         before, self._held = self._held, brokers
         self._seen.update(brokers)
         if source is not self.source:
@@ -44,10 +44,11 @@ class BrokersTold:
         return steps
 
     def knows(self, broker: int) -> bool:
-        """Whether it is or was one of the brokers."""
+        """Return whether this ID belongs to a current or former broker."""
         return broker in self._seen
 
     def _steps(self, was: Broker | None, now: Broker | None) -> Iterator[BrokerStep]:
+        """Yield the event, if any, that leads from a broker's previous state to its current state."""
         if now is None or now.state is BrokerState.MISSING:
             if was is not None and was.state is not BrokerState.MISSING:
                 yield (Kind.BROKER_LEFT, was.id, BrokerState.MISSING, None)
@@ -68,7 +69,7 @@ class BrokersTold:
 
 
 def _up_or_not(before: Mapping[int, Broker], brokers: Mapping[int, Broker]) -> Iterator[BrokerStep]:
-    """Between two sources only this can be compared."""
+    """Yield the brokers that went down or came up, which is all that is comparable between two sources."""
     was, now = _up(before), _up(brokers)
     for broker in sorted(was - now):
         yield (Kind.BROKER_LEFT, broker, BrokerState.MISSING, None)

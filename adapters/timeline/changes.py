@@ -1,4 +1,4 @@
-"""Many changes of topics and partitions in columns: a storm is a few arrays, a row is made when asked for."""
+"""Store many topic and partition changes in columns. An entry is created only when its row is requested."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ktui.adapters.timeline.entries import Cause, Entry, Value, moment_of
 from ktui.adapters.timeline.kinds import KINDS, NUMBER_OF, OF_ISR, OF_LEADERS, OF_MOVES, Kind
 
 NOTHING: Final = -1
-"""No broker, no count, no epoch."""
+"""The column value for a missing broker ID, count or epoch."""
 _ROW_BYTES: Final = 1 + 5 * 4
 _NAME_BYTES: Final = 8
 _BLOCK_BYTES: Final = 900
@@ -23,40 +23,45 @@ _BLOCK_BYTES: Final = 900
 
 @dataclass(frozen=True, eq=False)
 class Changes:
-    """Rows that were seen together and have one cause; unchanging."""
+    """An immutable, columnar block of topic and partition changes that were seen together and share a cause."""
 
     stamp: Stamp
     topics: tuple[str, ...]
-    """Names, which `topic` counts."""
+    """The topic names that the `topic` column indexes."""
     kind: bytes
     topic: array[int]
     partition: array[int]
     before: array[int]
     after: array[int]
-    """Broker ids, numbers of `replica_sets`, or counts of partitions, by kind."""
+    """Broker IDs, replica set numbers or partition counts, depending on the row's kind."""
     extra: array[int]
     """The leader epoch, or the replication factor of a topic."""
     seq: int | None = None
-    """Of the first row; the others follow it."""
+    """The sequence number of the first row. The other rows are numbered consecutively."""
     cause: Cause | None = None
 
     @property
     def at(self) -> float:
+        """Return when the changes happened, or when they were seen if that is unknown."""
         return moment_of(self.stamp)
 
     @property
     def size(self) -> int:
+        """Return the number of rows."""
         return len(self.kind)
 
     @cached_property
     def counts(self) -> Mapping[Kind, int]:
+        """Return the number of rows of each event kind."""
         return {KINDS[number]: count for number, count in Counter(self.kind).items()}
 
     @property
     def byte_count(self) -> int:
+        """Return the approximate memory use, in bytes."""
         return _BLOCK_BYTES + _ROW_BYTES * len(self.kind) + _NAME_BYTES * len(self.topics)
 
     def entry(self, index: int) -> Entry:
+        """Build the timeline entry for one row."""
         kind = KINDS[self.kind[index]]
         before, after, extra = self.before[index], self.after[index], self.extra[index]
         partition = self.partition[index]
@@ -73,10 +78,11 @@ class Changes:
         )
 
     def names_topic(self, name: str) -> bool:
+        """Return whether any row concerns this topic."""
         return name in self._known_names
 
     def rows_of(self, name: str) -> list[int]:
-        """The rows about one topic."""
+        """Return the indexes of the rows that concern a topic."""
         if not self.names_topic(name):
             return []
         wanted = {number for number, known in enumerate(self.topics) if known == name}
@@ -84,7 +90,7 @@ class Changes:
 
     @cached_property
     def leaderless(self) -> frozenset[str]:
-        """Topics with a partition that lost its leader."""
+        """Return the topics in which a partition lost its leader."""
         if Kind.LEADER_LOST not in self.counts:
             return frozenset()
         lost = NUMBER_OF[Kind.LEADER_LOST]
@@ -93,28 +99,34 @@ class Changes:
 
     @cached_property
     def _known_names(self) -> frozenset[str]:
+        """Return the topic names as a set, for fast lookups."""
         return frozenset(self.topics)
 
 
 Row: TypeAlias = tuple[int, int, int, int, int, int]
-"""Number of the kind, of the topic's name, partition, before, after, extra."""
+"""The kind number, topic name index, partition, and the before, after and extra values."""
 
 
 class ChangeRows:
-    """Collects rows and packs them. Several may share a list of names, to which each adds."""
+    """A builder that collects change rows and packs them into columns.
+
+    Several builders may share and append to one list of topic names.
+    """
 
     def __init__(self, names: list[str]) -> None:
         self.values: list[int] = []
-        """Row after row: no object for each of them."""
+        """The rows, flattened to avoid one object per row."""
         self._names = names
 
     def add(self, kind: Kind, topic: str, partition: int, before: int, after: int, extra: int) -> None:
+        """Append a row for one change."""
         names = self._names
         if not names or names[-1] is not topic:
             names.append(topic)
         self.values += (NUMBER_OF[kind], len(names) - 1, partition, before, after, extra)
 
     def packed(self, stamp: Stamp) -> Changes:
+        """Pack the collected rows into a columnar block."""
         values = array("i", self.values)
         kind, topic, partition, before, after, extra = (values[place::6] for place in range(6))
         numbers = {number: place for place, number in enumerate(dict.fromkeys(topic))}
@@ -124,6 +136,7 @@ class ChangeRows:
 
 
 def _value(kind: Kind, number: int) -> Value:
+    """Convert a before or after column value to replica IDs, a broker ID or a partition count, by event kind."""
     if kind in OF_ISR or kind in OF_MOVES:
         return None if number == NOTHING else replicas_of(number)
     if kind in OF_LEADERS:
@@ -132,6 +145,7 @@ def _value(kind: Kind, number: int) -> Value:
 
 
 def _detail(kind: Kind, before: int, after: int, extra: int) -> str | None:
+    """Return a row's detail text: the leader epoch, or a topic's partition count and replication factor."""
     if kind in OF_LEADERS:
         return f"epoch {extra}" if extra >= 0 else None
     if kind in (Kind.TOPIC_CREATED, Kind.TOPIC_DELETED):

@@ -1,4 +1,4 @@
-"""From one look at the connectors to the next: what has failed, and what has not any more."""
+"""Detect connectors and tasks that failed or recovered between polls, and add them to the timeline."""
 
 from __future__ import annotations
 
@@ -14,34 +14,37 @@ from ktui.adapters.timeline.incidents import Incidents
 from ktui.adapters.timeline.kinds import Kind
 
 ITSELF: Final = -1
-"""The connector, in place of the number of a task."""
+"""The task ID that stands for the connector itself."""
 Causes: TypeAlias = Mapping[int, str | None]
-"""Why what failed did, by task."""
+"""The cause of each failure, by task ID."""
 
 
 class ConnectorStep(NamedTuple):
-    """Something that failed for one reason, or that is in another state now."""
+    """A failure or recovery of a connector, or of several of its tasks with the same cause or new state."""
 
     connector: str
     tasks: tuple[int, ...]
-    """Empty: the connector itself, or everything that had failed of it."""
+    """The affected task IDs. Empty means the connector itself, or all of its failures."""
     state: str | None
-    """Kafka's own word; None: it is there no more."""
+    """The state as Kafka Connect names it, or None if the connector or task no longer exists."""
     cause: str | None = None
     is_over: bool = False
-    """Whether nothing of the connector is failed any more."""
+    """Whether the connector has no failures left."""
 
 
 @dataclass(slots=True)
 class ConnectorsTold:
-    """What had failed when it was looked at last. `_failed` is None before."""
+    """A detector that compares the failed connectors and tasks with those of the previous poll.
+
+    `_failed` is None before the first poll.
+    """
 
     _failed: Mapping[str, Causes] | None = None
     _clusters: frozenset[str] = frozenset()
-    """Of Kafka Connect, that were looked at: another one that answers later has its first look then."""
+    """The Connect clusters seen so far. The first response from a new cluster only sets its baseline."""
 
     def follow(self, connectors: Iterable[Connector]) -> Iterator[ConnectorStep]:
-        """What is different now; nothing at the first look."""
+        """Yield the failures and recoveries since the previous poll. The first poll yields none."""
         was, seen = self._failed, {each.key: each for each in connectors}
         now = {name: _failures(each, (was or {}).get(name, {})) for name, each in seen.items()}
         self._failed = {name: failed for name, failed in now.items() if failed}
@@ -60,7 +63,10 @@ class ConnectorsTold:
 
 
 def _failures(connector: Connector, was: Causes) -> Causes:
-    """What is started anew may fail again at once: until it runs it counts as it did."""
+    """Return the cause of each failure of a connector and its tasks, by task ID.
+
+    A restarting task may fail again immediately, so its previous failure counts until it is running.
+    """
     own = (connector.state, connector.trace) if connector.loss is None else (FAILED, connector.loss)
     states = {ITSELF: own}
     states.update((task.id, (task.state, task.trace)) for task in connector.tasks)
@@ -72,6 +78,7 @@ def _failures(connector: Connector, was: Causes) -> Causes:
 
 
 def _failed(name: str, before: Causes, now: Causes) -> Iterator[ConnectorStep]:
+    """Yield the failures that are new or have a different cause, grouped by cause."""
     by_cause: dict[str | None, list[int]] = {}
     for who, cause in now.items():
         if who not in before or before[who] != cause:
@@ -81,6 +88,7 @@ def _failed(name: str, before: Causes, now: Causes) -> Iterator[ConnectorStep]:
 
 
 def _recovered(connector: Connector, before: Causes, now: Causes) -> Iterator[ConnectorStep]:
+    """Yield the recovery of a whole connector, or of individual tasks grouped by their new state."""
     if not now:
         yield ConnectorStep(connector.key, (), connector.state, is_over=True)
         return
@@ -93,19 +101,21 @@ def _recovered(connector: Connector, before: Causes, now: Causes) -> Iterator[Co
 
 
 def _tasks(some: Iterable[int]) -> tuple[int, ...]:
+    """Return the task IDs in order, or an empty tuple if they include the connector itself."""
     found = tuple(sorted(some))
     return () if ITSELF in found else found
 
 
 @dataclass(slots=True)
 class ConnectorStories:
-    """Connectors that begin to fail together are one story, until none of them is failed any more."""
+    """A tracker that groups connectors that fail together into one incident, until all of them have recovered."""
 
     _told: ConnectorsTold = field(default_factory=ConnectorsTold)
     _groups: dict[str, str] = field(default_factory=dict)
-    """The story of each that is failed."""
+    """The incident group of each failed connector."""
 
     def take(self, book: Incidents, stamp: Stamp, connectors: Iterable[Connector]) -> None:
+        """Add the connector failures and recoveries since the previous poll to the incident tracker `book`."""
         for step in self._told.follow(connectors):
             kind = Kind.CONNECTOR_FAILED if step.state == FAILED else Kind.CONNECTOR_RECOVERED
             entry = Entry(

@@ -1,5 +1,6 @@
-"""Where the numbers come from: end offsets of all leaders, or counters of brokers over HTTP.
+"""Collect throughput samples: end offsets from the partition leaders, and broker metrics over HTTP.
 
-One ListOffsets for each leader and sweep. Topics on screen and those that move are asked every second, the
-others in turn within a budget of bytes.
+Each sweep sends one ListOffsets request per leader. Start with `poller.py`, which samples visible and active
+topics every second. `idle_poller.py` samples the other topics in rotation, within a traffic budget.
+`measure.py` takes a single measurement for CLI commands.
 """

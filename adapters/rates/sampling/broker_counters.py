@@ -1,4 +1,7 @@
-"""The brokers' own counters, where the profile says at which address they tell them."""
+"""Poll the brokers' own counters over HTTP, from the metrics URLs in the profile.
+
+Each request runs in a thread, so a request that hangs blocks nothing else.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,7 @@ PERIOD_S: Final = 5.0
 
 
 class MetricsPoller(Poller):
-    """Asks only where there is an address; a broker whose counters cannot be read costs nothing else."""
+    """A poller of the brokers that have a metrics URL. A failure at one broker does not affect the others."""
 
     what = "metrics"
 
@@ -30,9 +33,11 @@ class MetricsPoller(Poller):
         return PERIOD_S
 
     async def ask(self) -> None:
+        """Fetch the counters of all configured brokers concurrently."""
         await asyncio.gather(*(self._ask_one(broker, place) for broker, place in self._places.items()))
 
     async def _ask_one(self, broker: int, place: CountersAt) -> None:
+        """Fetch one broker's counters and update its rates, or report the failure."""
         where = f"broker {broker}"
         try:
             counters = await place.fetch()

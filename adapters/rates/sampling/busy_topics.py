@@ -1,4 +1,4 @@
-"""Which topics are sampled in every tick: those on screen, those that move, and all of a small cluster."""
+"""Select the topics that are sampled every tick: visible topics, active topics, and all topics of a small cluster."""
 
 from __future__ import annotations
 
@@ -12,32 +12,38 @@ from ktui.adapters.rates.frames import Steps
 from ktui.adapters.rates.track import Track
 
 SMALL_PARTITIONS: Final = 1_000
-"""A cluster with no more is sampled whole."""
+"""The partition count up to which all topics of a cluster are sampled every tick."""
 IDLE_S: Final = 60.0
-"""A topic that has not moved for this long is no longer sampled in every tick."""
+"""The time without traffic after which a topic is no longer sampled every tick."""
 VISIBLE_PARTITIONS: Final = 5_000
-"""More of those on screen are treated like the others."""
+"""The number of visible partitions that get priority. Further visible topics are treated like any other."""
 AT_ONCE: Final = 500
 
 
 class BusyTopics:
-    """Holds the tracks. Topics that move and do not fit in the budget take turns."""
+    """The set of frequently sampled ("hot") topics and their rate trackers.
+
+    If the active topics exceed the traffic budget, they are sampled in rotation.
+    """
 
     def __init__(self, room_bytes: float) -> None:
         self.tracks: dict[str, Track] = {}
         self.turns = 1
-        """Every topic that moves has its turn once in this many ticks."""
+        """The number of ticks in which every active topic is sampled once."""
         self.is_changed = True
-        """Whether other partitions are to be asked for than before."""
+        """Whether the partitions to sample have changed since the last schedule was built."""
         self.visible: tuple[str, ...] = ()
-        """Those on screen and those that are pinned, in the order of their importance."""
+        """The visible and pinned topics, most important first."""
         self._always: frozenset[str] = frozenset()
         self._room_bytes = room_bytes
         self._followed: TopicMap | None = None
         self.is_small = False
 
     def follow(self, topics: TopicMap, watched: Collection[str], gone: set[str]) -> Steps:
-        """Take over the cluster's topics; names of topics that are gone or are others now are put in `gone`."""
+        """Synchronise the set with the cluster's topics and the `watched` topics, yielding to the event loop.
+
+        The names of deleted and recreated topics are added to `gone`.
+        """
         if topics is not self._followed:
             self._followed = topics
             self.is_small = topics.partition_count <= SMALL_PARTITIONS
@@ -54,6 +60,7 @@ class BusyTopics:
         self._add(topic for topic in missing if topic is not None)
 
     def _refresh(self, track: Track, topic: Topic | None, gone: set[str]) -> None:
+        """Update, replace or remove a tracker to match its topic. Deleted and recreated topics are added to `gone`."""
         if topic is None:
             del self.tracks[track.name]
             gone.add(track.name)
@@ -62,21 +69,22 @@ class BusyTopics:
         is_other = None not in (topic.id, track.id) and topic.id != track.id
         if is_other or topic.partition_count < len(track.rates):
             gone.add(track.name)
-            self.put(Track(topic))  # an answer that is under way belongs to the old one
+            self.put(Track(topic))  # an in-flight response belongs to the old tracker
         elif track.follow(topic):
             self.is_changed = True
 
     def _add(self, topics: Iterable[Topic]) -> None:
+        """Start sampling these topics with new trackers."""
         for topic in topics:
             self.put(Track(topic))
 
     def put(self, track: Track) -> None:
-        """Sample this topic in every tick from now on."""
+        """Add a topic's tracker, so that the topic is sampled every tick."""
         self.tracks[track.name] = track
         self.is_changed = True
 
     def drop_idle(self, clock: float) -> list[Track]:
-        """Take out what has not moved for a while and is not on screen."""
+        """Remove and return the trackers of topics that are not visible and have had no recent traffic."""
         if self.is_small:
             return []
         idle = [
@@ -90,7 +98,10 @@ class BusyTopics:
         return idle
 
     def turns_of(self) -> list[list[Track]]:
-        """The tracks of every tick, followed by those of each turn."""
+        """Divide the trackers into groups that fit the traffic budget.
+
+        The first group is sampled every tick, and the remaining groups take turns.
+        """
         self.is_changed = False
         every, others = self._divided()
         self._always = frozenset(track.name for track in every)
@@ -103,6 +114,7 @@ class BusyTopics:
         return [every, *(others[start : start + size] for start in range(0, self.turns * size, size))]
 
     def _divided(self) -> tuple[list[Track], list[Track]]:
+        """Return the trackers of the visible topics that fit the partition limit, and all other trackers."""
         every: list[Track] = []
         left = VISIBLE_PARTITIONS
         for name in self.visible:
@@ -113,18 +125,18 @@ class BusyTopics:
         return every, [track for track in self.tracks.values() if track.name not in first]
 
     def is_due_always(self, track: Track) -> bool:
-        """Whether it is sampled in every tick."""
+        """Return whether a topic is sampled every tick instead of in rotation."""
         return self.turns == 1 or track.name in self._always
 
     @property
     def bytes_per_tick(self) -> float:
-        """What a tick takes on the wire, about."""
+        """Return the approximate network traffic of one tick, in bytes."""
         every, others = self._divided()
         return sum(t.cost_bytes for t in every) + sum(t.cost_bytes for t in others) / self.turns
 
 
 def by_leader(tracks: Iterable[Track]) -> Iterator[tuple[int, Track, tuple[int, ...]]]:
-    """Leader, topic and the indexes of its partitions there."""
+    """Yield (leader, tracker, partition indexes) for each leader of each topic."""
     for track in tracks:
         for leader, indexes in track.groups:
             yield leader, track, indexes

@@ -1,4 +1,4 @@
-"""Fetches a broker's counters over HTTP, in a thread that may hang without anybody noticing."""
+"""Fetch a broker's counters over HTTP, in a thread so that a hung request blocks nothing else."""
 
 from __future__ import annotations
 
@@ -26,17 +26,23 @@ MOST_BYTES: Final = 30_000_000
 
 
 def check_url(url: str) -> None:
-    """ConfigError for an address that cannot be asked."""
+    """Raise ConfigError unless a metrics URL is an HTTP or HTTPS URL with a host."""
     parts = urlsplit(url)
     if parts.scheme not in ("http", "https") or not parts.hostname:
         raise ConfigError(f"metrics address {url}: expected http://HOST:PORT/… or https://HOST:PORT/…")
 
 
 class CountersAt:
-    """One address. A question that is not answered in time goes on in its thread, and no second one is begun."""
+    """A client for one broker's metrics URL.
+
+    A request that times out continues in its thread, and no second request starts until it ends.
+    """
 
     def __init__(self, url: str, via: Route | None = None) -> None:
-        """ConfigError. An address with /jolokia in it is asked as Jolokia, others for text. A login may stand in it."""
+        """Validate the URL, which may contain credentials. Raises ConfigError if it is invalid.
+
+        A URL that contains /jolokia is queried as Jolokia, and any other as Prometheus text.
+        """
         check_url(url)
         self._address = parse_web_address(url, "metrics address: expected http://HOST:PORT/…")
         parts = urlsplit(url)
@@ -44,10 +50,13 @@ class CountersAt:
         self._via = via
         self._open: asyncio.Future[Counters | Exception] | None = None
         self.read_at = 0.0
-        """`time.monotonic()` of the last counters, however late the program gets round to them."""
+        """The `time.monotonic()` at which the last counters were read, regardless of when they are processed."""
 
     async def fetch(self, *, timeout_s: float = TIMEOUT_S) -> Counters:
-        """NoResponseError, ProtocolError."""
+        """Return the broker's current counters.
+
+        Raises NoResponseError if the request fails or times out, or ProtocolError if the response is unusable.
+        """
         if self._open is None:
             self._open = start(self._read, f"metrics of {self._url}")
         await asyncio.wait([self._open], timeout=timeout_s)
@@ -61,7 +70,7 @@ class CountersAt:
         return outcome
 
     def _read(self) -> Counters:
-        """In a thread."""
+        """Fetch the counters and record when they were read. Runs in a worker thread."""
         asked_at = time.monotonic()
         reading = partial(_read, self._url, self._via, self._address.login)
         has_login = self._address.login is not None
@@ -71,6 +80,10 @@ class CountersAt:
 
 
 def _read(url: str, via: Route | None, login: Secret | None) -> Counters:
+    """Send a blocking HTTP request to a Jolokia or Prometheus URL, and parse the counters.
+
+    Raises ProtocolError if the response is too large, malformed or has no relevant metrics.
+    """
     is_jolokia = "/jolokia" in urlsplit(url).path
     request = urllib.request.Request(
         url, headers={"Accept": "application/json" if is_jolokia else "text/plain"}
@@ -102,6 +115,7 @@ def _read(url: str, via: Route | None, login: Secret | None) -> Counters:
 
 
 def _reason(error: Exception) -> str:
+    """Return a short description of a failed HTTP request."""
     if isinstance(error, urllib.error.URLError):
         return str(error.reason)
     return str(error) or type(error).__name__

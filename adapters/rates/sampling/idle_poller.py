@@ -1,4 +1,4 @@
-"""End offsets of the topics that do not move: all of them in turn, with what the budget leaves."""
+"""Sample the end offsets of idle topics in rotation to detect new traffic, using the remaining traffic budget."""
 
 from __future__ import annotations
 
@@ -25,38 +25,40 @@ from ktui.adapters.rates.track import ENTRY_BYTES
 FIRST_PERIOD_S: Final = 1.0
 PERIOD_S: Final = 2.0
 ROUND_LEAST_S: Final = 10.0
-"""No topic is sampled more often than that while it does not move."""
+"""The minimum interval between samples of an idle topic."""
 LEAST_PART: Final = 0.2
-"""The part of the budget that is always there for topics that do not move."""
+"""The fraction of the traffic budget that is always available for idle topics."""
 FIRST_ROUNDS: Final = 2
 FIRST_FACTOR: Final = 4
-"""The first two rounds, which find out what moves, may take four times the budget."""
+"""The budget multiplier for the first two cycles, which discover the active topics."""
 TOPIC_ENTRIES_BYTES: Final = 150
-"""What a topic takes besides its partitions, with a name of ordinary length and up to three leaders."""
+"""The network overhead of a topic, excluding partitions, with a typical name and up to three leaders."""
 PLANNED_PARTITIONS: Final = 50_000
-"""Of a cluster with no more the requests are kept: a megabyte or two."""
+"""The partition count up to which requests are cached, which takes one or two megabytes."""
 MOST_REMEMBERED: Final = 1_000
-"""Answers of which a digest is kept: more than a round of the largest cluster has."""
+"""The maximum number of response digests, which exceeds one cycle of the largest cluster."""
 
 
 class _Answer(NamedTuple):
+    """A ListOffsets request, its undecoded response (`told`), and the channel that carried them."""
+
     line: OffsetsLine
     request: Request
     told: OffsetsAnswer
 
 
 class _Part(NamedTuple):
-    """What is asked in one go."""
+    """The topics that are sampled in one poll, with their requests."""
 
     topics: list[Topic]
     requests: Mapping[int, list[Request]]
-    """By leader."""
+    """The requests by leader."""
     next_row: int
-    """Where the round goes on."""
+    """The index of the topic at which the next batch starts."""
 
 
 class IdleTopicsPoller(Poller):
-    """Some topics in each round; those that have moved become hot."""
+    """A poller that samples one batch of idle topics at a time, and promotes those with traffic to hot topics."""
 
     what = "throughput of idle topics"
 
@@ -65,12 +67,12 @@ class IdleTopicsPoller(Poller):
         self._rates = rates
         self._round = Round()
         self._parts: dict[int, _Part] = {}
-        """By the row where they begin, for the topics and the hot ones among them that `_parts_for` names."""
+        """The cached batches by starting index. They are valid for the topics and schedule in `_batches_key`."""
         self._parts_for: tuple[object, object] = (None, None)
         self._known = IdleTopics()
         self._sleep = SleepWatch()
         self._still: dict[int, int] = {}
-        """Digests of questions, and of the answers that said that nothing had moved."""
+        """For each request digest, the digest of the responses that showed no traffic."""
         self._names = rates.names
 
     def period_s(self) -> float:
@@ -79,9 +81,11 @@ class IdleTopicsPoller(Poller):
 
     @property
     def _is_steady(self) -> bool:
+        """Return whether the initial discovery cycles are complete."""
         return self._round.rounds >= FIRST_ROUNDS
 
     async def ask(self) -> None:
+        """Sample the next batch of idle topics."""
         snapshot = self._rates.snapshot()
         if not (snapshot.is_loaded and snapshot.brokers_loaded and self._rates.first_round.is_set()):
             return
@@ -101,7 +105,10 @@ class IdleTopicsPoller(Poller):
         self._rates.knows_what_moves = self._is_steady
 
     def _is_cut_off(self, snapshot: ClusterSnapshot) -> bool:
-        """Whether no leader answers, as from outside of a network: then nothing is known of any topic."""
+        """Return whether all leaders are failing, and if so mark the rates of all idle topics as unknown.
+
+        This happens, for example, when ktui runs outside the brokers' network.
+        """
         lines = self._rates.lines.known
         leaders = [broker for broker, share in snapshot.shares.items() if share.leaders]
         is_cut_off = bool(leaders) and all(b in lines and lines[b].has_failed for b in leaders)
@@ -111,7 +118,10 @@ class IdleTopicsPoller(Poller):
         return is_cut_off
 
     async def _next_part(self, topics: TopicMap) -> _Part:
-        """The requests of the last round are good for the next one, unless the topics or the hot ones are others."""
+        """Return the next batch of topics to sample, with its requests.
+
+        Batches from the previous cycle are reused unless the topics or the hot topics have changed.
+        """
         turns, first = self._rates.turns, self._round.row
         if self._parts_for[0] is not topics or self._parts_for[1] is not turns:
             self._parts_for = (topics, turns)
@@ -128,6 +138,7 @@ class IdleTopicsPoller(Poller):
         return part
 
     def _room_bytes(self, topics: TopicMap) -> float:
+        """Return the number of bytes of network traffic that the next poll may use."""
         if not self._is_steady:
             return self.state.target.rates_bytes_per_s * FIRST_PERIOD_S * FIRST_FACTOR
         budget = self.state.target.rates_bytes_per_s * PERIOD_S
@@ -136,6 +147,7 @@ class IdleTopicsPoller(Poller):
         return min(left, whole * PERIOD_S / ROUND_LEAST_S)
 
     async def _look(self, topics: list[Topic], requests: Mapping[int, list[Request]]) -> None:
+        """Request the end offsets of a batch and update the rates. Unchanged responses are not decoded again."""
         told = await asyncio.gather(*(self._ask_leader(leader, asked) for leader, asked in requests.items()))
         answers = [answer for part in told for answer in part]
         if self._sleep.is_over():
@@ -149,7 +161,7 @@ class IdleTopicsPoller(Poller):
         await self._compare(topics, answers)
 
     async def _ask_leader(self, leader: int, requests: list[Request]) -> list[_Answer]:
-        """What it told, up to the first failure."""
+        """Send requests to one leader, and return the responses received before the first failure."""
         answers: list[_Answer] = []
         line = self._rates.lines.to(leader)
         for request in () if line.is_left_alone else requests:
@@ -163,7 +175,10 @@ class IdleTopicsPoller(Poller):
         return answers
 
     async def _compare(self, topics: list[Topic], answers: list[_Answer]) -> None:
-        """Read the answers; those in which nothing has moved need no reading when they come again."""
+        """Decode the responses, compare them with the previous offsets, and apply the result.
+
+        Responses that show no traffic are remembered by digest, so identical responses need no decoding.
+        """
         look = Look([(topic, column(topic.table, Column.LEADER)) for topic in topics])
         throttle_ms = 0
         for line, _, told in answers:
@@ -185,6 +200,7 @@ class IdleTopicsPoller(Poller):
         self._take(verdict)
 
     def _take(self, verdict: IdleLook) -> None:
+        """Record which topics are idle or unknown, and promote the topics with traffic to hot topics."""
         rates, store = self._rates, self._rates.store
         at, clock = time.time(), time.monotonic()
         hot = rates.hot.tracks
@@ -200,7 +216,7 @@ class IdleTopicsPoller(Poller):
 
 
 def _digests(answers: list[_Answer]) -> tuple[int, int]:
-    """Of what was asked, and of what was answered."""
+    """Return one hash of all the requests and one hash of all the responses."""
     return (
         hash(tuple(request.body(told.version) for _, request, told in answers)),
         hash(tuple(told.data for _, _, told in answers)),
@@ -208,6 +224,7 @@ def _digests(answers: list[_Answer]) -> tuple[int, int]:
 
 
 def _put(answer: EndOffsets, at: float, look: Look) -> Steps[None]:
+    """Copy the error-free end offsets of a response into a sample, yielding to the event loop."""
     pace, rows, offsets = StepPace(), answer.rows, answer.offsets
     for name, first, end in rows.topics:
         if any(rows.errors[first:end]):

@@ -1,4 +1,4 @@
-"""Topics that do not move: sampled seldom, in turn, to find out which of them have begun to."""
+"""Rotate through idle topics and compare their end offsets to detect new traffic."""
 
 from __future__ import annotations
 
@@ -18,33 +18,33 @@ _MICRO: Final = 1_000_000
 
 
 class Moved(NamedTuple):
-    """A topic that has moved since it was sampled last (by the clock)."""
+    """An idle topic that has received records since its previous sample, taken at monotonic time `since`."""
 
     track: Track
     since: float
 
 
 class IdleLook(NamedTuple):
-    """What a look at some topics has shown."""
+    """The result of checking idle topics: those with traffic, those still idle, and those unknown."""
 
     moved: Sequence[Moved]
     still: Sequence[tuple[str, float]]
-    """Topics that have not moved, and since when that is known."""
+    """The topics without traffic, each with the time since which it is known to be idle."""
     unsure: Sequence[str]
-    """Topics of which it could not be found out."""
+    """The topics whose activity could not be determined."""
 
 
 class Round:
-    """Goes through all topics of a cluster, some at a time, for ever."""
+    """A cursor that cycles endlessly through a cluster's topics, one batch at a time."""
 
     def __init__(self) -> None:
         self.rounds = 0
-        """How often the end was reached."""
+        """The number of completed cycles."""
         self.row = 0
-        """Where it goes on."""
+        """The index of the next topic."""
 
     def next(self, topics: TopicMap, skipped: Mapping[str, object], room_bytes: float) -> list[Topic]:
-        """The next topics whose samples fit in this many bytes; at least one, if there is any."""
+        """Return the next topics whose samples fit in `room_bytes`, and at least one if any is not skipped."""
         found: list[Topic] = []
         total = len(topics)
         for _ in range(total):
@@ -64,16 +64,16 @@ class Round:
 
 
 def cost_of(topic: Topic) -> int:
-    """Bytes of a sample, both directions, about; each partition may have a leader of its own."""
+    """Estimate the request and response bytes of sampling a topic, assuming up to three leaders."""
     count = topic.partition_count
     return ENTRY_BYTES * count + min(count, 3) * (TOPIC_BYTES + 2 * len(topic.name))
 
 
 class Look:
-    """End offsets of some topics, as they come in."""
+    """The end offsets of a batch of topics, collected as the responses arrive."""
 
     def __init__(self, topics: Iterable[tuple[Topic, Sequence[int]]]) -> None:
-        """Topics, each with the leaders of its partitions."""
+        """Start an empty sample for these topics, each given with the leaders of its partitions."""
         self.topics: dict[str, Topic] = {}
         self._offsets: dict[str, array[int]] = {}
         for topic, leaders in topics:
@@ -82,7 +82,7 @@ class Look:
             self._offsets[topic.name] = array("q", [0, *told])
 
     def put(self, topic: str, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
-        """Offsets that came at this time (by the clock)."""
+        """Store a topic's end offsets, sampled at monotonic time `at`."""
         held = self._offsets.get(topic)
         if held is None:
             return
@@ -92,18 +92,23 @@ class Look:
                 held[index + 1] = offset
 
     def items(self) -> Iterable[tuple[str, array[int]]]:
-        """The moment in microseconds, followed by the offsets by partition."""
+        """Return (topic, array) pairs. Each array holds the sample time in microseconds, then the offsets by
+        partition.
+        """
         return self._offsets.items()
 
 
 class IdleTopics:
-    """The last offsets of every topic that is not hot: one array each, at most a hundred bytes for a small topic."""
+    """The last sampled end offsets of every idle topic. A small topic takes at most 100 bytes."""
 
     def __init__(self) -> None:
         self._known: dict[str, array[int]] = {}
 
     def judge(self, look: Look, verdict: list[IdleLook]) -> Steps:
-        """Compare with what was known, in steps; the verdict is appended."""
+        """Classify each sampled topic as active, idle or unknown by comparing it with its previous sample.
+
+        Yields to the event loop, and appends the result to `verdict`.
+        """
         moved, still, unsure = list[Moved](), list[tuple[str, float]](), list[str]()
         for number, (name, now) in enumerate(look.items(), 1):
             was, self._known[name] = self._known.get(name), now
@@ -123,7 +128,11 @@ class IdleTopics:
         verdict.append(IdleLook(moved, still, unsure))
 
     def confirm(self, names: Sequence[str], at: float) -> list[tuple[str, float]] | None:
-        """The same offsets came again: since when each has not moved. None: of one of them nothing is known."""
+        """Record that these topics' offsets were unchanged at `at`, and return the time of each one's previous
+        sample.
+
+        Returns None if any of the topics has no previous sample.
+        """
         known = {name: self._known[name] for name in names if name in self._known}
         if len(known) < len(names):
             return None
@@ -133,6 +142,7 @@ class IdleTopics:
         return still
 
     def forget(self, names: Iterable[str]) -> None:
+        """Discard the stored offsets of these topics."""
         for name in names:
             self._known.pop(name, None)
 
@@ -142,6 +152,7 @@ class IdleTopics:
 
 
 def _track(topic: Topic, was: array[int], now: array[int]) -> Track:
+    """Create a rate tracker for a topic, initialised from two consecutive samples."""
     track = Track(topic)
     then, at = was[0] / _MICRO, now[0] / _MICRO
     for index, (before, after) in enumerate(zip(was[1:], now[1:], strict=True)):

@@ -1,4 +1,4 @@
-"""Rates over a stated time, for commands: every partition's end offset at the beginning and at the end."""
+"""Measure throughput once for CLI commands, from every partition's end offset at the start and end of an interval."""
 
 from __future__ import annotations
 
@@ -27,21 +27,21 @@ from ktui.frozen import frozen
 _pause = asyncio.sleep
 LOG_DIRS_S: Final = 10.0
 EXACT: Final = 0.005
-"""A moment must be known to this part of the time that is measured, or the broker is asked again…"""
+"""The accepted uncertainty of a sample's timestamp, as a fraction of the measured interval."""
 ASKED_AGAIN: Final = 6
-"""…this many times."""
+"""The maximum number of times a request is repeated to get a more precise timestamp."""
 TOLD: Final = 0.03
-"""An error of the rates that may be greater than this is told."""
+"""The possible relative error of a rate above which a warning is reported."""
 
 TimedOffset = tuple[float, int]
-"""When (by the clock) and how much: an end offset or a size."""
+"""A monotonic time, and the end offset or size at that time."""
 Places = dict[str, dict[int, TimedOffset]]
-"""By topic and partition index."""
+"""Timed readings by topic and partition index."""
 
 
 @frozen
 class Measured:
-    """What was measured, and what could not be."""
+    """The measured rates by topic, and the failures that occurred while measuring."""
 
     topics: Mapping[str, MeasuredRate] = field(default_factory=dict)
     faults: tuple[Fault, ...] = ()
@@ -49,20 +49,24 @@ class Measured:
 
 @dataclass(slots=True)
 class _Look:
-    """Offsets and leaders' sizes at about one moment."""
+    """The end offsets and replica sizes of a cluster, read at about the same time."""
 
     offsets: Places = field(default_factory=dict)
     sizes: Places = field(default_factory=dict)
     margins: dict[int, float] = field(default_factory=dict)
-    """By broker, how many seconds earlier or later its offsets may have been true."""
+    """The uncertainty of each broker's offset timestamps, in seconds."""
     faults: dict[tuple[str, str], Fault] = field(default_factory=dict)
 
     def fail(self, what: str, where: str, error: AdapterError | str) -> None:
+        """Record a failure or warning for a kind of data (`what`) at a location (`where`)."""
         self.faults[what, where] = Fault(what, where, str(error), time.time())
 
 
 async def measure_rates(pool: OffsetsLinks, snapshot: ClusterSnapshot, seconds: float) -> Measured:
-    """Look, wait for this many seconds, and look again. What one broker does not answer, costs only its own topics."""
+    """Measure the throughput of all topics from two samples taken `seconds` apart.
+
+    A broker that fails to respond affects only its own topics.
+    """
     topics = list(snapshot.topics)
     lines = {broker.id: OffsetsLine(pool, broker.id, timeout_s=LOG_DIRS_S) for broker in snapshot.brokers}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
@@ -75,7 +79,7 @@ async def measure_rates(pool: OffsetsLinks, snapshot: ClusterSnapshot, seconds: 
 
 
 def _tell_errors(first: _Look, second: _Look, seconds: float) -> None:
-    """Of brokers whose answers took so long that it matters when they were true."""
+    """Add a warning for each broker that responded so slowly that its rates are imprecise."""
     for broker in first.margins.keys() & second.margins.keys():
         error = (first.margins[broker] + second.margins[broker]) / seconds
         if error > TOLD:
@@ -93,6 +97,7 @@ async def _look(
     up: Iterable[int],
     margin_s: float,
 ) -> _Look:
+    """Read the end offsets of the topics and the replica sizes of the brokers in `up`, concurrently."""
     look = _Look()
     requests = await in_steps(requests_for(topics))
     sizes = asyncio.gather(*(_look_at_sizes(pool, broker, look) for broker in up))
@@ -108,7 +113,10 @@ async def _look(
 
 
 async def _ask(line: OffsetsLine, request: Request, margin_s: float) -> OffsetsAnswer:
-    """Again while it is not known well enough when the answer was true; the one of which it is known best."""
+    """Repeat a request until its timestamp is within `margin_s`, and return the most precisely timed response.
+
+    Gives up after a fixed number of retries.
+    """
     best = await line.ask(request)
     for _ in range(ASKED_AGAIN):
         if best.margin_s <= margin_s:
@@ -120,6 +128,7 @@ async def _ask(line: OffsetsLine, request: Request, margin_s: float) -> OffsetsA
 async def _look_at_offsets(
     line: OffsetsLine, requests: Iterable[Request], look: _Look, margin_s: float
 ) -> None:
+    """Add one broker's end offsets to the sample, stopping at the first failed request."""
     for request in requests:
         try:
             told = await _ask(line, request, margin_s)
@@ -132,6 +141,7 @@ async def _look_at_offsets(
 
 
 def _put(answer: EndOffsets, at: float, broker: int, look: _Look) -> None:
+    """Add the end offsets and partition errors of a ListOffsets response to the sample."""
     rows = answer.rows
     for name, first, end in rows.topics:
         known = look.offsets.setdefault(name, {})
@@ -144,6 +154,7 @@ def _put(answer: EndOffsets, at: float, broker: int, look: _Look) -> None:
 
 
 async def _look_at_sizes(pool: OffsetsLinks, broker: int, look: _Look) -> None:
+    """Add one broker's replica sizes from DescribeLogDirs to the sample, or record the failure."""
     try:
         with timed() as timing:
             answer = await describe_log_dirs(pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S))
@@ -157,11 +168,12 @@ async def _look_at_sizes(pool: OffsetsLinks, broker: int, look: _Look) -> None:
 
 
 def _key(broker: int, index: int) -> int:
-    """One number for a replica: sizes are told by every broker that has one."""
+    """Pack a broker ID and a partition index into one key, because every replica reports its own size."""
     return broker << 32 | index
 
 
 def _rate(topic: Topic, first: _Look, second: _Look) -> MeasuredRate:
+    """Compute a topic's message and byte rates between two samples."""
     leaders = column(topic.table, Column.LEADER)
     led = [(index, leader) for index, leader in enumerate(leaders) if leader >= 0]
     before, after = first.offsets.get(topic.name, {}), second.offsets.get(topic.name, {})
@@ -180,7 +192,11 @@ def _rate(topic: Topic, first: _Look, second: _Look) -> MeasuredRate:
 def _with_bytes(
     messages: float, parts: list[tuple[float, int]], sizes: list[tuple[float, int] | None]
 ) -> MeasuredRate:
-    """A log that shrank is worth the mean record size of those that grew. Sizes and offsets have times of their own."""
+    """Return the message rate with a byte rate estimated from the mean record size of the logs that grew.
+
+    Logs that shrank are assumed to have the same record size. Rates are compared instead of totals, because
+    sizes and offsets are read at different times.
+    """
     pairs = [(size[0], part[0]) for size, part in zip(sizes, parts, strict=True) if size and part[1]]
     grown = [(size, records) for size, records in pairs if size > 0]
     records = sum(records for _, records in grown)
@@ -191,7 +207,7 @@ def _with_bytes(
 
 
 def _growth(before: TimedOffset | None, after: TimedOffset | None) -> tuple[float, int] | None:
-    """By the second and in all; None when it is not known or became less."""
+    """Return the increase between two readings as (per second, total), or None if it is unknown or negative."""
     if before is None or after is None or after[1] < before[1] or after[0] <= before[0]:
         return None
     return (after[1] - before[1]) / (after[0] - before[0]), after[1] - before[1]

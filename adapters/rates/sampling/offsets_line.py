@@ -1,4 +1,4 @@
-"""End offsets of one broker: one request at a time, each answer with the moment at which it was true."""
+"""Request end offsets from one broker, one request at a time, and timestamp each response."""
 
 from __future__ import annotations
 
@@ -24,38 +24,40 @@ from ktui.adapters.common.errors import AdapterError
 
 ANSWER_S: Final = 2.0
 REMEMBERED_S: Final = 15.0
-"""How long a failure counts when nothing else is asked."""
+"""The time for which a failure counts if no further request is sent."""
 SILENT_AFTER: Final = 5
-"""Failures in a row after which a broker is asked less often."""
+"""The number of consecutive failures after which a broker is queried less often."""
 SILENT_AGAIN_S: Final = 5.0
 
 
 class OffsetsLinks(Protocol):
-    """The part of `BrokerPool` that is used here."""
+    """The subset of `BrokerPool` that offset sampling needs."""
 
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link: ...
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link:
+        """Return a link to a node on the given lane."""
 
 
 class OffsetsAnswer(NamedTuple):
-    """An answer, not read yet."""
+    """An undecoded ListOffsets response with its estimated timestamp."""
 
     data: bytes
     version: int
     at: float
-    """`time.monotonic()` when it was true…"""
+    """The estimated `time.monotonic()` at which the broker read the offsets."""
     margin_s: float = 0.0
-    """…or this much earlier or later."""
+    """The uncertainty of `at` in either direction."""
 
 
 @dataclass(slots=True)
 class Request:
-    """Partitions of one leader; the bytes are made once for each version that is needed."""
+    """A ListOffsets request for partitions of one leader, encoded once per API version."""
 
     entries: tuple[OffsetsEntry, ...]
     at: int = LATEST
     _bodies: dict[int, bytes] = field(default_factory=dict)
 
     def body(self, version: int) -> bytes:
+        """Return the request encoded for an API version, caching the result."""
         body = self._bodies.get(version)
         if body is None:
             body = self._bodies[version] = encode(version, self.entries, self.at)
@@ -63,39 +65,42 @@ class Request:
 
 
 class OffsetsLine:
-    """Requests to one broker wait for each other. What it does not answer, costs only its own partitions."""
+    """A channel that sends ListOffsets requests to one broker, one at a time, and tracks its failures.
+
+    An unresponsive broker affects only its own partitions.
+    """
 
     def __init__(self, pool: OffsetsLinks, broker: int, *, timeout_s: float = ANSWER_S) -> None:
         self.broker = broker
         self.error: AdapterError | None = None
-        """Why the last request had no answer; None: it had."""
+        """The error of the last request, or None if it succeeded."""
         self.bytes = 0
-        """Requests and answers together."""
+        """The total size of all requests and responses."""
         self._link = pool.link(broker, Lane.OFFSETS, timeout_s=timeout_s)
         self._lock = asyncio.Lock()
         self._quiet_until = 0.0
         self._failed_at = 0.0
         self._failures = 0
-        """In a row."""
+        """The number of consecutive failures."""
 
     @property
     def is_left_alone(self) -> bool:
-        """Whether the broker asked for it, or has been silent for long and was tried a moment ago."""
+        """Return whether requests are paused because of throttling or repeated recent failures."""
         now = time.monotonic()
         is_silent = self._failures >= SILENT_AFTER and now - self._failed_at < SILENT_AGAIN_S
         return is_silent or now < self._quiet_until
 
     @property
     def has_failed(self) -> bool:
-        """Whether the last request had no answer, a short while ago."""
+        """Return whether the last request failed, and did so recently."""
         return self.error is not None and time.monotonic() - self._failed_at < REMEMBERED_S
 
     def forgive(self) -> None:
-        """The broker is known to be gone: what it did not answer says nothing about its return."""
+        """Clear the failures of a broker that is known to be gone, so that they do not count when it returns."""
         self.error, self._failures = None, 0
 
     async def ask(self, request: Request) -> OffsetsAnswer:
-        """AdapterError, which is kept as well."""
+        """Send a request and return the undecoded response. Raises AdapterError, which is also stored in `error`."""
         async with self._lock:
             try:
                 version = version_for((await self._link.versions()).get(API_KEY))
@@ -113,19 +118,20 @@ class OffsetsLine:
         return OffsetsAnswer(data, version, timing.at, timing.margin_s)
 
     def wait(self, throttle_ms: int) -> None:
-        """The broker has asked us to leave it alone for `throttle_ms`."""
+        """Start backing off for the throttle time that the broker returned."""
         if throttle_ms > 0:
             self._quiet_until = time.monotonic() + throttle_ms / 1000
 
 
 class OffsetsLines:
-    """One for each broker, made when it is first used."""
+    """The offset channels of all brokers, each created on first use."""
 
     def __init__(self, pool: OffsetsLinks) -> None:
         self._pool = pool
         self._lines: dict[int, OffsetsLine] = {}
 
     def to(self, broker: int) -> OffsetsLine:
+        """Return the channel to a broker, creating it if necessary."""
         line = self._lines.get(broker)
         if line is None:
             line = self._lines[broker] = OffsetsLine(self._pool, broker)
@@ -133,4 +139,5 @@ class OffsetsLines:
 
     @property
     def known(self) -> Mapping[int, OffsetsLine]:
+        """Return the channels created so far, by broker ID."""
         return self._lines

@@ -1,4 +1,4 @@
-"""Which leader to ask for the end offsets of which partitions."""
+"""Group partitions into ListOffsets requests by leader."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from ktui.adapters.rates.sampling.offsets_line import Request
 
 T = TypeVar("T")
 _AT_ONCE: Final = 32
-"""Parts between two looks at the clock."""
+"""The number of entries processed between checks of the time slice."""
 
 
 def requests_for(topics: Iterable[Topic]) -> Steps[dict[int, list[Request]]]:
-    """By leader, none for more than 5,000 partitions, in steps."""
+    """Build ListOffsets requests of at most 5,000 partitions each, by leader, yielding to the event loop."""
     led = ((leader, topic.name, indexes) for topic in topics for leader, indexes in led_by(topic.table))
     found: dict[int, list[Request]] = {}
     for leader, entries in (yield from packed(led)):
@@ -29,7 +29,10 @@ def requests_for(topics: Iterable[Topic]) -> Steps[dict[int, list[Request]]]:
 def packed(
     parts: Iterable[tuple[int, T, Sequence[int]]],
 ) -> Steps[list[tuple[int, list[tuple[T, Sequence[int]]]]]]:
-    """Leaders with what they lead, put together to as few requests as may be, none for more than 5,000 partitions."""
+    """Pack (leader, topic, indexes) entries into as few per-leader batches as possible, yielding to the event loop.
+
+    Each batch has at most 5,000 partitions.
+    """
     pace, full = StepPace(), list[tuple[int, list[tuple[T, Sequence[int]]]]]()
     open_ = defaultdict[int, list[tuple[T, Sequence[int]]]](list)
     room: dict[int, int] = {}

@@ -1,4 +1,4 @@
-"""The partitions of hot topics that one broker leads, asked for again and again, and what becomes of the answers."""
+"""Repeatedly sample the hot partitions of one leader, and pass the offsets to the topics' rate trackers."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ STALE_LEADER: Final = frozenset({
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER,
     ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.UNKNOWN_LEADER_EPOCH,
 })  # fmt: skip
-"""Codes that say: somebody else leads this now."""
+"""The error codes that indicate that leadership has moved to another broker."""
 
 
 class _Bound(NamedTuple):
-    """Rows of one topic in an answer."""
+    """The range of rows in a response that belongs to one topic's tracker."""
 
     track: Track
     indexes: Sequence[int]
@@ -32,13 +32,13 @@ class _Bound(NamedTuple):
 
 
 class Share:
-    """One request to one leader, of at most 5,000 partitions."""
+    """A reusable ListOffsets request for up to 5,000 partitions of one leader, with the trackers it updates."""
 
     def __init__(self, leader: int, parts: Sequence[tuple[Track, Sequence[int]]]) -> None:
         self.leader = leader
         self.request = Request(tuple((track.name, indexes) for track, indexes in parts))
         self.refusals: dict[str, int] = {}
-        """Error codes of the last answer by topic."""
+        """The error codes of the last response, by topic."""
         self._parts = tuple(parts)
         self._tracks = {track.name: track for track, _ in parts}
         self._answers: dict[int, RepeatedResponses] = {}
@@ -47,14 +47,17 @@ class Share:
         self._failed: tuple[tuple[Track, list[int]], ...] = ()
         self._offsets: Sequence[int] = ()
         self._still_at: float | None = None
-        """When the last answer was true, if it was that of before and no topic has been told of it."""
+        """The time of the last response, if it was unchanged and has not been passed to the trackers yet."""
 
     def is_still(self, since: float) -> bool:
-        """Whether it was answered since then (`time.monotonic()`), and nothing has moved."""
+        """Return whether a response arrived after the monotonic time `since` and showed no traffic."""
         return self._still_at is not None and self._still_at > since
 
     async def sample(self, line: OffsetsLine) -> None:
-        """Ask, and hand every topic its offsets. AdapterError: the partitions have no sample then."""
+        """Request the end offsets and pass them to the trackers.
+
+        Raises AdapterError if the request fails, after marking the partitions as not sampled.
+        """
         try:
             told = await line.ask(self.request)
             answers = self._answers.setdefault(told.version, RepeatedResponses(told.version))
@@ -69,20 +72,20 @@ class Share:
             await in_steps(self.take(answer, told.at))
 
     def confirm(self) -> None:
-        """Tell the topics that they have not moved, which nobody did while there was nothing else to tell."""
+        """Pass the last unchanged response to the trackers, which are not updated while there is no traffic."""
         if self._still_at is not None:
             for track, indexes, _, _ in self._bound:
                 track.confirm(indexes, self._still_at)
             self._still_at = None
 
     def fail(self) -> None:
-        """There is no sample this time."""
+        """Mark all partitions of this batch as not sampled."""
         self._rows, self._still_at = None, None
         for track, indexes in self._parts:
             track.fail(indexes)
 
     def take(self, answer: EndOffsets, at: float) -> Steps[None]:
-        """Hand every topic its offsets, in steps."""
+        """Pass the offsets of a response to the trackers, yielding to the event loop."""
         pace = StepPace()
         self.confirm()
         if answer.rows is not self._rows:
@@ -97,7 +100,10 @@ class Share:
             track.fail(refused)
 
     def _bind(self, rows: Rows) -> Steps[None]:
-        """Who gets which rows; those with an error are not samples."""
+        """Map the rows of a response to their trackers, and record leader epochs and partition errors.
+
+        Rows with an error do not count as samples.
+        """
         pace, bound, failed = StepPace(), list[_Bound](), list[tuple[Track, list[int]]]()
         self.refusals = {}
         for name, first, end in rows.topics:
@@ -123,5 +129,5 @@ class Share:
 
 
 def shares_of(tracks: Iterable[Track]) -> Steps[list[Share]]:
-    """The requests for all partitions of these topics, in steps."""
+    """Build the batches that cover all partitions of these topics, yielding to the event loop."""
     return [Share(leader, parts) for leader, parts in (yield from packed(by_leader(tracks)))]

@@ -1,4 +1,4 @@
-"""Throughput: end offsets of the topics on screen and of those that move, every second, each leader asked once."""
+"""Poll the end offsets of visible and active topics every second, and publish the resulting rates."""
 
 from __future__ import annotations
 
@@ -26,20 +26,20 @@ from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 
 TICK_S: Final = 1.0
 ANSWERS_S: Final = 0.7
-"""How long a tick waits for answers; later ones count for the next tick."""
+"""The time that a tick waits for responses. Later responses count towards the next tick."""
 HOT_PART: Final = 0.8
-"""The part of the budget that topics on screen and topics that move may take."""
+"""The fraction of the traffic budget that visible and active topics may use."""
 SETTLED: Final = 8
-"""Ticks without movement after which all numbers are zero: the next ones are the same moment once more."""
+"""The number of ticks without traffic after which all rates are zero, so that the last frame can be repeated."""
 IDLE_ROUND_S: Final = 10.0
 SIZES_SOON: Final = (3, 13)
-"""Ticks after which sizes on disk are looked at again, to know the mean record size soon."""
+"""The ticks at which log sizes are refreshed, so that mean record sizes are known soon after startup."""
 SIZES_SOON_PARTITIONS: Final = 20_000
 WHAT: Final = "throughput"
 
 
 class RatesPoller(Poller):
-    """One tick a second, after each of which there is another `view`."""
+    """A poller that samples the hot topics once per second, and publishes a new rates snapshot in `view`."""
 
     what = WHAT
 
@@ -59,7 +59,7 @@ class RatesPoller(Poller):
         self.hot = BusyTopics(state.target.rates_bytes_per_s * HOT_PART)
         self.view: RatesView = EMPTY_VIEW
         self.rested: set[str] = set()
-        """Topics that are not sampled in every tick any more; whoever samples them from now on takes them out."""
+        """The topics that are no longer sampled every tick. The idle topics poller drains this set."""
         self._pinned: Sequence[str] = ()
         self._on_view = on_view
         self._on_stale_leaders = on_stale_leaders
@@ -67,31 +67,36 @@ class RatesPoller(Poller):
         self._meter = Meter()
         self._sleep = SleepWatch()
         self.turns: list[list[Share]] = [[]]
-        """The requests of every tick, followed by those of each turn; another list when the hot topics are others."""
+        """The batches for every tick, followed by the batches of each turn. The list is replaced when the hot
+        topics change.
+        """
         self._running: dict[int, asyncio.Task[None]] = {}
         self._number = 0
         self._tidied_at = time.monotonic()
         self._finished_at: float | None = None
         self._still = 0
-        """Ticks in a row in which nothing has moved…"""
+        """The number of consecutive ticks without traffic."""
         self._repeated = 0
-        """…and of them those that no topic was told of."""
+        """The number of those ticks in which the trackers were not updated."""
         self._answering: Mapping[int, bool | None] = {}
         self._named: TopicMap | None = None
         self.names: Set[str] = frozenset()
-        """All topics, looked up anew every ten seconds when they have changed."""
+        """The names of all topics, refreshed every ten seconds if they have changed."""
         self.knows_what_moves = False
-        """Whether all topics that are not sampled in every tick have been looked at twice."""
+        """Whether every topic that is not hot has been sampled twice."""
 
     def pin(self, topics: Sequence[str]) -> None:
-        """Partitions of these topics keep a history of their own, on screen or not; the most important first."""
+        """Retain per-partition history for these topics even when they are not visible. List the most important
+        first.
+        """
         self._pinned = tuple(topics)
 
     def period_s(self) -> float:
-        """A tick is never shorter than a second; a slower pace stretches it."""
+        """Return the tick interval: one second, or longer at a slower pace."""
         return TICK_S / min(self.state.pace, 1.0)
 
     async def ask(self) -> None:
+        """Run one tick: update the schedule, sample the end offsets and publish the rates."""
         snapshot = self.snapshot()
         if not (snapshot.is_loaded and snapshot.brokers_loaded):  # Leader addresses come with the brokers.
             return
@@ -108,6 +113,7 @@ class RatesPoller(Poller):
             self._look_at_sizes()
 
     async def _plan(self, snapshot: ClusterSnapshot) -> None:
+        """Update the hot topics from the metadata snapshot, and rebuild the requests if they changed."""
         gone: set[str] = set()
         watched = [*sorted(self.state.watched), *self._pinned]
         await in_steps(self.hot.follow(snapshot.topics, watched, gone))
@@ -126,19 +132,22 @@ class RatesPoller(Poller):
         self.store.partitions.keep(self._counted(self._pinned), self._counted(self.hot.visible))
 
     def _counted(self, names: Iterable[str]) -> list[tuple[str, int]]:
-        """The topics among these that are sampled, with their partitions."""
+        """Return (name, partition count) for each of these topics that is being sampled."""
         tracks = ((name, self.hot.tracks.get(name)) for name in names)
         return [(name, len(track.rates)) for name, track in tracks if track is not None]
 
     async def _vanished(self, topics: TopicMap) -> set[str]:
-        """Topics of which something is kept and that are no more."""
+        """Refresh `names`, and return the topics that are in the store but no longer in the cluster."""
         if topics is self._named:
             return set()
         self._named, self.names = topics, await in_steps(_names(topics))
         return self.store.names() - self.names
 
     async def _sample(self) -> None:
-        """Ask every leader; one that still owes an answer is neither asked again nor waited for."""
+        """Query the leaders that are due in this tick, and wait briefly for their responses.
+
+        A leader with a request still in flight is neither queried again nor waited for.
+        """
         every, *turns = self.turns
         due = [*every, *(turns[self._number % len(turns)] if turns else [])]
         by_leader: dict[int, list[Share]] = {}
@@ -158,6 +167,7 @@ class RatesPoller(Poller):
                 task.result()
 
     async def _sample_leader(self, leader: int, shares: list[Share]) -> None:
+        """Sample one leader's batches in order, and report any errors. A failure also fails the remaining batches."""
         line, where = self.lines.to(leader), f"broker {leader}"
         refusals: dict[str, int] = {}
         for number, share in enumerate(shares):
@@ -173,6 +183,7 @@ class RatesPoller(Poller):
         self._tell_refusals(leader, refusals)
 
     def _tell_refusals(self, leader: int, refusals: Mapping[str, int]) -> None:
+        """Signal stale leader metadata and report authorization failures, based on a leader's error codes."""
         if any(code in STALE_LEADER for code in refusals.values()):
             self._on_stale_leaders()
         forbidden = sorted(name for name, code in refusals.items() if code in PERMISSION)
@@ -184,6 +195,7 @@ class RatesPoller(Poller):
             self.state.works(self.what, where)
 
     async def _finish(self, snapshot: ClusterSnapshot) -> None:
+        """Record the tick's samples in the store, and publish a new rates snapshot."""
         if self._sleep.is_over():
             for track in self.hot.tracks.values():
                 track.fail(range(len(track.rates)))
@@ -194,6 +206,7 @@ class RatesPoller(Poller):
         self._finished_at = clock
 
         def patience_s(track: Track) -> float:
+            """Return how old a topic's samples may be while it waits for its turn."""
             return 0.0 if self.hot.is_due_always(track) else period_s + tick_s
 
         is_whole = not snapshot.sees_no_topic and (self.knows_what_moves or self.hot.is_small)
@@ -218,7 +231,10 @@ class RatesPoller(Poller):
         self._on_view(self.view)
 
     def _is_as_before(self, began: float, brokers: Mapping[int, bool | None]) -> bool:
-        """Whether this tick says what the one before did, of topics of which nothing more is awaited."""
+        """Update the count of idle ticks, and return whether this tick can repeat the previous frame.
+
+        That requires a sustained absence of traffic, and no topic whose stop is still to be detected.
+        """
         is_still = self.hot.turns == 1 and all(share.is_still(began) for share in self.turns[0])
         is_still = is_still and brokers == self._answering
         self._answering, self._still = brokers, self._still + 1 if is_still else 0
@@ -227,7 +243,7 @@ class RatesPoller(Poller):
         return self._repeated > 0 or not any(track.activity.moving for track in self.hot.tracks.values())
 
     def _wake(self, clock: float) -> None:
-        """Tell the topics what nobody told them while nothing moved, until this tick."""
+        """Bring the trackers up to date with the ticks that were skipped while there was no traffic."""
         for share in chain.from_iterable(self.turns):
             share.confirm()
         if self._repeated:
@@ -236,7 +252,7 @@ class RatesPoller(Poller):
             self._repeated = 0
 
     def _forget_faults(self, snapshot: ClusterSnapshot) -> None:
-        """Of brokers that are gone, and of those that lead nothing any more: nobody asks them whether they answer."""
+        """Clear the failures of brokers that are gone or lead no partitions, because they are no longer queried."""
         told = self.state.troubled(self.what)
         if not told:
             return
@@ -250,6 +266,10 @@ class RatesPoller(Poller):
         )
 
     def _answers(self, broker: int, state: BrokerState) -> bool | None:
+        """Return whether a broker responds to offset requests on time.
+
+        For a missing broker, clears its failures and returns None.
+        """
         line = self.lines.known.get(broker)
         if state is BrokerState.MISSING:
             if line is not None:
@@ -258,17 +278,19 @@ class RatesPoller(Poller):
         return line is None or not (line.has_failed or broker in self._running)
 
     async def take_sizes(self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float) -> None:
-        """The bytes of a broker's replicas, as they were at this time (`time.monotonic()`)."""
+        """Update the record size estimates from a broker's replica sizes, read at monotonic time `at`."""
         tracks = list(self.hot.tracks.values())
         await in_steps(self.store.sizes.observe(broker, sizes, at, tracks))
 
 
 def _leads(broker: int, snapshot: ClusterSnapshot) -> bool:
+    """Return whether a broker leads at least one partition."""
     share = snapshot.shares.get(broker)
     return share is not None and share.leaders > 0
 
 
 def _names(topics: TopicMap) -> Steps[set[str]]:
+    """Return the names of all topics, yielding to the event loop."""
     names: set[str] = set()
     for chunk in topics.chunks:
         names.update(chunk.names)
