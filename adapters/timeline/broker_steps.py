@@ -19,26 +19,26 @@ class BrokersTold:
     """A detector that compares each broker list with the previous one."""
 
     source: SourceName | None = None
-    _held: Mapping[int, Broker] = field(default_factory=dict)
+    _brokers: Mapping[int, Broker] = field(default_factory=dict)
     _epochs: dict[int, int] = field(default_factory=dict)
     """The latest epoch of every broker that has ever registered."""
     _seen: set[int] = field(default_factory=set)
 
     def follow(self, source: SourceName, brokers: Mapping[int, Broker]) -> list[BrokerStep]:
         """Store a new broker list and return the changes since the previous list. The first list yields none."""
-        before, self._held = self._held, brokers
+        before, self._brokers = self._brokers, brokers
         self._seen.update(brokers)
         if source is not self.source:
             is_first, self.source = self.source is None, source
             self._epochs.clear()
-            steps = [] if is_first else list(_up_or_not(before, brokers))
+            steps = [] if is_first else list(_liveness_changes(before, brokers))
         elif brokers == before:
             return []
         else:
             steps = [
                 step
                 for broker in sorted(before.keys() | brokers.keys())
-                for step in self._steps(before.get(broker), brokers.get(broker))
+                for step in self._transitions(before.get(broker), brokers.get(broker))
             ]
         self._epochs.update((b.id, b.epoch) for b in brokers.values() if b.epoch is not None)
         return steps
@@ -47,35 +47,35 @@ class BrokersTold:
         """Return whether this ID belongs to a current or former broker."""
         return broker in self._seen
 
-    def _steps(self, was: Broker | None, now: Broker | None) -> Iterator[BrokerStep]:
+    def _transitions(self, previous: Broker | None, current: Broker | None) -> Iterator[BrokerStep]:
         """Yield the event, if any, that leads from a broker's previous state to its current state."""
-        if now is None or now.state is BrokerState.MISSING:
-            if was is not None and was.state is not BrokerState.MISSING:
-                yield (Kind.BROKER_LEFT, was.id, BrokerState.MISSING, None)
+        if current is None or current.state is BrokerState.MISSING:
+            if previous is not None and previous.state is not BrokerState.MISSING:
+                yield (Kind.BROKER_LEFT, previous.id, BrokerState.MISSING, None)
             return
-        known = self._epochs.get(now.id)
-        was_there = was is not None and was.state is not BrokerState.MISSING
-        if known is not None and now.epoch is not None and known != now.epoch:
-            yield (Kind.BROKER_RESTARTED, now.id, now.state, f"epoch {known} → {now.epoch}")
-        elif was is None or (not was_there and now.state is BrokerState.UP):
-            yield (Kind.BROKER_JOINED, now.id, now.state, None)
-        elif was.state is not now.state:
+        known_epoch = self._epochs.get(current.id)
+        was_present = previous is not None and previous.state is not BrokerState.MISSING
+        if known_epoch is not None and current.epoch is not None and known_epoch != current.epoch:
+            yield (Kind.BROKER_RESTARTED, current.id, current.state, f"epoch {known_epoch} → {current.epoch}")
+        elif previous is None or (not was_present and current.state is BrokerState.UP):
+            yield (Kind.BROKER_JOINED, current.id, current.state, None)
+        elif previous.state is not current.state:
             kind = {
                 BrokerState.UP: Kind.BROKER_UNFENCED,
                 BrokerState.FENCED: Kind.BROKER_FENCED,
                 BrokerState.SHUTTING_DOWN: Kind.BROKER_SHUTTING_DOWN,
-            }[now.state]
-            yield (kind, now.id, now.state, None)
+            }[current.state]
+            yield (kind, current.id, current.state, None)
 
 
-def _up_or_not(before: Mapping[int, Broker], brokers: Mapping[int, Broker]) -> Iterator[BrokerStep]:
+def _liveness_changes(before: Mapping[int, Broker], brokers: Mapping[int, Broker]) -> Iterator[BrokerStep]:
     """Yield the brokers that went down or came up, which is all that is comparable between two sources."""
-    was, now = _up(before), _up(brokers)
-    for broker in sorted(was - now):
+    previously_up, currently_up = _up_broker_ids(before), _up_broker_ids(brokers)
+    for broker in sorted(previously_up - currently_up):
         yield (Kind.BROKER_LEFT, broker, BrokerState.MISSING, None)
-    for broker in sorted(now - was):
+    for broker in sorted(currently_up - previously_up):
         yield (Kind.BROKER_JOINED, broker, BrokerState.UP, None)
 
 
-def _up(brokers: Mapping[int, Broker]) -> set[int]:
+def _up_broker_ids(brokers: Mapping[int, Broker]) -> set[int]:
     return {broker.id for broker in brokers.values() if broker.state is BrokerState.UP}

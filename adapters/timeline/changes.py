@@ -70,16 +70,16 @@ class Changes:
             self.stamp,
             topic=self.topics[self.topic[index]],
             partition=partition if partition >= 0 else None,
-            before=_value(kind, before),
-            after=_value(kind, after),
-            detail=_detail(kind, before, after, extra),
+            before=_decode_value(kind, before),
+            after=_decode_value(kind, after),
+            detail=_format_detail(kind, before, after, extra),
             seq=None if self.seq is None else self.seq + index,
             cause=self.cause,
         )
 
     def names_topic(self, name: str) -> bool:
         """Return whether any row concerns this topic."""
-        return name in self._known_names
+        return name in self._topic_set
 
     def rows_of(self, name: str) -> list[int]:
         """Return the indexes of the rows that concern a topic."""
@@ -98,7 +98,7 @@ class Changes:
         return frozenset(self.topics[topic] for kind, topic in rows if kind == lost)
 
     @cached_property
-    def _known_names(self) -> frozenset[str]:
+    def _topic_set(self) -> frozenset[str]:
         """Return the topic names as a set, for fast lookups."""
         return frozenset(self.topics)
 
@@ -128,14 +128,14 @@ class ChangeRows:
     def packed(self, stamp: Stamp) -> Changes:
         """Pack the collected rows into a columnar block."""
         values = array("i", self.values)
-        kind, topic, partition, before, after, extra = (values[place::6] for place in range(6))
-        numbers = {number: place for place, number in enumerate(dict.fromkeys(topic))}
+        kind, topic, partition, before, after, extra = (values[index::6] for index in range(6))
+        numbers = {number: index for index, number in enumerate(dict.fromkeys(topic))}
         names = tuple(map(self._names.__getitem__, numbers))
         topic = array("i", map(numbers.__getitem__, topic))
         return Changes(stamp, names, bytes(kind.tolist()), topic, partition, before, after, extra)
 
 
-def _value(kind: Kind, number: int) -> Value:
+def _decode_value(kind: Kind, number: int) -> Value:
     """Convert a before or after column value to replica IDs, a broker ID or a partition count, by event kind."""
     if kind in OF_ISR or kind in OF_MOVES:
         return None if number == NOTHING else replicas_of(number)
@@ -144,7 +144,7 @@ def _value(kind: Kind, number: int) -> Value:
     return number if number >= 0 and kind is Kind.PARTITIONS_ADDED else None
 
 
-def _detail(kind: Kind, before: int, after: int, extra: int) -> str | None:
+def _format_detail(kind: Kind, before: int, after: int, extra: int) -> str | None:
     """Return a row's detail text: the leader epoch, or a topic's partition count and replication factor."""
     if kind in OF_LEADERS:
         return f"epoch {extra}" if extra >= 0 else None

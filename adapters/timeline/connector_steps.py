@@ -36,33 +36,36 @@ class ConnectorStep(NamedTuple):
 class ConnectorsTold:
     """A detector that compares the failed connectors and tasks with those of the previous poll.
 
-    `_failed` is None before the first poll.
+    `_new_failures` is None before the first poll.
     """
 
-    _failed: Mapping[str, Causes] | None = None
+    _new_failures: Mapping[str, Causes] | None = None
     _clusters: frozenset[str] = frozenset()
     """The Connect clusters seen so far. The first response from a new cluster only sets its baseline."""
 
     def follow(self, connectors: Iterable[Connector]) -> Iterator[ConnectorStep]:
         """Yield the failures and recoveries since the previous poll. The first poll yields none."""
-        was, seen = self._failed, {each.key: each for each in connectors}
-        now = {name: _failures(each, (was or {}).get(name, {})) for name, each in seen.items()}
-        self._failed = {name: failed for name, failed in now.items() if failed}
-        for name, before in (was or {}).items():
+        previous, seen = self._new_failures, {connector.key: connector for connector in connectors}
+        current = {
+            name: _failure_causes(connector, (previous or {}).get(name, {}))
+            for name, connector in seen.items()
+        }
+        self._new_failures = {name: failed for name, failed in current.items() if failed}
+        for name, before in (previous or {}).items():
             if name not in seen:
                 yield ConnectorStep(name, (), None, is_over=True)
-            elif before != now[name]:
-                yield from _recovered(seen[name], before, now[name])
-        clusters = frozenset(each.connect for each in seen.values())
+            elif before != current[name]:
+                yield from _recoveries(seen[name], before, current[name])
+        clusters = frozenset(connector.connect for connector in seen.values())
         new = clusters - self._clusters if self._clusters else frozenset()
         self._clusters |= clusters
-        if was is not None:
-            for name, failed in now.items():
+        if previous is not None:
+            for name, failed in current.items():
                 if seen[name].connect not in new:
-                    yield from _failed(name, was.get(name, {}), failed)
+                    yield from _new_failures(name, previous.get(name, {}), failed)
 
 
-def _failures(connector: Connector, was: Causes) -> Causes:
+def _failure_causes(connector: Connector, was: Causes) -> Causes:
     """Return the cause of each failure of a connector and its tasks, by task ID.
 
     A restarting task may fail again immediately, so its previous failure counts until it is running.
@@ -71,52 +74,52 @@ def _failures(connector: Connector, was: Causes) -> Causes:
     states = {ITSELF: own}
     states.update((task.id, (task.state, task.trace)) for task in connector.tasks)
     return {
-        who: cause_of(trace) if state == FAILED else was[who]
-        for who, (state, trace) in states.items()
-        if state == FAILED or (state in BETWEEN and who in was)
+        task_id: cause_of(trace) if state == FAILED else was[task_id]
+        for task_id, (state, trace) in states.items()
+        if state == FAILED or (state in BETWEEN and task_id in was)
     }
 
 
-def _failed(name: str, before: Causes, now: Causes) -> Iterator[ConnectorStep]:
+def _new_failures(name: str, before: Causes, now: Causes) -> Iterator[ConnectorStep]:
     """Yield the failures that are new or have a different cause, grouped by cause."""
     by_cause: dict[str | None, list[int]] = {}
-    for who, cause in now.items():
-        if who not in before or before[who] != cause:
-            by_cause.setdefault(cause, []).append(who)
-    for cause, some in by_cause.items():
-        yield ConnectorStep(name, _tasks(some), FAILED, cause)
+    for task_id, cause in now.items():
+        if task_id not in before or before[task_id] != cause:
+            by_cause.setdefault(cause, []).append(task_id)
+    for cause, task_ids in by_cause.items():
+        yield ConnectorStep(name, _sorted_task_ids(task_ids), FAILED, cause)
 
 
-def _recovered(connector: Connector, before: Causes, now: Causes) -> Iterator[ConnectorStep]:
+def _recoveries(connector: Connector, before: Causes, now: Causes) -> Iterator[ConnectorStep]:
     """Yield the recovery of a whole connector, or of individual tasks grouped by their new state."""
     if not now:
         yield ConnectorStep(connector.key, (), connector.state, is_over=True)
         return
     states = {task.id: task.state for task in connector.tasks} | {ITSELF: connector.state}
     by_state: dict[str | None, list[int]] = {}
-    for who in before.keys() - now.keys():
-        by_state.setdefault(states.get(who), []).append(who)
-    for state, some in by_state.items():
-        yield ConnectorStep(connector.key, _tasks(some), state)
+    for task_id in before.keys() - now.keys():
+        by_state.setdefault(states.get(task_id), []).append(task_id)
+    for state, task_ids in by_state.items():
+        yield ConnectorStep(connector.key, _sorted_task_ids(task_ids), state)
 
 
-def _tasks(some: Iterable[int]) -> tuple[int, ...]:
+def _sorted_task_ids(task_ids: Iterable[int]) -> tuple[int, ...]:
     """Return the task IDs in order, or an empty tuple if they include the connector itself."""
-    found = tuple(sorted(some))
-    return () if ITSELF in found else found
+    ordered = tuple(sorted(task_ids))
+    return () if ITSELF in ordered else ordered
 
 
 @dataclass(slots=True)
 class ConnectorStories:
     """A tracker that groups connectors that fail together into one incident, until all of them have recovered."""
 
-    _told: ConnectorsTold = field(default_factory=ConnectorsTold)
+    _detector: ConnectorsTold = field(default_factory=ConnectorsTold)
     _groups: dict[str, str] = field(default_factory=dict)
     """The incident group of each failed connector."""
 
     def take(self, book: Incidents, stamp: Stamp, connectors: Iterable[Connector]) -> None:
         """Add the connector failures and recoveries since the previous poll to the incident tracker `book`."""
-        for step in self._told.follow(connectors):
+        for step in self._detector.follow(connectors):
             kind = Kind.CONNECTOR_FAILED if step.state == FAILED else Kind.CONNECTOR_RECOVERED
             entry = Entry(
                 kind, stamp, after=step.state, detail=step.cause, connector=step.connector, tasks=step.tasks

@@ -94,7 +94,7 @@ def test_rates_are_exact_while_all_processors_are_busy(
     servers: str, report: Report, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     looks: list[Any] = []
-    monkeypatch.setattr(measure, "_tell_errors", lambda first, second, _: looks.extend((first, second)))
+    monkeypatch.setattr(measure, "_warn_if_imprecise", lambda first, second, _: looks.extend((first, second)))
     with SteadyProducers(servers, WRITTEN_S, RATES, acks="1"), busy():
         found = asyncio.run(measured(servers)).topics
         log = Log(servers)

@@ -25,7 +25,7 @@ class MetricsPoller(Poller):
     def __init__(self, state: PollState, exact: ExactRates) -> None:
         super().__init__(state)
         self._exact = exact
-        self._places = {
+        self._endpoints = {
             broker: CountersAt(url, state.target.via) for broker, url in state.target.metrics_urls.items()
         }
 
@@ -34,18 +34,20 @@ class MetricsPoller(Poller):
 
     async def ask(self) -> None:
         """Fetch the counters of all configured brokers concurrently."""
-        await asyncio.gather(*(self._ask_one(broker, place) for broker, place in self._places.items()))
+        await asyncio.gather(
+            *(self._poll_broker(broker, endpoint) for broker, endpoint in self._endpoints.items())
+        )
 
-    async def _ask_one(self, broker: int, place: CountersAt) -> None:
+    async def _poll_broker(self, broker: int, endpoint: CountersAt) -> None:
         """Fetch one broker's counters and update its rates, or report the failure."""
         where = f"broker {broker}"
         try:
-            counters = await place.fetch()
+            counters = await endpoint.fetch()
         except AdapterError as error:
             self.state.failed(self.what, where, str(error))
             return
         self.state.works(self.what, where)
-        self._exact.take(broker, counters, place.read_at)
+        self._exact.take(broker, counters, endpoint.read_at)
 
 
 __getattr__ = old_names_of(__name__)

@@ -35,8 +35,8 @@ class BusyTopics:
         self.visible: tuple[str, ...] = ()
         """The visible and pinned topics, most important first."""
         self._always: frozenset[str] = frozenset()
-        self._room_bytes = room_bytes
-        self._followed: TopicMap | None = None
+        self._budget_bytes = room_bytes
+        self._topics: TopicMap | None = None
         self.is_small = False
 
     def follow(self, topics: TopicMap, watched: Collection[str], gone: set[str]) -> Steps:
@@ -44,20 +44,20 @@ class BusyTopics:
 
         The names of deleted and recreated topics are added to `gone`.
         """
-        if topics is not self._followed:
-            self._followed = topics
+        if topics is not self._topics:
+            self._topics = topics
             self.is_small = topics.partition_count <= SMALL_PARTITIONS
             for number, track in enumerate(list(self.tracks.values()), 1):
                 self._refresh(track, topics.get(track.name), gone)
                 if number % AT_ONCE == 0:
                     yield
             if self.is_small:
-                self._add(topic for topic in topics if topic.name not in self.tracks)
+                self._add_topics(topic for topic in topics if topic.name not in self.tracks)
         visible = tuple(name for name in dict.fromkeys(watched) if topics.get(name) is not None)
         if visible != self.visible:
             self.visible, self.is_changed = visible, True
         missing = (topics.get(name) for name in visible if name not in self.tracks)
-        self._add(topic for topic in missing if topic is not None)
+        self._add_topics(topic for topic in missing if topic is not None)
 
     def _refresh(self, track: Track, topic: Topic | None, gone: set[str]) -> None:
         """Update, replace or remove a tracker to match its topic. Deleted and recreated topics are added to `gone`."""
@@ -66,14 +66,14 @@ class BusyTopics:
             gone.add(track.name)
             self.is_changed = True
             return
-        is_other = None not in (topic.id, track.id) and topic.id != track.id
-        if is_other or topic.partition_count < len(track.rates):
+        is_recreated = None not in (topic.id, track.id) and topic.id != track.id
+        if is_recreated or topic.partition_count < len(track.rates):
             gone.add(track.name)
             self.put(Track(topic))  # an in-flight response belongs to the old tracker
         elif track.follow(topic):
             self.is_changed = True
 
-    def _add(self, topics: Iterable[Topic]) -> None:
+    def _add_topics(self, topics: Iterable[Topic]) -> None:
         """Start sampling these topics with new trackers."""
         for topic in topics:
             self.put(Track(topic))
@@ -103,26 +103,28 @@ class BusyTopics:
         The first group is sampled every tick, and the remaining groups take turns.
         """
         self.is_changed = False
-        every, others = self._divided()
-        self._always = frozenset(track.name for track in every)
+        every_tick, others = self._split_by_priority()
+        self._always = frozenset(track.name for track in every_tick)
         cost = sum(track.cost_bytes for track in others)
-        room = max(self._room_bytes - sum(track.cost_bytes for track in every), self._room_bytes / 4)
-        self.turns = max(1, ceil(cost / room))
+        budget = max(
+            self._budget_bytes - sum(track.cost_bytes for track in every_tick), self._budget_bytes / 4
+        )
+        self.turns = max(1, ceil(cost / budget))
         if self.turns == 1:
-            return [every + others, []]
+            return [every_tick + others, []]
         size = ceil(len(others) / self.turns)
-        return [every, *(others[start : start + size] for start in range(0, self.turns * size, size))]
+        return [every_tick, *(others[start : start + size] for start in range(0, self.turns * size, size))]
 
-    def _divided(self) -> tuple[list[Track], list[Track]]:
+    def _split_by_priority(self) -> tuple[list[Track], list[Track]]:
         """Return the trackers of the visible topics that fit the partition limit, and all other trackers."""
-        every: list[Track] = []
-        left = VISIBLE_PARTITIONS
+        priority: list[Track] = []
+        remaining = VISIBLE_PARTITIONS
         for name in self.visible:
             track = self.tracks.get(name)
-            if track is not None and (left := left - len(track.rates)) >= 0:
-                every.append(track)
-        first = {track.name for track in every}
-        return every, [track for track in self.tracks.values() if track.name not in first]
+            if track is not None and (remaining := remaining - len(track.rates)) >= 0:
+                priority.append(track)
+        priority_names = {track.name for track in priority}
+        return priority, [track for track in self.tracks.values() if track.name not in priority_names]
 
     def is_due_always(self, track: Track) -> bool:
         """Return whether a topic is sampled every tick instead of in rotation."""
@@ -131,7 +133,7 @@ class BusyTopics:
     @property
     def bytes_per_tick(self) -> float:
         """Return the approximate network traffic of one tick, in bytes."""
-        every, others = self._divided()
+        every, others = self._split_by_priority()
         return sum(t.cost_bytes for t in every) + sum(t.cost_bytes for t in others) / self.turns
 
 

@@ -48,7 +48,7 @@ class CountersAt:
         parts = urlsplit(url)
         self._url = parts._replace(netloc=parts.netloc.rpartition("@")[2]).geturl()
         self._via = via
-        self._open: asyncio.Future[Counters | Exception] | None = None
+        self._in_flight: asyncio.Future[Counters | Exception] | None = None
         self.read_at = 0.0
         """The `time.monotonic()` at which the last counters were read, regardless of when they are processed."""
 
@@ -57,29 +57,29 @@ class CountersAt:
 
         Raises NoResponseError if the request fails or times out, or ProtocolError if the response is unusable.
         """
-        if self._open is None:
-            self._open = start(self._read, f"metrics of {self._url}")
-        await asyncio.wait([self._open], timeout=timeout_s)
-        if not self._open.done():
+        if self._in_flight is None:
+            self._in_flight = start(self._request_counters, f"metrics of {self._url}")
+        await asyncio.wait([self._in_flight], timeout=timeout_s)
+        if not self._in_flight.done():
             raise NoResponseError(f"{self._url}: no response within {timeout_s:g} s")
-        outcome, self._open = self._open.result(), None
+        outcome, self._in_flight = self._in_flight.result(), None
         if isinstance(outcome, AdapterError):
             raise outcome
         if isinstance(outcome, Exception):
-            raise NoResponseError(f"{self._url}: {_reason(outcome)}") from outcome
+            raise NoResponseError(f"{self._url}: {_failure_reason(outcome)}") from outcome
         return outcome
 
-    def _read(self) -> Counters:
+    def _request_counters(self) -> Counters:
         """Fetch the counters and record when they were read. Runs in a worker thread."""
-        asked_at = time.monotonic()
-        reading = partial(_read, self._url, self._via, self._address.login)
-        has_login = self._address.login is not None
-        counters = turns_at(self._address).tried(reading) if has_login else reading()
-        self.read_at = (asked_at + time.monotonic()) / 2
+        requested_at = time.monotonic()
+        request = partial(_request_counters, self._url, self._via, self._address.login)
+        has_credentials = self._address.login is not None
+        counters = turns_at(self._address).tried(request) if has_credentials else request()
+        self.read_at = (requested_at + time.monotonic()) / 2
         return counters
 
 
-def _read(url: str, via: Route | None, login: Secret | None) -> Counters:
+def _request_counters(url: str, via: Route | None, credentials: Secret | None) -> Counters:
     """Send a blocking HTTP request to a Jolokia or Prometheus URL, and parse the counters.
 
     Raises ProtocolError if the response is too large, malformed or has no relevant metrics.
@@ -88,20 +88,20 @@ def _read(url: str, via: Route | None, login: Secret | None) -> Counters:
     request = urllib.request.Request(
         url, headers={"Accept": "application/json" if is_jolokia else "text/plain"}
     )
-    if login is not None:
-        request.add_unredirected_header("Authorization", f"Basic {login.reveal()}")
+    if credentials is not None:
+        request.add_unredirected_header("Authorization", f"Basic {credentials.reveal()}")
     if is_jolokia:
         request.data = jolokia_request()
         request.add_header("Content-Type", "application/json")
     try:
-        with opener(via, NoRedirects).open(request, timeout=TIMEOUT_S) as answer:
-            data = answer.read(MOST_BYTES + 1)
+        with opener(via, NoRedirects).open(request, timeout=TIMEOUT_S) as response:
+            data = response.read(MOST_BYTES + 1)
     except urllib.error.HTTPError as error:
         with error:
-            told = partial(NoResponseError, f"{url}: HTTP {error.code} {error.reason}")
-        if login is not None and error.code == http.client.UNAUTHORIZED:
-            raise NotLetIn(told) from None
-        raise told() from None
+            make_error = partial(NoResponseError, f"{url}: HTTP {error.code} {error.reason}")
+        if credentials is not None and error.code == http.client.UNAUTHORIZED:
+            raise NotLetIn(make_error) from None
+        raise make_error() from None
     if len(data) > MOST_BYTES:
         raise ProtocolError(f"{url}: the response is larger than {MOST_BYTES // 1_000_000} MB")
     text = data.decode(errors="replace")
@@ -114,7 +114,7 @@ def _read(url: str, via: Route | None, login: Secret | None) -> Counters:
     return counters
 
 
-def _reason(error: Exception) -> str:
+def _failure_reason(error: Exception) -> str:
     """Return a short description of a failed HTTP request."""
     if isinstance(error, urllib.error.URLError):
         return str(error.reason)

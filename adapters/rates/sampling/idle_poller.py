@@ -39,7 +39,7 @@ MOST_REMEMBERED: Final = 1_000
 """The maximum number of response digests, which exceeds one cycle of the largest cluster."""
 
 
-class _Answer(NamedTuple):
+class _Exchange(NamedTuple):
     """A ListOffsets request, its undecoded response (`told`), and the channel that carried them."""
 
     line: OffsetsLine
@@ -47,7 +47,7 @@ class _Answer(NamedTuple):
     told: OffsetsAnswer
 
 
-class _Part(NamedTuple):
+class _TopicBatch(NamedTuple):
     """The topics that are sampled in one poll, with their requests."""
 
     topics: list[Topic]
@@ -65,13 +65,13 @@ class IdleTopicsPoller(Poller):
     def __init__(self, rates: RatesPoller) -> None:
         super().__init__(rates.state)
         self._rates = rates
-        self._round = Round()
-        self._parts: dict[int, _Part] = {}
+        self._cursor = Round()
+        self._batches: dict[int, _TopicBatch] = {}
         """The cached batches by starting index. They are valid for the topics and schedule in `_batches_key`."""
-        self._parts_for: tuple[object, object] = (None, None)
+        self._batches_key: tuple[object, object] = (None, None)
         self._known = IdleTopics()
         self._sleep = SleepWatch()
-        self._still: dict[int, int] = {}
+        self._idle_digests: dict[int, int] = {}
         """For each request digest, the digest of the responses that showed no traffic."""
         self._names = rates.names
 
@@ -82,7 +82,7 @@ class IdleTopicsPoller(Poller):
     @property
     def _is_steady(self) -> bool:
         """Return whether the initial discovery cycles are complete."""
-        return self._round.rounds >= FIRST_ROUNDS
+        return self._cursor.rounds >= FIRST_ROUNDS
 
     async def ask(self) -> None:
         """Sample the next batch of idle topics."""
@@ -95,143 +95,145 @@ class IdleTopicsPoller(Poller):
         if rested := self._rates.rested:
             self._known.forget(rested)
             rested.clear()
-        if self._is_cut_off(snapshot):
+        if self._check_unreachable(snapshot):
             return
-        if len(self._still) > MOST_REMEMBERED:
-            self._still.clear()
-        part = await self._next_part(snapshot.topics)
-        if part.topics:
-            await self._look(part.topics, part.requests)
+        if len(self._idle_digests) > MOST_REMEMBERED:
+            self._idle_digests.clear()
+        batch = await self._next_batch(snapshot.topics)
+        if batch.topics:
+            await self._sample(batch.topics, batch.requests)
         self._rates.knows_what_moves = self._is_steady
 
-    def _is_cut_off(self, snapshot: ClusterSnapshot) -> bool:
+    def _check_unreachable(self, snapshot: ClusterSnapshot) -> bool:
         """Return whether all leaders are failing, and if so mark the rates of all idle topics as unknown.
 
         This happens, for example, when ktui runs outside the brokers' network.
         """
-        lines = self._rates.lines.known
+        channels = self._rates.lines.known
         leaders = [broker for broker, share in snapshot.shares.items() if share.leaders]
-        is_cut_off = bool(leaders) and all(b in lines and lines[b].has_failed for b in leaders)
-        if is_cut_off and self._known.names:
+        is_unreachable = bool(leaders) and all(b in channels and channels[b].has_failed for b in leaders)
+        if is_unreachable and self._known.names:
             self._rates.store.doubt(self._known.names)
             self._known = IdleTopics()
-        return is_cut_off
+        return is_unreachable
 
-    async def _next_part(self, topics: TopicMap) -> _Part:
+    async def _next_batch(self, topics: TopicMap) -> _TopicBatch:
         """Return the next batch of topics to sample, with its requests.
 
         Batches from the previous cycle are reused unless the topics or the hot topics have changed.
         """
-        turns, first = self._rates.turns, self._round.row
-        if self._parts_for[0] is not topics or self._parts_for[1] is not turns:
-            self._parts_for = (topics, turns)
-            self._parts.clear()
-        part = self._parts.get(first)
-        if part is not None:
-            self._round.row = part.next_row
-            return part
+        turns, first = self._rates.turns, self._cursor.row
+        if self._batches_key[0] is not topics or self._batches_key[1] is not turns:
+            self._batches_key = (topics, turns)
+            self._batches.clear()
+        batch = self._batches.get(first)
+        if batch is not None:
+            self._cursor.row = batch.next_row
+            return batch
         is_steady = self._is_steady
-        found = self._round.next(topics, self._rates.hot.tracks, self._room_bytes(topics))
-        part = _Part(found, await in_steps(requests_for(found)), self._round.row)
+        selected = self._cursor.next(topics, self._rates.hot.tracks, self._budget_bytes(topics))
+        batch = _TopicBatch(selected, await in_steps(requests_for(selected)), self._cursor.row)
         if is_steady and topics.partition_count <= PLANNED_PARTITIONS:
-            self._parts[first] = part
-        return part
+            self._batches[first] = batch
+        return batch
 
-    def _room_bytes(self, topics: TopicMap) -> float:
+    def _budget_bytes(self, topics: TopicMap) -> float:
         """Return the number of bytes of network traffic that the next poll may use."""
         if not self._is_steady:
             return self.state.target.rates_bytes_per_s * FIRST_PERIOD_S * FIRST_FACTOR
         budget = self.state.target.rates_bytes_per_s * PERIOD_S
-        left = max(budget - self._rates.hot.bytes_per_tick * PERIOD_S, budget * LEAST_PART)
-        whole = ENTRY_BYTES * topics.partition_count + TOPIC_ENTRIES_BYTES * len(topics)
-        return min(left, whole * PERIOD_S / ROUND_LEAST_S)
+        remaining = max(budget - self._rates.hot.bytes_per_tick * PERIOD_S, budget * LEAST_PART)
+        cycle_bytes = ENTRY_BYTES * topics.partition_count + TOPIC_ENTRIES_BYTES * len(topics)
+        return min(remaining, cycle_bytes * PERIOD_S / ROUND_LEAST_S)
 
-    async def _look(self, topics: list[Topic], requests: Mapping[int, list[Request]]) -> None:
+    async def _sample(self, topics: list[Topic], requests: Mapping[int, list[Request]]) -> None:
         """Request the end offsets of a batch and update the rates. Unchanged responses are not decoded again."""
-        told = await asyncio.gather(*(self._ask_leader(leader, asked) for leader, asked in requests.items()))
-        answers = [answer for part in told for answer in part]
+        by_leader = await asyncio.gather(
+            *(self._query_leader(leader, leader_requests) for leader, leader_requests in requests.items())
+        )
+        exchanges = [exchange for leader_exchanges in by_leader for exchange in leader_exchanges]
         if self._sleep.is_over():
             self._known = IdleTopics()
-        asked, data = _digests(answers)
-        if answers and self._still.get(asked) == data:
-            still = self._known.confirm([topic.name for topic in topics], answers[-1].told.at)
+        asked, data = _digests(exchanges)
+        if exchanges and self._idle_digests.get(asked) == data:
+            still = self._known.confirm([topic.name for topic in topics], exchanges[-1].told.at)
             if still is not None:
-                self._take(IdleLook((), still, ()))
+                self._apply_result(IdleLook((), still, ()))
                 return
-        await self._compare(topics, answers)
+        await self._process_responses(topics, exchanges)
 
-    async def _ask_leader(self, leader: int, requests: list[Request]) -> list[_Answer]:
+    async def _query_leader(self, leader: int, requests: list[Request]) -> list[_Exchange]:
         """Send requests to one leader, and return the responses received before the first failure."""
-        answers: list[_Answer] = []
-        line = self._rates.lines.to(leader)
-        for request in () if line.is_left_alone else requests:
+        exchanges: list[_Exchange] = []
+        channel = self._rates.lines.to(leader)
+        for request in () if channel.is_left_alone else requests:
             try:
-                answers.append(_Answer(line, request, await line.ask(request)))
+                exchanges.append(_Exchange(channel, request, await channel.ask(request)))
             except AdapterError as error:
                 self.state.failed(self._rates.what, f"broker {leader}", str(error))
                 break
         else:
             self.state.works(self._rates.what, f"broker {leader}")
-        return answers
+        return exchanges
 
-    async def _compare(self, topics: list[Topic], answers: list[_Answer]) -> None:
+    async def _process_responses(self, topics: list[Topic], exchanges: list[_Exchange]) -> None:
         """Decode the responses, compare them with the previous offsets, and apply the result.
 
         Responses that show no traffic are remembered by digest, so identical responses need no decoding.
         """
-        look = Look([(topic, column(topic.table, Column.LEADER)) for topic in topics])
+        sample = Look([(topic, column(topic.table, Column.LEADER)) for topic in topics])
         throttle_ms = 0
-        for line, _, told in answers:
+        for channel, _, response in exchanges:
             try:
-                decoded = await in_steps(decode(told.version, told.data))
+                decoded = await in_steps(decode(response.version, response.data))
             except AdapterError as error:
-                self.state.failed(self._rates.what, f"broker {line.broker}", str(error))
+                self.state.failed(self._rates.what, f"broker {channel.broker}", str(error))
                 continue
-            line.wait(decoded.answer.throttle_ms)
+            channel.wait(decoded.answer.throttle_ms)
             throttle_ms += decoded.answer.throttle_ms
-            await in_steps(_put(decoded.answer, told.at, look))
-        verdicts: list[IdleLook] = []
-        await in_steps(self._known.judge(look, verdicts))
-        (verdict,) = verdicts
-        asked, data = _digests(answers)
-        self._still.pop(asked, None)
-        if not (verdict.moved or verdict.unsure or throttle_ms):
-            self._still[asked] = data
-        self._take(verdict)
+            await in_steps(_collect_offsets(decoded.answer, response.at, sample))
+        results: list[IdleLook] = []
+        await in_steps(self._known.judge(sample, results))
+        (result,) = results
+        request_digest, response_digest = _digests(exchanges)
+        self._idle_digests.pop(request_digest, None)
+        if not (result.moved or result.unsure or throttle_ms):
+            self._idle_digests[request_digest] = response_digest
+        self._apply_result(result)
 
-    def _take(self, verdict: IdleLook) -> None:
+    def _apply_result(self, result: IdleLook) -> None:
         """Record which topics are idle or unknown, and promote the topics with traffic to hot topics."""
         rates, store = self._rates, self._rates.store
         at, clock = time.time(), time.monotonic()
         hot = rates.hot.tracks
-        for name, since in verdict.still:
+        for name, since in result.still:
             if name not in hot:
                 store.trust((name,), since)
-        store.doubt(name for name in verdict.unsure if name not in hot)
-        for track, since in verdict.moved:
+        store.doubt(name for name in result.unsure if name not in hot)
+        for track, since in result.moved:
             if track.name not in hot:
                 store.wake(track.name)
                 store.spread(track, since, at, clock)
                 rates.hot.put(track)
 
 
-def _digests(answers: list[_Answer]) -> tuple[int, int]:
+def _digests(exchanges: list[_Exchange]) -> tuple[int, int]:
     """Return one hash of all the requests and one hash of all the responses."""
     return (
-        hash(tuple(request.body(told.version) for _, request, told in answers)),
-        hash(tuple(told.data for _, _, told in answers)),
+        hash(tuple(request.body(response.version) for _, request, response in exchanges)),
+        hash(tuple(response.data for _, _, response in exchanges)),
     )
 
 
-def _put(answer: EndOffsets, at: float, look: Look) -> Steps[None]:
+def _collect_offsets(response: EndOffsets, at: float, sample: Look) -> Steps[None]:
     """Copy the error-free end offsets of a response into a sample, yielding to the event loop."""
-    pace, rows, offsets = StepPace(), answer.rows, answer.offsets
+    pace, rows, offsets = StepPace(), response.rows, response.offsets
     for name, first, end in rows.topics:
         if any(rows.errors[first:end]):
             known = [row for row in range(first, end) if not rows.errors[row]]
-            look.put(name, [rows.indexes[row] for row in known], [offsets[row] for row in known], at)
+            sample.put(name, [rows.indexes[row] for row in known], [offsets[row] for row in known], at)
         else:
-            look.put(name, rows.indexes[first:end], offsets[first:end], at)
+            sample.put(name, rows.indexes[first:end], offsets[first:end], at)
         if pace.is_over():
             yield
             pace.restart()

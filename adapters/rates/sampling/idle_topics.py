@@ -45,22 +45,22 @@ class Round:
 
     def next(self, topics: TopicMap, skipped: Mapping[str, object], room_bytes: float) -> list[Topic]:
         """Return the next topics whose samples fit in `room_bytes`, and at least one if any is not skipped."""
-        found: list[Topic] = []
+        batch: list[Topic] = []
         total = len(topics)
         for _ in range(total):
             if self.row >= total:
                 self.row = 0
                 self.rounds += 1
-                if found:
+                if batch:
                     break
             topic = topics.topic_at(self.row)
             self.row += 1
             if topic.name not in skipped and topic.table:
-                found.append(topic)
+                batch.append(topic)
                 room_bytes -= cost_of(topic)
                 if room_bytes <= 0:
                     break
-        return found
+        return batch
 
 
 def cost_of(topic: Topic) -> int:
@@ -78,18 +78,18 @@ class Look:
         self._offsets: dict[str, array[int]] = {}
         for topic, leaders in topics:
             self.topics[topic.name] = topic
-            told = (NOT_TOLD if leader >= 0 else NO_LEADER for leader in leaders)
-            self._offsets[topic.name] = array("q", [0, *told])
+            placeholders = (NOT_TOLD if leader >= 0 else NO_LEADER for leader in leaders)
+            self._offsets[topic.name] = array("q", [0, *placeholders])
 
     def put(self, topic: str, indexes: Sequence[int], offsets: Sequence[int], at: float) -> None:
         """Store a topic's end offsets, sampled at monotonic time `at`."""
-        held = self._offsets.get(topic)
-        if held is None:
+        stored = self._offsets.get(topic)
+        if stored is None:
             return
-        held[0] = int(at * _MICRO)
+        stored[0] = int(at * _MICRO)
         for index, offset in zip(indexes, offsets, strict=True):
-            if 0 <= index < len(held) - 1:
-                held[index + 1] = offset
+            if 0 <= index < len(stored) - 1:
+                stored[index + 1] = offset
 
     def items(self) -> Iterable[tuple[str, array[int]]]:
         """Return (topic, array) pairs. Each array holds the sample time in microseconds, then the offsets by
@@ -110,18 +110,20 @@ class IdleTopics:
         Yields to the event loop, and appends the result to `verdict`.
         """
         moved, still, unsure = list[Moved](), list[tuple[str, float]](), list[str]()
-        for number, (name, now) in enumerate(look.items(), 1):
-            was, self._known[name] = self._known.get(name), now
-            if NOT_TOLD in now[1:]:
+        for number, (name, current) in enumerate(look.items(), 1):
+            previous, self._known[name] = self._known.get(name), current
+            if NOT_TOLD in current[1:]:
                 unsure.append(name)
-            elif was is None or len(was) != len(now) or NOT_TOLD in was[1:]:
+            elif previous is None or len(previous) != len(current) or NOT_TOLD in previous[1:]:
                 pass
-            elif was[1:] == now[1:]:
-                still.append((name, was[0] / _MICRO))
-            elif any(after < before for before, after in zip(was[1:], now[1:], strict=True)):
+            elif previous[1:] == current[1:]:
+                still.append((name, previous[0] / _MICRO))
+            elif any(after < before for before, after in zip(previous[1:], current[1:], strict=True)):
                 unsure.append(name)
             else:
-                moved.append(Moved(_track(look.topics[name], was, now), was[0] / _MICRO))
+                moved.append(
+                    Moved(_tracker_from_samples(look.topics[name], previous, current), previous[0] / _MICRO)
+                )
                 del self._known[name]
             if number % AT_ONCE == 0:
                 yield
@@ -136,9 +138,9 @@ class IdleTopics:
         known = {name: self._known[name] for name in names if name in self._known}
         if len(known) < len(names):
             return None
-        still = [(name, held[0] / _MICRO) for name, held in known.items()]
-        for held in known.values():
-            held[0] = int(at * _MICRO)
+        still = [(name, stored[0] / _MICRO) for name, stored in known.items()]
+        for stored in known.values():
+            stored[0] = int(at * _MICRO)
         return still
 
     def forget(self, names: Iterable[str]) -> None:
@@ -151,13 +153,13 @@ class IdleTopics:
         return self._known.keys()
 
 
-def _track(topic: Topic, was: array[int], now: array[int]) -> Track:
+def _tracker_from_samples(topic: Topic, previous: array[int], current: array[int]) -> Track:
     """Create a rate tracker for a topic, initialised from two consecutive samples."""
     track = Track(topic)
-    then, at = was[0] / _MICRO, now[0] / _MICRO
-    for index, (before, after) in enumerate(zip(was[1:], now[1:], strict=True)):
+    previous_at, at = previous[0] / _MICRO, current[0] / _MICRO
+    for index, (before, after) in enumerate(zip(previous[1:], current[1:], strict=True)):
         if before >= 0 and after >= 0:
-            track.knows(index, before, then)
+            track.knows(index, before, previous_at)
             track.take((index,), (after,), at)
     return track
 

@@ -48,7 +48,7 @@ class Measured:
 
 
 @dataclass(slots=True)
-class _Look:
+class _ClusterSample:
     """The end offsets and replica sizes of a cluster, read at about the same time."""
 
     offsets: Places = field(default_factory=dict)
@@ -68,17 +68,17 @@ async def measure_rates(pool: OffsetsLinks, snapshot: ClusterSnapshot, seconds: 
     A broker that fails to respond affects only its own topics.
     """
     topics = list(snapshot.topics)
-    lines = {broker.id: OffsetsLine(pool, broker.id, timeout_s=LOG_DIRS_S) for broker in snapshot.brokers}
+    channels = {broker.id: OffsetsLine(pool, broker.id, timeout_s=LOG_DIRS_S) for broker in snapshot.brokers}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-    first = await _look(pool, lines, topics, up, seconds * EXACT)
+    first = await _sample_cluster(pool, channels, topics, up, seconds * EXACT)
     await _pause(seconds)
-    second = await _look(pool, lines, topics, up, seconds * EXACT)
-    _tell_errors(first, second, seconds)
-    rates = {topic.name: _rate(topic, first, second) for topic in topics}
+    second = await _sample_cluster(pool, channels, topics, up, seconds * EXACT)
+    _warn_if_imprecise(first, second, seconds)
+    rates = {topic.name: _topic_rate(topic, first, second) for topic in topics}
     return Measured(rates, tuple((first.faults | second.faults).values()))
 
 
-def _tell_errors(first: _Look, second: _Look, seconds: float) -> None:
+def _warn_if_imprecise(first: _ClusterSample, second: _ClusterSample, seconds: float) -> None:
     """Add a warning for each broker that responded so slowly that its rates are imprecise."""
     for broker in first.margins.keys() & second.margins.keys():
         error = (first.margins[broker] + second.margins[broker]) / seconds
@@ -90,106 +90,106 @@ def _tell_errors(first: _Look, second: _Look, seconds: float) -> None:
             second.fail("throughput", f"broker {broker}", reason)
 
 
-async def _look(
+async def _sample_cluster(
     pool: OffsetsLinks,
-    lines: Mapping[int, OffsetsLine],
+    channels: Mapping[int, OffsetsLine],
     topics: list[Topic],
     up: Iterable[int],
     margin_s: float,
-) -> _Look:
+) -> _ClusterSample:
     """Read the end offsets of the topics and the replica sizes of the brokers in `up`, concurrently."""
-    look = _Look()
+    sample = _ClusterSample()
     requests = await in_steps(requests_for(topics))
-    sizes = asyncio.gather(*(_look_at_sizes(pool, broker, look) for broker in up))
+    sizes = asyncio.gather(*(_sample_sizes(pool, broker, sample) for broker in up))
     await asyncio.gather(
         *(
-            _look_at_offsets(lines[b], entries, look, margin_s)
+            _sample_offsets(channels[b], entries, sample, margin_s)
             for b, entries in requests.items()
-            if b in lines
+            if b in channels
         )
     )
     await sizes
-    return look
+    return sample
 
 
-async def _ask(line: OffsetsLine, request: Request, margin_s: float) -> OffsetsAnswer:
+async def _request_precise_offsets(channel: OffsetsLine, request: Request, margin_s: float) -> OffsetsAnswer:
     """Repeat a request until its timestamp is within `margin_s`, and return the most precisely timed response.
 
     Gives up after a fixed number of retries.
     """
-    best = await line.ask(request)
+    best = await channel.ask(request)
     for _ in range(ASKED_AGAIN):
         if best.margin_s <= margin_s:
             break
-        best = min(best, await line.ask(request), key=lambda told: told.margin_s)
+        best = min(best, await channel.ask(request), key=lambda response: response.margin_s)
     return best
 
 
-async def _look_at_offsets(
-    line: OffsetsLine, requests: Iterable[Request], look: _Look, margin_s: float
+async def _sample_offsets(
+    channel: OffsetsLine, requests: Iterable[Request], sample: _ClusterSample, margin_s: float
 ) -> None:
     """Add one broker's end offsets to the sample, stopping at the first failed request."""
     for request in requests:
         try:
-            told = await _ask(line, request, margin_s)
-            decoded = await in_steps(decode(told.version, told.data))
+            response = await _request_precise_offsets(channel, request, margin_s)
+            decoded = await in_steps(decode(response.version, response.data))
         except AdapterError as error:
-            look.fail("throughput", f"broker {line.broker}", error)
+            sample.fail("throughput", f"broker {channel.broker}", error)
             return
-        look.margins[line.broker] = max(told.margin_s, look.margins.get(line.broker, 0.0))
-        _put(decoded.answer, told.at, line.broker, look)
+        sample.margins[channel.broker] = max(response.margin_s, sample.margins.get(channel.broker, 0.0))
+        _collect_offsets(decoded.answer, response.at, channel.broker, sample)
 
 
-def _put(answer: EndOffsets, at: float, broker: int, look: _Look) -> None:
+def _collect_offsets(response: EndOffsets, at: float, broker: int, sample: _ClusterSample) -> None:
     """Add the end offsets and partition errors of a ListOffsets response to the sample."""
-    rows = answer.rows
+    rows = response.rows
     for name, first, end in rows.topics:
-        known = look.offsets.setdefault(name, {})
+        known = sample.offsets.setdefault(name, {})
         for row in range(first, end):
             if not rows.errors[row]:
-                known[rows.indexes[row]] = (at, answer.offsets[row])
+                known[rows.indexes[row]] = (at, response.offsets[row])
                 continue
             error = refusal(rows.errors[row], needs=f"Describe on topic {name}")
-            look.fail("throughput", f"{name} on broker {broker}", error)
+            sample.fail("throughput", f"{name} on broker {broker}", error)
 
 
-async def _look_at_sizes(pool: OffsetsLinks, broker: int, look: _Look) -> None:
+async def _sample_sizes(pool: OffsetsLinks, broker: int, sample: _ClusterSample) -> None:
     """Add one broker's replica sizes from DescribeLogDirs to the sample, or record the failure."""
     try:
         with timed() as timing:
-            answer = await describe_log_dirs(pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S))
+            response = await describe_log_dirs(pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S))
     except AdapterError as error:
-        look.fail("log dirs", f"broker {broker}", error)
+        sample.fail("log dirs", f"broker {broker}", error)
         return
     at = timing.at
-    for name, sizes in answer.replica_bytes.items():
-        known = look.sizes.setdefault(name, {})
-        known.update({_key(broker, index): (at, size) for index, size in sizes.items()})
+    for name, sizes in response.replica_bytes.items():
+        known = sample.sizes.setdefault(name, {})
+        known.update({_replica_key(broker, index): (at, size) for index, size in sizes.items()})
 
 
-def _key(broker: int, index: int) -> int:
+def _replica_key(broker: int, index: int) -> int:
     """Pack a broker ID and a partition index into one key, because every replica reports its own size."""
     return broker << 32 | index
 
 
-def _rate(topic: Topic, first: _Look, second: _Look) -> MeasuredRate:
+def _topic_rate(topic: Topic, first: _ClusterSample, second: _ClusterSample) -> MeasuredRate:
     """Compute a topic's message and byte rates between two samples."""
     leaders = column(topic.table, Column.LEADER)
     led = [(index, leader) for index, leader in enumerate(leaders) if leader >= 0]
     before, after = first.offsets.get(topic.name, {}), second.offsets.get(topic.name, {})
-    parts = [_growth(before.get(index), after.get(index)) for index, _ in led]
-    if not led or None in parts:
+    growths = [_growth(before.get(index), after.get(index)) for index, _ in led]
+    if not led or None in growths:
         return MeasuredRate(None, None, None)
-    messages = sum(rate for rate, _ in filter(None, parts))
+    messages = sum(rate for rate, _ in filter(None, growths))
     if not messages:
         return MeasuredRate(0.0, 0.0, Method.LOG_GROWTH)
-    small, large = first.sizes.get(topic.name, {}), second.sizes.get(topic.name, {})
-    keys = [_key(leader, index) for index, leader in led]
-    sizes = [_growth(small.get(key), large.get(key)) for key in keys]
-    return _with_bytes(messages, [part for part in parts if part is not None], sizes)
+    sizes_before, sizes_after = first.sizes.get(topic.name, {}), second.sizes.get(topic.name, {})
+    keys = [_replica_key(leader, index) for index, leader in led]
+    sizes = [_growth(sizes_before.get(key), sizes_after.get(key)) for key in keys]
+    return _estimate_byte_rate(messages, [part for part in growths if part is not None], sizes)
 
 
-def _with_bytes(
+def _estimate_byte_rate(
     messages: float, parts: list[tuple[float, int]], sizes: list[tuple[float, int] | None]
 ) -> MeasuredRate:
     """Return the message rate with a byte rate estimated from the mean record size of the logs that grew.

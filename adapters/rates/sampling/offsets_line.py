@@ -78,7 +78,7 @@ class OffsetsLine:
         """The total size of all requests and responses."""
         self._link = pool.link(broker, Lane.OFFSETS, timeout_s=timeout_s)
         self._lock = asyncio.Lock()
-        self._quiet_until = 0.0
+        self._throttled_until = 0.0
         self._failed_at = 0.0
         self._failures = 0
         """The number of consecutive failures."""
@@ -88,7 +88,7 @@ class OffsetsLine:
         """Return whether requests are paused because of throttling or repeated recent failures."""
         now = time.monotonic()
         is_silent = self._failures >= SILENT_AFTER and now - self._failed_at < SILENT_AGAIN_S
-        return is_silent or now < self._quiet_until
+        return is_silent or now < self._throttled_until
 
     @property
     def has_failed(self) -> bool:
@@ -120,7 +120,7 @@ class OffsetsLine:
     def wait(self, throttle_ms: int) -> None:
         """Start backing off for the throttle time that the broker returned."""
         if throttle_ms > 0:
-            self._quiet_until = time.monotonic() + throttle_ms / 1000
+            self._throttled_until = time.monotonic() + throttle_ms / 1000
 
 
 class OffsetsLines:
@@ -128,16 +128,16 @@ class OffsetsLines:
 
     def __init__(self, pool: OffsetsLinks) -> None:
         self._pool = pool
-        self._lines: dict[int, OffsetsLine] = {}
+        self._channels: dict[int, OffsetsLine] = {}
 
     def to(self, broker: int) -> OffsetsLine:
         """Return the channel to a broker, creating it if necessary."""
-        line = self._lines.get(broker)
-        if line is None:
-            line = self._lines[broker] = OffsetsLine(self._pool, broker)
-        return line
+        channel = self._channels.get(broker)
+        if channel is None:
+            channel = self._channels[broker] = OffsetsLine(self._pool, broker)
+        return channel
 
     @property
     def known(self) -> Mapping[int, OffsetsLine]:
         """Return the channels created so far, by broker ID."""
-        return self._lines
+        return self._channels

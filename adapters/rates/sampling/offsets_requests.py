@@ -13,17 +13,17 @@ from ktui.adapters.common.steps import StepPace, Steps
 from ktui.adapters.rates.sampling.offsets_line import Request
 
 T = TypeVar("T")
-_AT_ONCE: Final = 32
+_CLOCK_CHECK_INTERVAL: Final = 32
 """The number of entries processed between checks of the time slice."""
 
 
 def requests_for(topics: Iterable[Topic]) -> Steps[dict[int, list[Request]]]:
     """Build ListOffsets requests of at most 5,000 partitions each, by leader, yielding to the event loop."""
     led = ((leader, topic.name, indexes) for topic in topics for leader, indexes in led_by(topic.table))
-    found: dict[int, list[Request]] = {}
+    requests: dict[int, list[Request]] = {}
     for leader, entries in (yield from packed(led)):
-        found.setdefault(leader, []).append(Request(tuple(entries)))
-    return found
+        requests.setdefault(leader, []).append(Request(tuple(entries)))
+    return requests
 
 
 def packed(
@@ -34,18 +34,18 @@ def packed(
     Each batch has at most 5,000 partitions.
     """
     pace, full = StepPace(), list[tuple[int, list[tuple[T, Sequence[int]]]]]()
-    open_ = defaultdict[int, list[tuple[T, Sequence[int]]]](list)
-    room: dict[int, int] = {}
-    for number, (leader, what, indexes) in enumerate(parts):
-        left = room.get(leader, MOST_PARTITIONS)
-        while len(indexes) > left:
-            if left:
-                open_[leader].append((what, indexes[:left]))
-            full.append((leader, open_.pop(leader)))
-            indexes, left = indexes[left:], MOST_PARTITIONS
-        open_[leader].append((what, indexes))
-        room[leader] = left - len(indexes)
-        if not number % _AT_ONCE and pace.is_over():
+    partial = defaultdict[int, list[tuple[T, Sequence[int]]]](list)
+    capacity: dict[int, int] = {}
+    for number, (leader, topic, indexes) in enumerate(parts):
+        remaining = capacity.get(leader, MOST_PARTITIONS)
+        while len(indexes) > remaining:
+            if remaining:
+                partial[leader].append((topic, indexes[:remaining]))
+            full.append((leader, partial.pop(leader)))
+            indexes, remaining = indexes[remaining:], MOST_PARTITIONS
+        partial[leader].append((topic, indexes))
+        capacity[leader] = remaining - len(indexes)
+        if not number % _CLOCK_CHECK_INTERVAL and pace.is_over():
             yield
             pace.restart()
-    return [*full, *open_.items()]
+    return [*full, *partial.items()]

@@ -22,7 +22,7 @@ STALE_LEADER: Final = frozenset({
 """The error codes that indicate that leadership has moved to another broker."""
 
 
-class _Bound(NamedTuple):
+class _TopicRows(NamedTuple):
     """The range of rows in a response that belongs to one topic's tracker."""
 
     track: Track
@@ -41,17 +41,17 @@ class Share:
         """The error codes of the last response, by topic."""
         self._parts = tuple(parts)
         self._tracks = {track.name: track for track, _ in parts}
-        self._answers: dict[int, RepeatedResponses] = {}
+        self._decoders: dict[int, RepeatedResponses] = {}
         self._rows: Rows | None = None
-        self._bound: tuple[_Bound, ...] = ()
+        self._topic_rows: tuple[_TopicRows, ...] = ()
         self._failed: tuple[tuple[Track, list[int]], ...] = ()
         self._offsets: Sequence[int] = ()
-        self._still_at: float | None = None
+        self._unchanged_at: float | None = None
         """The time of the last response, if it was unchanged and has not been passed to the trackers yet."""
 
     def is_still(self, since: float) -> bool:
         """Return whether a response arrived after the monotonic time `since` and showed no traffic."""
-        return self._still_at is not None and self._still_at > since
+        return self._unchanged_at is not None and self._unchanged_at > since
 
     async def sample(self, line: OffsetsLine) -> None:
         """Request the end offsets and pass them to the trackers.
@@ -59,28 +59,28 @@ class Share:
         Raises AdapterError if the request fails, after marking the partitions as not sampled.
         """
         try:
-            told = await line.ask(self.request)
-            answers = self._answers.setdefault(told.version, RepeatedResponses(told.version))
-            answer = await in_steps(answers.decode(told.data))
+            response = await line.ask(self.request)
+            decoder = self._decoders.setdefault(response.version, RepeatedResponses(response.version))
+            decoded = await in_steps(decoder.decode(response.data))
         except AdapterError:
             self.fail()
             raise
-        line.wait(answer.throttle_ms)
-        if answer.rows is self._rows and answer.offsets == self._offsets and not self._failed:
-            self._still_at = told.at
+        line.wait(decoded.throttle_ms)
+        if decoded.rows is self._rows and decoded.offsets == self._offsets and not self._failed:
+            self._unchanged_at = response.at
         else:
-            await in_steps(self.take(answer, told.at))
+            await in_steps(self.take(decoded, response.at))
 
     def confirm(self) -> None:
         """Pass the last unchanged response to the trackers, which are not updated while there is no traffic."""
-        if self._still_at is not None:
-            for track, indexes, _, _ in self._bound:
-                track.confirm(indexes, self._still_at)
-            self._still_at = None
+        if self._unchanged_at is not None:
+            for track, indexes, _, _ in self._topic_rows:
+                track.confirm(indexes, self._unchanged_at)
+            self._unchanged_at = None
 
     def fail(self) -> None:
         """Mark all partitions of this batch as not sampled."""
-        self._rows, self._still_at = None, None
+        self._rows, self._unchanged_at = None, None
         for track, indexes in self._parts:
             track.fail(indexes)
 
@@ -89,9 +89,9 @@ class Share:
         pace = StepPace()
         self.confirm()
         if answer.rows is not self._rows:
-            yield from self._bind(answer.rows)
+            yield from self._map_rows(answer.rows)
         self._offsets = offsets = answer.offsets
-        for number, (track, indexes, first, end) in enumerate(self._bound):
+        for number, (track, indexes, first, end) in enumerate(self._topic_rows):
             track.take(indexes, offsets[first:end], at)
             if not number % 64 and pace.is_over():
                 yield
@@ -99,12 +99,12 @@ class Share:
         for track, refused in self._failed:
             track.fail(refused)
 
-    def _bind(self, rows: Rows) -> Steps[None]:
+    def _map_rows(self, rows: Rows) -> Steps[None]:
         """Map the rows of a response to their trackers, and record leader epochs and partition errors.
 
         Rows with an error do not count as samples.
         """
-        pace, bound, failed = StepPace(), list[_Bound](), list[tuple[Track, list[int]]]()
+        pace, bound, failed = StepPace(), list[_TopicRows](), list[tuple[Track, list[int]]]()
         self.refusals = {}
         for name, first, end in rows.topics:
             track = self._tracks.get(name)
@@ -115,17 +115,17 @@ class Share:
                 self.refusals[name] = next(code for code in errors if code)
                 failed.append((track, [index for index, code in zip(indexes, errors, strict=True) if code]))
                 bound += (
-                    _Bound(track, (indexes[i],), first + i, first + i + 1)
+                    _TopicRows(track, (indexes[i],), first + i, first + i + 1)
                     for i, code in enumerate(errors)
                     if not code
                 )
             else:
-                bound.append(_Bound(track, indexes.tolist(), first, end))
+                bound.append(_TopicRows(track, indexes.tolist(), first, end))
             track.take_epochs(indexes, rows.epochs[first:end])
             if pace.is_over():
                 yield
                 pace.restart()
-        self._rows, self._bound, self._failed = rows, tuple(bound), tuple(failed)
+        self._rows, self._topic_rows, self._failed = rows, tuple(bound), tuple(failed)
 
 
 def shares_of(tracks: Iterable[Track]) -> Steps[list[Share]]:

@@ -63,7 +63,7 @@ class RatesPoller(Poller):
         self._pinned: Sequence[str] = ()
         self._on_view = on_view
         self._on_stale_leaders = on_stale_leaders
-        self._look_at_sizes = look_at_sizes
+        self._refresh_sizes = look_at_sizes
         self._meter = Meter()
         self._sleep = SleepWatch()
         self.turns: list[list[Share]] = [[]]
@@ -72,14 +72,14 @@ class RatesPoller(Poller):
         """
         self._running: dict[int, asyncio.Task[None]] = {}
         self._number = 0
-        self._tidied_at = time.monotonic()
+        self._cleaned_at = time.monotonic()
         self._finished_at: float | None = None
-        self._still = 0
+        self._idle_ticks = 0
         """The number of consecutive ticks without traffic."""
-        self._repeated = 0
+        self._repeated_ticks = 0
         """The number of those ticks in which the trackers were not updated."""
-        self._answering: Mapping[int, bool | None] = {}
-        self._named: TopicMap | None = None
+        self._responding: Mapping[int, bool | None] = {}
+        self._indexed_topics: TopicMap | None = None
         self.names: Set[str] = frozenset()
         """The names of all topics, refreshed every ten seconds if they have changed."""
         self.knows_what_moves = False
@@ -100,7 +100,7 @@ class RatesPoller(Poller):
         snapshot = self.snapshot()
         if not (snapshot.is_loaded and snapshot.brokers_loaded):  # Leader addresses come with the brokers.
             return
-        await self._plan(snapshot)
+        await self._update_schedule(snapshot)
         self._number += 1
         try:
             await self._sample()
@@ -108,39 +108,41 @@ class RatesPoller(Poller):
             for task in self._running.values():
                 task.cancel()
             raise
-        await self._finish(snapshot)
+        await self._finish_tick(snapshot)
         if self._number in SIZES_SOON and snapshot.topics.partition_count <= SIZES_SOON_PARTITIONS:
-            self._look_at_sizes()
+            self._refresh_sizes()
 
-    async def _plan(self, snapshot: ClusterSnapshot) -> None:
+    async def _update_schedule(self, snapshot: ClusterSnapshot) -> None:
         """Update the hot topics from the metadata snapshot, and rebuild the requests if they changed."""
         gone: set[str] = set()
         watched = [*sorted(self.state.watched), *self._pinned]
         await in_steps(self.hot.follow(snapshot.topics, watched, gone))
         now = time.monotonic()
-        if now - self._tidied_at > IDLE_ROUND_S:
-            self._tidied_at = now
+        if now - self._cleaned_at > IDLE_ROUND_S:
+            self._cleaned_at = now
             idle = self.hot.drop_idle(now)
             self.rested.update(track.name for track in idle)
             for track in idle:
                 self.store.rest(track)
-            gone |= await self._vanished(snapshot.topics)
+            gone |= await self._find_deleted_topics(snapshot.topics)
         self.store.forget(gone)
         if self.hot.is_changed:
-            self._wake(self._finished_at or now)
+            self._catch_up_trackers(self._finished_at or now)
             self.turns = [await in_steps(shares_of(tracks)) for tracks in self.hot.turns_of()]
-        self.store.partitions.keep(self._counted(self._pinned), self._counted(self.hot.visible))
+        self.store.partitions.keep(
+            self._partition_counts(self._pinned), self._partition_counts(self.hot.visible)
+        )
 
-    def _counted(self, names: Iterable[str]) -> list[tuple[str, int]]:
+    def _partition_counts(self, names: Iterable[str]) -> list[tuple[str, int]]:
         """Return (name, partition count) for each of these topics that is being sampled."""
         tracks = ((name, self.hot.tracks.get(name)) for name in names)
         return [(name, len(track.rates)) for name, track in tracks if track is not None]
 
-    async def _vanished(self, topics: TopicMap) -> set[str]:
+    async def _find_deleted_topics(self, topics: TopicMap) -> set[str]:
         """Refresh `names`, and return the topics that are in the store but no longer in the cluster."""
-        if topics is self._named:
+        if topics is self._indexed_topics:
             return set()
-        self._named, self.names = topics, await in_steps(_names(topics))
+        self._indexed_topics, self.names = topics, await in_steps(_topic_names(topics))
         return self.store.names() - self.names
 
     async def _sample(self) -> None:
@@ -148,8 +150,8 @@ class RatesPoller(Poller):
 
         A leader with a request still in flight is neither queried again nor waited for.
         """
-        every, *turns = self.turns
-        due = [*every, *(turns[self._number % len(turns)] if turns else [])]
+        every_tick, *turns = self.turns
+        due = [*every_tick, *(turns[self._number % len(turns)] if turns else [])]
         by_leader: dict[int, list[Share]] = {}
         for share in due:
             by_leader.setdefault(share.leader, []).append(share)
@@ -168,25 +170,25 @@ class RatesPoller(Poller):
 
     async def _sample_leader(self, leader: int, shares: list[Share]) -> None:
         """Sample one leader's batches in order, and report any errors. A failure also fails the remaining batches."""
-        line, where = self.lines.to(leader), f"broker {leader}"
-        refusals: dict[str, int] = {}
+        channel, where = self.lines.to(leader), f"broker {leader}"
+        error_codes: dict[str, int] = {}
         for number, share in enumerate(shares):
             try:
-                await share.sample(line)
+                await share.sample(channel)
             except AdapterError as error:
-                for unasked in shares[number + 1 :]:
-                    unasked.fail()
+                for unsent in shares[number + 1 :]:
+                    unsent.fail()
                 self.state.failed(self.what, where, str(error))
                 return
-            refusals |= share.refusals
+            error_codes |= share.refusals
         self.state.works(self.what, where)
-        self._tell_refusals(leader, refusals)
+        self._handle_topic_errors(leader, error_codes)
 
-    def _tell_refusals(self, leader: int, refusals: Mapping[str, int]) -> None:
+    def _handle_topic_errors(self, leader: int, error_codes: Mapping[str, int]) -> None:
         """Signal stale leader metadata and report authorization failures, based on a leader's error codes."""
-        if any(code in STALE_LEADER for code in refusals.values()):
+        if any(code in STALE_LEADER for code in error_codes.values()):
             self._on_stale_leaders()
-        forbidden = sorted(name for name, code in refusals.items() if code in PERMISSION)
+        forbidden = sorted(name for name, code in error_codes.items() if code in PERMISSION)
         where = f"topics on broker {leader}"
         if forbidden:
             more = f" and {len(forbidden) - 1} more" if len(forbidden) > 1 else ""
@@ -194,7 +196,7 @@ class RatesPoller(Poller):
         else:
             self.state.works(self.what, where)
 
-    async def _finish(self, snapshot: ClusterSnapshot) -> None:
+    async def _finish_tick(self, snapshot: ClusterSnapshot) -> None:
         """Record the tick's samples in the store, and publish a new rates snapshot."""
         if self._sleep.is_over():
             for track in self.hot.tracks.values():
@@ -209,73 +211,77 @@ class RatesPoller(Poller):
             """Return how old a topic's samples may be while it waits for its turn."""
             return 0.0 if self.hot.is_due_always(track) else period_s + tick_s
 
-        is_whole = not snapshot.sees_no_topic and (self.knows_what_moves or self.hot.is_small)
+        is_complete = not snapshot.sees_no_topic and (self.knows_what_moves or self.hot.is_small)
         brokers = {
-            broker.id: is_whole and self._answers(broker.id, broker.state) for broker in snapshot.brokers
+            broker.id: is_complete and self._is_responding(broker.id, broker.state)
+            for broker in snapshot.brokers
         }
-        if self._is_as_before(began, brokers):
-            self._repeated += 1
+        if self._can_repeat_frame(began, brokers):
+            self._repeated_ticks += 1
             await in_steps(self.store.repeat(at, clock))
         else:
-            self._wake(began)
+            self._catch_up_trackers(began)
             tick = Tick(at, clock, began, clock - began, patience_s, brokers)
             await in_steps(self.store.finish(tick, self.hot.tracks))
-        self._forget_faults(snapshot)
-        traffic = [each for _, each in self.state.traffic()]
+        self._clear_obsolete_faults(snapshot)
+        traffic = [counters for _, counters in self.state.traffic()]
         own = self._meter.take(
-            sum(each.requests for each in traffic),
-            sum(each.bytes_sent + each.bytes_received for each in traffic),
+            sum(counters.requests for counters in traffic),
+            sum(counters.bytes_sent + counters.bytes_received for counters in traffic),
             clock,
         )
         self.view = self.store.view(at, clock, own=own, active_period_s=period_s)
         self._on_view(self.view)
 
-    def _is_as_before(self, began: float, brokers: Mapping[int, bool | None]) -> bool:
+    def _can_repeat_frame(self, began: float, brokers: Mapping[int, bool | None]) -> bool:
         """Update the count of idle ticks, and return whether this tick can repeat the previous frame.
 
         That requires a sustained absence of traffic, and no topic whose stop is still to be detected.
         """
-        is_still = self.hot.turns == 1 and all(share.is_still(began) for share in self.turns[0])
-        is_still = is_still and brokers == self._answering
-        self._answering, self._still = brokers, self._still + 1 if is_still else 0
-        if self._still <= SETTLED:
+        is_idle = self.hot.turns == 1 and all(share.is_still(began) for share in self.turns[0])
+        is_idle = is_idle and brokers == self._responding
+        self._responding, self._idle_ticks = brokers, self._idle_ticks + 1 if is_idle else 0
+        if self._idle_ticks <= SETTLED:
             return False
-        return self._repeated > 0 or not any(track.activity.moving for track in self.hot.tracks.values())
+        return self._repeated_ticks > 0 or not any(
+            track.activity.moving for track in self.hot.tracks.values()
+        )
 
-    def _wake(self, clock: float) -> None:
+    def _catch_up_trackers(self, clock: float) -> None:
         """Bring the trackers up to date with the ticks that were skipped while there was no traffic."""
         for share in chain.from_iterable(self.turns):
             share.confirm()
-        if self._repeated:
+        if self._repeated_ticks:
             for track in self.hot.tracks.values():
-                track.wake(clock, self._repeated)
-            self._repeated = 0
+                track.wake(clock, self._repeated_ticks)
+            self._repeated_ticks = 0
 
-    def _forget_faults(self, snapshot: ClusterSnapshot) -> None:
+    def _clear_obsolete_faults(self, snapshot: ClusterSnapshot) -> None:
         """Clear the failures of brokers that are gone or lead no partitions, because they are no longer queried."""
-        told = self.state.troubled(self.what)
-        if not told:
+        faults = self.state.troubled(self.what)
+        if not faults:
             return
-        asked = [broker.id for broker in snapshot.brokers if _leads(broker.id, snapshot)]
-        for broker, line in self.lines.known.items():
-            if broker not in asked and broker not in self._running:
-                line.forgive()
-        places = (f"broker {broker}" for broker in asked)
+        leaders = [broker.id for broker in snapshot.brokers if _is_leader(broker.id, snapshot)]
+        for broker, channel in self.lines.known.items():
+            if broker not in leaders and broker not in self._running:
+                channel.forgive()
+        locations = (f"broker {broker}" for broker in leaders)
         self.state.forget(
-            self.what, [p for place in places for p in (place, f"topics on {place}")] + [self.where]
+            self.what,
+            [p for location in locations for p in (location, f"topics on {location}")] + [self.where],
         )
 
-    def _answers(self, broker: int, state: BrokerState) -> bool | None:
+    def _is_responding(self, broker: int, state: BrokerState) -> bool | None:
         """Return whether a broker responds to offset requests on time.
 
         For a missing broker, clears its failures and returns None.
         """
-        line = self.lines.known.get(broker)
+        channel = self.lines.known.get(broker)
         if state is BrokerState.MISSING:
-            if line is not None:
-                line.forgive()
+            if channel is not None:
+                channel.forgive()
             return None
-        return line is None or not (line.has_failed or broker in self._running)
+        return channel is None or not (channel.has_failed or broker in self._running)
 
     async def take_sizes(self, broker: int, sizes: Mapping[str, Mapping[int, int]], at: float) -> None:
         """Update the record size estimates from a broker's replica sizes, read at monotonic time `at`."""
@@ -283,13 +289,13 @@ class RatesPoller(Poller):
         await in_steps(self.store.sizes.observe(broker, sizes, at, tracks))
 
 
-def _leads(broker: int, snapshot: ClusterSnapshot) -> bool:
+def _is_leader(broker: int, snapshot: ClusterSnapshot) -> bool:
     """Return whether a broker leads at least one partition."""
     share = snapshot.shares.get(broker)
     return share is not None and share.leaders > 0
 
 
-def _names(topics: TopicMap) -> Steps[set[str]]:
+def _topic_names(topics: TopicMap) -> Steps[set[str]]:
     """Return the names of all topics, yielding to the event loop."""
     names: set[str] = set()
     for chunk in topics.chunks:

@@ -125,7 +125,7 @@ async def watched(
         state = PollState(ConnectionConfig(rates_bytes_per_s=budget), pool, pool, leaders.told)
         try:
             made = Watched(leaders, state, [])
-            made.rates.lines._lines.update({b: OffsetsLine(pool, b, timeout_s=answer_s) for b in brokers})
+            made.rates.lines._channels.update({b: OffsetsLine(pool, b, timeout_s=answer_s) for b in brokers})
             yield made
         finally:
             await pool.close()

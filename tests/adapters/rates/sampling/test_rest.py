@@ -66,7 +66,7 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
         assert [change.topic for change in view.began] == []
         for _ in range(20 * SETTLED):
             await cluster.tick()
-            if cluster.rates._repeated:
+            if cluster.rates._repeated_ticks:
                 break
         await cluster.leaders.stubs[3].stop()
         for _ in range(SHOWN_MISSES):
