@@ -1,4 +1,4 @@
-"""From one controller to the next, and whether there was none in between."""
+"""Detect controller moves, and the loss and recovery of the quorum leader."""
 
 from __future__ import annotations
 
@@ -10,26 +10,28 @@ from ktui.adapters.cluster.model import Controller
 from ktui.adapters.timeline.kinds import Kind
 
 ControllerStep: TypeAlias = tuple[Kind, int | None, int | None, str | None]
-"""Kind, the controller's id before and after, and a word more."""
+"""The event kind, the previous and new controller IDs, and optional detail text."""
 
 
 @dataclass(slots=True)
 class ControllerTold:
-    """The controller as it was told of last."""
+    """A detector that compares each reported controller with the previous one."""
 
     _held: Controller | None = None
     _is_lost: bool = False
     _may_be_another: bool = False
-    """Whether who comes next may be of a cluster that was made anew, with epochs from 1."""
+    """Whether the next controller may belong to a recreated cluster, whose epochs restart from 1."""
 
     def doubt(self) -> None:
-        """Nobody could be asked for a while, or the cluster is another one."""
+        """Accept a lower epoch from the next controller, because the cluster was unreachable or has been replaced."""
         self._may_be_another = True
 
     def follow(self, controller: Controller | None, *, is_absent: bool) -> Iterator[ControllerStep]:
-        """What is different now.
+        """Yield the controller and quorum events since the previous report. Reports with an outdated epoch are
+        ignored.
 
-        In ZooKeeper mode there is no quorum: a moment without a controller is part of a move.
+        `is_absent` means that there is known to be no controller. ZooKeeper mode has no quorum, so a brief
+        absence there is part of a move.
         """
         held = self._held
         if controller is None:
@@ -53,12 +55,14 @@ class ControllerTold:
 
 
 def _is_older(controller: Controller, held: Controller) -> bool:
+    """Return whether a controller has a lower epoch than the previous controller from the same source."""
     if controller.source != held.source or controller.epoch is None or held.epoch is None:
         return False
     return controller.epoch < held.epoch
 
 
 def _has_moved(held: Controller, controller: Controller) -> bool:
+    """Return whether the controller's ID changed, or its epoch changed according to the same source."""
     if held.id != controller.id:
         return True
     both_known = held.epoch is not None and controller.epoch is not None
@@ -66,10 +70,12 @@ def _has_moved(held: Controller, controller: Controller) -> bool:
 
 
 def _epoch(controller: Controller) -> str | None:
+    """Return the text "epoch N", or None if the epoch is unknown."""
     return None if controller.epoch is None else f"epoch {controller.epoch}"
 
 
 def _epochs(held: Controller, controller: Controller) -> str | None:
+    """Return the text "epoch A → B", or only the new epoch if the two are not comparable."""
     if controller.epoch is None:
         return None
     if held.source != controller.source or held.epoch is None:

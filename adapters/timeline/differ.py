@@ -1,4 +1,4 @@
-"""From topics before and after to rows: columns are compared, and only where they differ a row is looked at."""
+"""Compare topics before and after an event, and produce change rows. Only rows whose columns differ are examined."""
 
 from __future__ import annotations
 
@@ -19,12 +19,15 @@ from ktui.adapters.timeline.moves import Moves
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses, Step, is_outside, isr_steps, leader_steps
 
 Sink: TypeAlias = tuple[Callable[[Row], None], int, int, int]
-"""Where a row about one pair of values goes: the rows, the number of the kind, before and after."""
+"""The destination of a change row: the function that appends it, the kind number, and the before and after values."""
 _UNCLEAN: Final = PossibleCauses(is_unclean=True)
 
 
 class _Sinks(dict[tuple[int, int, bool], tuple[Sink, ...]]):
-    """By before, after, and whether replicas are being moved: thought about once, for a storm has few of them."""
+    """A cache of the rows to emit for each (before, after, is being reassigned) combination.
+
+    A burst of changes has few distinct combinations, so each is classified only once.
+    """
 
     def __init__(
         self, steps: Callable[[int, int], Iterable[Step]], rows_for: Callable[[PossibleCauses], ChangeRows]
@@ -34,6 +37,7 @@ class _Sinks(dict[tuple[int, int, bool], tuple[Sink, ...]]):
         self._rows_for = rows_for
 
     def __missing__(self, key: tuple[int, int, bool]) -> tuple[Sink, ...]:
+        """Classify a new combination of values, and cache the destinations of its rows."""
         before, after, is_moving = key
         sinks = self[key] = tuple(
             (
@@ -48,7 +52,7 @@ class _Sinks(dict[tuple[int, int, bool], tuple[Sink, ...]]):
 
 
 class Differ:
-    """Takes pairs of one event, gives columns by what may have caused them."""
+    """A collector of the topic and partition changes of one event, grouped by their possible causes."""
 
     def __init__(
         self,
@@ -57,12 +61,12 @@ class Differ:
         unclean: Collection[tuple[str, int]] = (),
         elections: Elections | None = None,
     ) -> None:
-        """`unclean`: elections of which the source itself says so."""
+        """Start an empty diff. `unclean` lists the partitions whose election the source itself flags as unclean."""
         self._stamp = stamp
         self._moves = moves
         self._elections = elections or Elections()
         self._judges = stamp.source is not SourceName.METADATA_LOG
-        """Whether unclean elections are found here; the log says itself which they are."""
+        """Whether unclean elections must be inferred. The metadata log flags them itself."""
         self._flagged: dict[str, list[int]] = {}
         for name, index in unclean:
             self._flagged.setdefault(name, []).append(index)
@@ -72,15 +76,16 @@ class Differ:
         self._isr_sinks = _Sinks(isr_steps, self._rows_for)
         self.recreated: list[tuple[Topic, Topic]] = []
         self.fresh: list[str] = []
-        """Names that belong to another topic than before."""
+        """The names of topics that were created or recreated."""
         self.gone: list[str] = []
         """Topics that were deleted or recreated."""
         self.unclean: dict[str, dict[int, UncleanElection]] = {}
         """Elections that may have lost records, by topic and partition."""
         self.gone_moving: dict[str, int] = {}
-        """Topics that are gone or others, and how many of their partitions were being reassigned."""
+        """For each deleted or recreated topic, the number of its partitions that were being reassigned."""
 
     def take(self, pair: Pair) -> None:
+        """Record the changes between the old and new state of one topic."""
         old, new, rows = pair
         if old is None and new is not None:
             self._add(NO_TIES, Kind.TOPIC_CREATED, new, -1, NOTHING, new.partition_count)
@@ -93,30 +98,35 @@ class Differ:
                 self.recreated.append((old, new))
                 self.fresh.append(new.name)
                 self._topic_gone(old)
-            elif not new.is_deleting:  # what its end does to it is not an event of its own
+            elif not new.is_deleting:  # changes caused by the deletion are not separate events
                 self._compare(old, new, rows)
 
     def _topic_gone(self, gone: Topic) -> None:
+        """Record that a topic was deleted or recreated, which ends its reassignments."""
         self.gone.append(gone.name)
         self._moves.forget(gone.name)
         if gone.moving:
             self.gone_moving[gone.name] = len(gone.moving)
 
     def packed(self) -> list[tuple[PossibleCauses, Changes]]:
+        """Return the collected changes as one block for each set of possible causes."""
         return [(ties, rows.packed(self._stamp)) for ties, rows in self._rows.items()]
 
     def _add(
         self, ties: PossibleCauses, kind: Kind, topic: Topic, index: int, before: int, after: int
     ) -> None:
+        """Add a change row for a topic or partition, with the replication factor as its extra value."""
         self._rows_for(ties).add(kind, topic.name, index, before, after, topic.replication_factor or 0)
 
     def _rows_for(self, ties: PossibleCauses) -> ChangeRows:
+        """Return the row builder for a set of possible causes, creating it if necessary."""
         rows = self._rows.get(ties)
         if rows is None:
             rows = self._rows[ties] = ChangeRows(self._names)
         return rows
 
     def _compare(self, old: Topic, new: Topic, rows: bytes | None) -> None:
+        """Record the partition and reassignment changes between two states of the same topic."""
         moving: Collection[int] = ()
         if old.moving or new.moving:
             moving = {*old.moving, *new.moving}
@@ -127,6 +137,10 @@ class Differ:
                 self._add(PossibleCauses(is_moving=True), step.kind, new, step.index, step.before, step.after)
 
     def _compare_tables(self, old: Topic, new: Topic, rows: bytes | None, moving: Collection[int]) -> None:
+        """Record added partitions and changes of replicas, leaders and ISRs, including unclean elections.
+
+        `rows` holds the changed rows if the source already knows them.
+        """
         if rows is None:
             had, has = count(old.table), count(new.table)
             if has > had:
@@ -161,6 +175,7 @@ class Differ:
                     extend((kind, number, index, was, now, NOTHING))
 
     def _compare_replicas(self, old: Topic, new: Topic, shared: int, moving: Collection[int]) -> None:
+        """Record replica list changes in the first `shared` partitions, which may indicate finished reassignments."""
         was, now = column(old.table, Column.REPLICAS), column(new.table, Column.REPLICAS)
         epochs = column(old.table, Column.LEADER_EPOCH)
         if was == now:
@@ -181,6 +196,7 @@ class Differ:
         return flagged
 
     def _add_unclean(self, kind: Kind, old: Topic, new: Topic, index: int) -> None:
+        """Add the row of an unclean election, and remember the election if it may have lost records."""
         before, after = partition_at(old.table, index), partition_at(new.table, index)
         self._rows_for(_UNCLEAN).add(kind, new.name, index, before.leader, after.leader, after.leader_epoch)
         # With ELR, the controller also flags a leader that is re-elected after its own crash. It may have lost
@@ -192,5 +208,6 @@ class Differ:
         self.unclean.setdefault(new.name, {})[index] = UncleanElection(self._stamp.seen_at, is_certain)
 
     def _add_isr_after_unclean(self, name: str, index: int, before: int, after: int) -> None:
+        """Add the ISR change rows that result from an unclean election."""
         for kind, was, now, ties in isr_steps(before, after):
             self._rows_for(replace(ties, is_unclean=True)).add(kind, name, index, was, now, NOTHING)

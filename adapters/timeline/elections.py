@@ -34,7 +34,10 @@ class _LastLed(NamedTuple):
 
 
 class Elections:
-    """Used by the thread of the reducer. `unclean` is replaced, never mutated, because snapshots share it."""
+    """A tracker that classifies leader elections and remembers the unclean ones.
+
+    Only the reducer's thread uses it. `unclean` is replaced, never mutated, because snapshots share it.
+    """
 
     def __init__(self) -> None:
         self.candidates: CandidatesByTopic = {}
@@ -105,5 +108,6 @@ class Elections:
         return frozenset(before.isr), True
 
     def _candidates_of(self, topic: str, partition: Partition) -> LeaderCandidates | None:
+        """Return a partition's eligible leader replicas, or None unless they were reported for its leader epoch."""
         known = self.candidates.get(topic, {}).get(partition.index)
         return known if known is not None and known.leader_epoch == partition.leader_epoch else None

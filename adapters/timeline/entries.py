@@ -1,4 +1,4 @@
-"""One change: what it was, when, of what, from what to what, and what caused it."""
+"""Define a timeline entry: one change with its kind, time, subject, old and new values, and cause."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from ktui.adapters.timeline.kinds import Kind
 from ktui.frozen import frozen
 
 Value: TypeAlias = int | str | tuple[int, ...] | None
-"""A broker id, a list of broker ids, a count, a text; None: nobody, or not known."""
+"""A broker ID, a list of broker IDs, a count or text. None means no broker, or unknown."""
 
 
 @frozen
 class Cause:
-    """The entry that caused another one."""
+    """A reference to the timeline entry that caused another entry."""
 
     seq: int
     kind: Kind
@@ -24,7 +24,7 @@ class Cause:
 
 @frozen
 class Entry:
-    """One change. Instants are seconds since the epoch."""
+    """One change in a cluster. Times are in seconds since the epoch."""
 
     kind: Kind
     stamp: Stamp
@@ -35,76 +35,102 @@ class Entry:
     after: Value = None
     detail: str | None = None
     seq: int | None = None
-    """Rises by one from entry to entry in the order in which they are told; None while it is held back."""
+    """The consecutive number of the entry in reporting order, or None while it is held back."""
     cause: Cause | None = None
     connector: str | None = None
     tasks: tuple[int, ...] = ()
-    """Of the connector; empty: it is about the connector itself, or all that had failed of it."""
+    """The affected connector tasks. Empty means the connector itself, or all of its failures."""
 
     @property
     def at(self) -> float:
-        """When it happened, or else when it was seen."""
+        """Return when the change happened, or when it was seen if that is unknown."""
         return moment_of(self.stamp)
 
     @property
     def is_observed(self) -> bool:
-        """Whether it was found by comparing two answers, so that what happened between them is not known."""
+        """Return whether the change was inferred from two polls, so that intermediate changes are unknown."""
         return is_observed(self.stamp)
 
-    # What every part of a story answers
+    # The `Part` protocol
 
     @property
     def size(self) -> int:
+        """Return the number of entries, which is always 1."""
         return 1
 
     @property
     def counts(self) -> Mapping[Kind, int]:
+        """Return the number of entries by kind, which is 1 for this entry's kind."""
         return {self.kind: 1}
 
     @property
     def byte_count(self) -> int:
+        """Return the approximate memory use, in bytes."""
         return 400 + len(self.detail or "")
 
     def entry(self, index: int) -> Entry:
+        """Return this entry for index 0. Raises IndexError for any other index."""
         if index:
             raise IndexError(index)
         return self
 
     @property
     def topics(self) -> tuple[str, ...]:
+        """Return the entry's topic as a tuple, which is empty if it has none."""
         return () if self.topic is None else (self.topic,)
 
     def names_topic(self, name: str) -> bool:
+        """Return whether the entry concerns this topic."""
         return self.topic == name
 
 
 class Part(Protocol):
-    """One or many entries that were seen together: `Entry` and `Changes`."""
+    """One or more timeline entries that were seen together. `Entry` and `Changes` implement it."""
 
     @property
-    def stamp(self) -> Stamp: ...
-    @property
-    def seq(self) -> int | None: ...
-    @property
-    def cause(self) -> Cause | None: ...
-    @property
-    def at(self) -> float: ...
-    @property
-    def size(self) -> int: ...
-    @property
-    def counts(self) -> Mapping[Kind, int]: ...
-    @property
-    def byte_count(self) -> int: ...
-    @property
-    def topics(self) -> tuple[str, ...]: ...
+    def stamp(self) -> Stamp:
+        """Return the source and time of the entries."""
 
-    def entry(self, index: int) -> Entry: ...
-    def names_topic(self, name: str) -> bool: ...
+    @property
+    def seq(self) -> int | None:
+        """Return the sequence number of the first entry, or None if it has not been reported yet."""
+
+    @property
+    def cause(self) -> Cause | None:
+        """Return the cause of the entries, or None if it is unknown."""
+
+    @property
+    def at(self) -> float:
+        """Return when the changes happened, or when they were seen if that is unknown."""
+
+    @property
+    def size(self) -> int:
+        """Return the number of entries."""
+
+    @property
+    def counts(self) -> Mapping[Kind, int]:
+        """Return the number of entries of each kind."""
+
+    @property
+    def byte_count(self) -> int:
+        """Return the approximate memory use, in bytes."""
+
+    @property
+    def topics(self) -> tuple[str, ...]:
+        """Return the names of the topics that the entries concern."""
+
+    def entry(self, index: int) -> Entry:
+        """Return the entry at an index."""
+
+    def names_topic(self, name: str) -> bool:
+        """Return whether any entry concerns this topic."""
 
 
 def moment_of(stamp: Stamp) -> float:
+    """Return when an event happened, or when it was seen if that is unknown."""
     return stamp.seen_at if stamp.happened_at is None else stamp.happened_at
 
 
 def is_observed(stamp: Stamp) -> bool:
+    """Return whether a change was inferred by polling, instead of being reported as it happened."""
     return stamp.source is SourceName.POLL

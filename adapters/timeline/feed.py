@@ -1,4 +1,6 @@
-"""What the timeline is told of each step of the reducer: every change once, by the source that owns the field."""
+"""Forward the reducer's steps to the timeline, so that each change is reported once, by the source that owns
+the field.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +26,7 @@ from ktui.adapters.timeline.timeline import Timeline
 
 @dataclass
 class TimelineFeed(ReducerObserver):
-    """Stands between the reducer and its timeline."""
+    """A reducer observer that forwards changes to the timeline."""
 
     held: SourcesHeld
     timeline: Timeline
@@ -33,21 +35,27 @@ class TimelineFeed(ReducerObserver):
 
     @property
     def unclean_elections(self) -> UncleanByTopic:
+        """Return the recorded unclean elections by topic and partition."""
         return self.timeline.elections.unclean
 
     def eligible_leaders(self, candidates: CandidatesByTopic) -> None:
+        """Store the eligible leader replicas that are used to classify elections."""
         self.timeline.elections.candidates = candidates
 
     def brokers_forgotten(self, brokers: Iterable[int]) -> None:
+        """End the open incidents of brokers that no longer belong to the cluster."""
         self.timeline.brokers_forgotten(brokers)
 
     def controller(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
+        """Forward the current controller to the timeline."""
         self.timeline.controller_changed(stamp, controller, is_absent=is_absent)
 
     def cluster_replaced(self, stamp: Stamp) -> None:
+        """Record on the timeline that a different cluster is now responding."""
         self.timeline.cluster_replaced(stamp)
 
     def settle(self, snapshot: ClusterSnapshot) -> None:
+        """Close healed incidents, report entries that are due, and publish the timeline's snapshot."""
         self.timeline.settle(snapshot.shares if snapshot.is_loaded else {})
 
     def topics(
@@ -58,7 +66,10 @@ class TimelineFeed(ReducerObserver):
         is_fresh: bool = False,
         unclean: Sequence[tuple[str, int]] = (),
     ) -> None:
-        """`is_fresh`: the event's source told of all its topics just now."""
+        """Forward the topic changes of the source that owns topics.
+
+        `is_fresh` means that the event's source has just reported all of its topics.
+        """
         owner = self.held.topics_owner(self.held.loaded)
         if owner is None:
             return
@@ -73,19 +84,24 @@ class TimelineFeed(ReducerObserver):
         )  # fmt: skip
 
     def moves_listed(self, stamp: Stamp) -> None:
-        """Polling read the list of reassignments."""
+        """Notify the timeline that polling has read the list of reassignments."""
         view = self.held.views.get(SourceName.POLL)
         if view is not None:
             self.timeline.moves_listed(stamp, view.topics)
 
     def brokers(self, stamp: Stamp, mode: Mode, *, is_fresh: bool) -> None:
-        """`is_fresh`: the event's source told of its brokers just now."""
+        """Forward the broker list of the source that owns brokers.
+
+        `is_fresh` means that the event's source has just reported its brokers.
+        """
         owner = self.held.brokers_owner(mode)
         if owner is not None and (owner is stamp.source or not is_fresh):
             self.timeline.brokers_changed(stamp, owner, self.held.registered[owner], is_fresh=is_fresh)
 
     def source(self, event: SourceState, mode: Mode) -> None:
-        """A source becomes stale, or is so no more: what it owned passes to another, and back."""
+        """Record that a source became stale or resumed, and handle the resulting change in who owns topics and
+        brokers.
+        """
         source = event.stamp.source
         is_stale = self.held.is_stale(source, "topics")
         view = self.held.views.get(source)
@@ -98,21 +114,21 @@ class TimelineFeed(ReducerObserver):
     def settings(
         self, stamp: Stamp, before: Mapping[str, TopicSettings], told: Mapping[str, TopicSettings]
     ) -> None:
-        """What a better source tells of configurations is not told again."""
+        """Forward polled topic settings (`told`), unless a better source already reports config changes."""
         owner = self.held.topics_owner(self.held.loaded)
         if owner is not None and owner not in self._tells_configs:
             for name, settings in told.items():
                 self.timeline.settings_changed(stamp, name, before.get(name), settings)
 
     def identity(self, stamp: Stamp, before: ClusterSnapshot, after: ClusterSnapshot) -> None:
-        """The metadata version as brokers tell it; the metadata log tells it as a feature."""
+        """Forward a metadata version change reported by brokers, unless the metadata log reports it as a feature."""
         was, now = before.metadata_version, after.metadata_version
         owner = self.held.topics_owner(self.held.loaded)
         if was and now and was != now and owner not in self._tells_configs:
             self.timeline.metadata_version_changed(stamp, was, now)
 
     def other(self, event: ConfigsChanged | AclsChanged | FeaturesChanged | Gap) -> None:
-        """What no snapshot shows."""
+        """Forward an event that no snapshot contains: a config, ACL or feature change, or a gap."""
         timeline = self.timeline
         if not timeline.is_watching:
             return

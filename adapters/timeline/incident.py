@@ -1,4 +1,4 @@
-"""A story while it goes on: what is held back, what was told, and what ended it."""
+"""Define the mutable state of an incident: its reported and held-back entries, and how it ended."""
 
 from __future__ import annotations
 
@@ -15,21 +15,24 @@ _CASE_BYTES = 700
 
 @dataclass(slots=True, eq=False)
 class Held:
-    """A part of an incident."""
+    """A batch of entries in an incident, with its possible causes and reporting deadline."""
 
     part: Part
     ties: PossibleCauses = NO_TIES
     due: float | None = None
-    """Until when it is held back, on the clock of the timeline; None: it has been told."""
+    """The time on the timeline's clock until which it is held back, or None once it has been reported."""
     is_return: bool = False
-    """Whether the return of its broker caused it, rather than the absence."""
+    """Whether the broker's return caused it, instead of the broker's absence."""
     is_own: bool = False
-    """Whether nothing before it in the incident has caused it."""
+    """Whether it is independent of the earlier entries in the incident."""
 
 
 @dataclass(slots=True, eq=False)
 class Incident:
-    """One cause and what followed; `group` says what kind of incident it is."""
+    """A cause and the changes that followed from it, while they are being collected.
+
+    `group` is the category of the incident, `head` is its cause, and `back` is the broker's latest return.
+    """
 
     id: int
     group: str
@@ -39,22 +42,23 @@ class Incident:
     first_seen_at: float = 0.0
     last_seen_at: float = 0.0
     last_at: float = 0.0
-    """When the last of its changes happened."""
+    """The time of the latest change."""
     size: int = 0
-    """Entries that are held."""
+    """The number of retained entries."""
     byte_count: int = _CASE_BYTES
     is_open: bool = False
     is_away: bool = False
-    """Whether its broker is not back."""
+    """Whether the incident's broker is still down."""
     back: Held | None = None
     healed_at: float | None = None
     moves_ended: int = 0
-    """Reassignments that nobody finishes any more: their topic is gone."""
+    """The number of reassignments that will never finish because their topic was deleted."""
     dropped: int = 0
     frozen: Story | None = None
-    """Made when asked for; None: something changed."""
+    """The cached immutable form of the incident, or None after a change."""
 
     def add(self, held: Held) -> None:
+        """Add a batch of entries, and update the counts and times."""
         part = held.part
         if not self.held:
             self.first_seen_at = part.stamp.seen_at
@@ -67,7 +71,7 @@ class Incident:
         self.frozen = None
 
     def remove(self, held: Held) -> None:
-        """It belongs to another incident after all."""
+        """Remove a batch of entries that turned out to belong to another incident."""
         self.held.remove(held)
         self.counts.subtract(held.part.counts)
         self.counts += Counter()
@@ -76,7 +80,7 @@ class Incident:
         self.frozen = None
 
     def strip(self) -> int:
-        """Forget everything but the head and what has not been told; gives how many entries that were."""
+        """Drop all entries except the cause, the broker's return and unreported entries. Return the number dropped."""
         kept = [h for h in self.held if h.due is not None or h is self.head or h is self.back]
         count = self.size - sum(held.part.size for held in kept)
         if count:
@@ -87,7 +91,7 @@ class Incident:
         return count
 
     def cause_for(self, held: Held) -> Cause | None:
-        """Who is to blame for a part, once the one who is has been told."""
+        """Return the cause of a batch of entries, or None if it has none or the cause has not been reported yet."""
         if held is self.head or held is self.back or held.is_own:
             return None
         head = self.head
@@ -96,11 +100,12 @@ class Incident:
         return _cause(head.part) if head is not None else None
 
     def story(self) -> Story:
+        """Return the incident as an immutable event group, which is cached until the incident changes."""
         if self.frozen is None:
             head = self.head.part.entry(0) if self.head is not None else None
             back = self.back.part.entry(0) if self.back is not None else None
             parts = tuple(held.part for held in self.held)
-            # Leaders drop a dead broker before its session ends, and what came first is told first.
+            # Leaders drop a dead broker before its session expires, so an effect can be earlier than the cause.
             first = min(part.at for part in parts)
             self.frozen = Story(
                 self.id, head, parts, dict(self.counts), first, self.last_at,
@@ -110,6 +115,7 @@ class Incident:
 
 
 def _cause(part: Part) -> Cause | None:
+    """Return a cause that refers to a batch's first entry, or None if the batch has not been reported yet."""
     if part.seq is None:
         return None
     entry: Entry = part.entry(0)
@@ -117,5 +123,5 @@ def _cause(part: Part) -> Cause | None:
 
 
 def told(part: Part, seq: int, cause: Cause | None) -> Part:
-    """The part with its numbers."""
+    """Return a copy of a batch of entries with its sequence number and cause set."""
     return replace(part, seq=seq, cause=cause)  # type: ignore[type-var]

@@ -1,4 +1,4 @@
-"""The stories that are kept, within a limit of bytes; the oldest go first, and what went is counted."""
+"""Retain incidents within a memory limit, evicting the oldest first and counting the dropped entries."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from ktui.adapters.timeline.story import Story, TimelineView
 
 
 class IncidentStore:
-    """`view` is a new object only when something changed."""
+    """A size-limited store of incidents. Its snapshot is a new object only after a change."""
 
     def __init__(self, limit_bytes: int) -> None:
         self._limit_bytes = limit_bytes
@@ -22,16 +22,17 @@ class IncidentStore:
         self._view = TimelineView()
 
     def begin(self, at: float) -> None:
-        """From now on everything is seen."""
+        """Set the time from which the timeline is complete, unless it is already set."""
         if self._since is None:
             self._since = at
             self._view = TimelineView(since=at)
 
     def holds(self, incident: Incident) -> bool:
+        """Return whether an incident is still in the store."""
         return incident.id in self._incidents
 
     def changed(self, incident: Incident) -> None:
-        """The incident is new, or another than before."""
+        """Add an incident, or account for changes to an incident that is already stored."""
         byte_count, size = self._sizes.get(incident.id, (0, 0))
         self._bytes += incident.byte_count - byte_count
         self._kept += incident.size - size
@@ -41,7 +42,7 @@ class IncidentStore:
         self._stale.add(incident.id)
 
     def remove(self, incident: Incident) -> None:
-        """Everything in it belongs to another incident."""
+        """Remove an incident if it is in the store."""
         if self._incidents.pop(incident.id, None) is not None:
             byte_count, size = self._sizes.pop(incident.id)
             self._bytes -= byte_count
@@ -51,7 +52,9 @@ class IncidentStore:
             self._stale.add(0)
 
     def trim(self) -> None:
-        """Back within the limit: whole stories go, of those that are still going on the details."""
+        """Evict the oldest incidents until the store fits its memory limit. Ongoing incidents lose only their
+        details.
+        """
         if self._bytes <= self._limit_bytes:
             return
         for incident in list(self._incidents.values()):
@@ -69,6 +72,7 @@ class IncidentStore:
             self.remove(incident)
 
     def view(self) -> TimelineView:
+        """Return the immutable timeline, rebuilding it only if an incident has changed."""
         if self._stale:
             for key in self._stale & self._incidents.keys():
                 self._stories[key] = self._incidents[key].story()

@@ -1,4 +1,7 @@
-"""Which change belongs to which cause. Everything is shown at once; what is told waits a little for its cause."""
+"""Attribute changes to their causes.
+
+Every change is displayed immediately, but reporting it to listeners waits briefly for its cause.
+"""
 
 from __future__ import annotations
 
@@ -16,15 +19,15 @@ from ktui.adapters.timeline.patience import HOLD_S, CauseWait
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
 
 ADOPT_S: Final = 10.0
-"""Changes of leaders and replicas up to this long before a broker was missed are put down to that broker."""
+"""Leader and replica changes up to this long before a broker is seen to be down are attributed to that broker."""
 GRACE_S: Final = 5.0
-"""Effects of an absence may still arrive for this long after the return."""
+"""The time after a broker's return during which effects of its absence may still arrive."""
 REBALANCE_S: Final = 330.0
-"""Controllers give leadership back every 300 s (leader.imbalance.check.interval.seconds)."""
+"""Controllers elect preferred leaders every 300 seconds (leader.imbalance.check.interval.seconds)."""
 GAP_S: Final = 2.0
-"""Changes without a known cause are one story while they follow each other within this time…"""
+"""The longest gap between changes without a known cause that still form one incident."""
 LONGEST_S: Final = 60.0
-"""…but no longer than this."""
+"""The maximum duration of an incident without a known cause."""
 
 EntryListener = Callable[[Part], None]
 MOVING: Final = PossibleCauses(is_moving=True)
@@ -37,7 +40,10 @@ UNCLEAN_ELECTIONS: Final = "unclean elections"
 
 
 class Incidents:
-    """Used by one thread. `clock` measures how long something is held back."""
+    """A tracker that groups timeline entries into incidents by cause, and reports them to listeners in causal order.
+
+    It is not thread-safe. `clock` measures how long entries are held back.
+    """
 
     def __init__(self, clock: Callable[[], float], limit_bytes: int) -> None:
         self.store = IncidentStore(limit_bytes)
@@ -51,9 +57,10 @@ class Incidents:
         self._waiting: list[tuple[Incident, Held]] = []
         self._patience = CauseWait()
 
-    # -- what is told -----------------------------------------------------------------------------------
+    # -- reporting --------------------------------------------------------------------------------------
 
     def _tell(self, incident: Incident, held: Held) -> None:
+        """Assign sequence numbers and a cause to a batch of entries, and pass it to the listeners."""
         held.due = None
         held.part = told(held.part, self._seq + 1, incident.cause_for(held))
         self._seq += held.part.size
@@ -63,6 +70,7 @@ class Incidents:
             listener(held.part)
 
     def _tell_waiting(self, is_ready: Callable[[Incident, Held], bool]) -> None:
+        """Report the held-back batches for which `is_ready` returns true."""
         ready: list[tuple[Incident, Held]] = []
         left: list[tuple[Incident, Held]] = []
         for pair in self._waiting:
@@ -73,15 +81,16 @@ class Incidents:
 
     @property
     def due(self) -> float | None:
-        """When the next change must be told, on the clock."""
+        """Return the clock time at which the next held-back batch must be reported, or None if there is none."""
         return min(map(self._due_of, self._waiting), default=None)
 
     def _due_of(self, waiting: tuple[Incident, Held]) -> float:
+        """Return the clock time at which a held-back batch must be reported."""
         held = waiting[1]
         return self._patience.until(held.ties, held.due or 0.0)
 
     def settle(self) -> None:
-        """Tell what has waited long enough."""
+        """Report the batches whose deadline has passed, and trim the store to its memory limit."""
         if self._waiting:
             now = self._clock()
             self._tell_waiting(lambda incident, held: self._due_of((incident, held)) <= now)
@@ -90,7 +99,10 @@ class Incidents:
     # -- single entries ---------------------------------------------------------------------------------
 
     def add(self, entry: Entry, group: str, *, joins_s: float = 0.0) -> Incident:
-        """An entry without a cause; it joins the last incident of its group that is not older than `joins_s`."""
+        """Report an entry that has no cause, and return its incident.
+
+        The entry joins the latest incident of its group if that changed within `joins_s` seconds.
+        """
         incident = self._loose.get(group)
         at = entry.stamp.seen_at
         if (
@@ -106,13 +118,13 @@ class Incidents:
         return incident
 
     def open(self, entry: Entry, group: str) -> None:
-        """The head of an incident that goes on until `close`."""
+        """Report an entry as the start of an incident that stays open until `close`."""
         incident = self.add(entry, group)
         incident.head, incident.is_open = incident.held[0], True
         incident.frozen = None
 
     def close(self, entry: Entry, group: str) -> None:
-        """The end of an incident that was opened; an incident of its own when it was not."""
+        """Report an entry as the end of the group's open incident, or as a separate incident if none is open."""
         incident = self._loose.pop(group, None)
         if incident is None or not incident.is_open or not self.store.holds(incident):
             self.add(entry, group)
@@ -123,17 +135,21 @@ class Incidents:
         self._tell(incident, held)
 
     def is_open(self, group: str) -> bool:
+        """Return whether a group has an open incident."""
         incident = self._loose.get(group)
         return incident is not None and incident.is_open
 
     def go_on(self, entry: Entry, group: str) -> None:
-        """One more of the same in an incident that is open."""
+        """Report an independent entry as part of the group's open incident."""
         incident, held = self._loose[group], Held(entry, is_own=True)
         self._put(incident, held)
         self._tell(incident, held)
 
     def add_to(self, entry: Entry, ties: PossibleCauses, group: str, opened: str) -> None:
-        """An entry that the open incident `opened` or a broker may have caused; else one of its own."""
+        """Add an entry to the open incident of the group `opened`, or to that of a broker that may have caused it.
+
+        If neither exists, the entry starts an incident in `group`, and waits for a cause if `ties` lists any.
+        """
         held = Held(entry, ties, self._clock() + HOLD_S[entry.stamp.source])
         incident = self._loose.get(opened) if self.is_open(opened) else None
         incident = incident or self._answerable(ties, entry.stamp.seen_at)
@@ -148,7 +164,7 @@ class Incidents:
     # -- brokers ----------------------------------------------------------------------------------------
 
     def broker(self, entry: Entry, state: BrokerState) -> None:
-        """A broker went or came; `state` is how it is now."""
+        """Record that a broker went down or came back, and attribute recent changes to it. `state` is its new state."""
         broker, at = entry.broker, entry.stamp.seen_at
         assert broker is not None
         incident = self._brokers.get(broker)
@@ -170,7 +186,7 @@ class Incidents:
         self._tell_waiting(lambda owner, _: owner is incident)
 
     def _adopt(self, incident: Incident, broker: int, at: float, *, away: bool, back: bool) -> None:
-        """What has just been seen without a cause had this one, and so had what still waits for one."""
+        """Move the recent or held-back changes that a broker's departure or return explains into its incident."""
         self._patience.end(broker)
         adopted: set[int] = set()
         recent = [self._loose[group] for group in (PARTITIONS, CONTROLLER) if group in self._loose]
@@ -197,7 +213,7 @@ class Incidents:
             self._waiting = [(incident if id(h) in adopted else c, h) for c, h in self._waiting]
 
     def heal(self, shares: Mapping[int, BrokerShare]) -> None:
-        """End the incidents whose broker is back and in sync everywhere."""
+        """Close the incidents whose broker is back and has all of its replicas in sync."""
         for broker, incident in self._brokers.items():
             if incident.is_open and not incident.is_away:
                 share = shares.get(broker)
@@ -206,14 +222,14 @@ class Incidents:
                     self.store.changed(incident)
 
     def end_brokers(self, brokers: Iterable[int]) -> None:
-        """End the incidents of brokers that nobody expects back."""
+        """Close the incidents of brokers that are not expected to return."""
         for broker in brokers:
             incident = self._brokers.pop(broker, None)
             if incident is not None and incident.is_open:
                 self._end(incident)
 
     def _end(self, incident: Incident) -> None:
-        """It is over, and nothing was healed."""
+        """Close an incident without marking it as healed."""
         incident.is_open, incident.frozen = False, None
         if self.store.holds(incident):
             self.store.changed(incident)
@@ -221,7 +237,7 @@ class Incidents:
     # -- partitions -------------------------------------------------------------------------------------
 
     def changes(self, packed: Iterable[tuple[PossibleCauses, Changes]]) -> None:
-        """Rows of one event by what may have caused them."""
+        """Assign the change blocks of one event to incidents, according to their possible causes."""
         for ties, changes in sorted(packed, key=lambda pair: pair[0] != MOVING):
             if ties.is_unclean:
                 self._elected_uncleanly(changes)
@@ -241,6 +257,7 @@ class Incidents:
         self._tell(incident, held)
 
     def _partitions_changed(self, ties: PossibleCauses, changes: Changes) -> None:
+        """Add leader and ISR changes to the incident that explains them, or hold them back until a cause appears."""
         at = changes.stamp.seen_at
         held = Held(changes, ties, self._clock() + HOLD_S[changes.stamp.source])
         incident = self._answerable(ties, at) or (
@@ -250,7 +267,7 @@ class Incidents:
         if incident is None:
             incident = self._returning(ties, at)
             held.is_return = incident is not None
-            # A broker whose replicas come back before its own word for it does: that is still to come.
+            # A broker's replicas can return before the broker is reported as up, so wait for that report.
             waits = incident is None or incident.is_away
         if incident is None and ties.back and not ties.away:
             lost_by = (each for each in self._brokers.values() if each.is_open and _took(each, changes))
@@ -265,7 +282,7 @@ class Incidents:
             self._tell(incident, held)
 
     def _answerable(self, ties: PossibleCauses, at: float) -> Incident | None:
-        """The incident of a broker that is away, or was until a moment ago."""
+        """Return the incident of a broker in `causes.away` that is down or has only just returned, or None."""
         for broker in ties.away:
             incident = self._brokers.get(broker)
             if incident is not None and self.store.holds(incident):
@@ -276,7 +293,7 @@ class Incidents:
         return None
 
     def _returning(self, ties: PossibleCauses, at: float) -> Incident | None:
-        """The incident of a broker that came back, or shows signs of it."""
+        """Return the incident of a broker in `causes.back` that is returning or has recently returned, or None."""
         for broker in ties.back:
             incident = self._brokers.get(broker)
             if incident is None or not self.store.holds(incident):
@@ -293,13 +310,14 @@ class Incidents:
         return None
 
     def _topics_changed(self, changes: Changes) -> None:
+        """Report created and deleted topics and added partitions, grouping changes that are close in time."""
         incident = self._loose_incident(TOPICS, changes.stamp.seen_at, GAP_S / 2)
         held = Held(changes)
         self._put(incident, held)
         self._tell(incident, held)
 
     def _moved(self, changes: Changes) -> None:
-        """Reassignments began or ended."""
+        """Report started or finished reassignments, and close their incident when all have finished."""
         begins = Kind.REASSIGNMENT_STARTED in changes.counts
         incident = None if begins else self._moves.get(changes.topics[0])
         if incident is None:
@@ -315,7 +333,7 @@ class Incidents:
             incident.is_open, incident.healed_at, incident.frozen = False, changes.at, None
 
     def end_moves(self, gone: Mapping[str, int]) -> None:
-        """Topics that are gone, with how many of their partitions were being reassigned."""
+        """End the reassignments of deleted topics. `gone` maps each topic to its number of reassigning partitions."""
         for name, partitions in gone.items():
             incident = self._moves.pop(name, None)
             if incident is not None and incident.is_open:
@@ -326,6 +344,9 @@ class Incidents:
     # -- incidents --------------------------------------------------------------------------------------
 
     def _loose_incident(self, group: str, at: float, gap_s: float) -> Incident:
+        """Return the group's latest incident if it changed within `gap_s` and is not too old, or else start a
+        new one.
+        """
         incident = self._loose.get(group)
         if (
             incident is None
@@ -337,28 +358,33 @@ class Incidents:
         return incident
 
     def _new(self, group: str) -> Incident:
+        """Create an empty incident with the next ID."""
         incident = Incident(self._next_id, group)
         self._next_id += 1
         return incident
 
     def _put(self, incident: Incident, held: Held) -> None:
+        """Add a batch of entries to an incident, and update the store."""
         incident.add(held)
         self.store.changed(incident)
 
 
 def _is_within(limit_s: float, then: float, now: float) -> bool:
-    """Whether so little time lies between; a clock that was set back tells nothing of what was near."""
+    """Return whether two times differ by at most `limit_s` in either direction, since the clock may be set back."""
     return abs(now - then) <= limit_s
 
 
 def _moves_left(incident: Incident) -> int:
-    """Reassignments that go on."""
+    """Return the number of an incident's reassignments that are still in progress."""
     over = incident.counts[Kind.REASSIGNMENT_FINISHED] + incident.moves_ended
     return incident.counts[Kind.REASSIGNMENT_STARTED] - over
 
 
 def _took(incident: Incident, found: Part) -> bool:
-    """Whether the leaders that were found here are those that this incident took: ZooKeeper tells of both steps."""
+    """Return whether a batch only elects leaders in topics that lost their leaders in this incident.
+
+    ZooKeeper reports the loss and the election as separate steps.
+    """
     if not isinstance(found, Changes) or set(found.counts) != {Kind.LEADER_MOVED}:
         return False
     if not incident.counts[Kind.LEADER_LOST]:

@@ -1,4 +1,4 @@
-"""The closed list of what an entry of the timeline can be."""
+"""Define the kinds of timeline events."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Final
 
 
 class Kind(StrEnum):
-    """The names are those of `ktui events --json`."""
+    """The kind of a timeline event. The values appear in the output of `ktui events --json`."""
 
     BROKER_JOINED = "broker-joined"
     BROKER_LEFT = "broker-left"
@@ -36,7 +36,7 @@ class Kind(StrEnum):
     SOURCE_RESUMED = "source-resumed"
     GAP = "gap"
     CONNECTOR_FAILED = "connector-failed"
-    """Itself, or some of its tasks."""
+    """The connector or some of its tasks failed."""
     CONNECTOR_RECOVERED = "connector-recovered"
     POSSIBLY_UNCLEAN_ELECTION = "possibly-unclean-election"
     """The new leader was not in the last ISR seen, but it may have rejoined between two polls."""
@@ -44,12 +44,12 @@ class Kind(StrEnum):
 
 KINDS: Final = tuple(Kind)
 NUMBER_OF: Final = {kind: number for number, kind in enumerate(KINDS)}
-"""How columns write a kind."""
+"""The number that represents each kind in a column."""
 
 AWAY: Final = frozenset({Kind.BROKER_LEFT, Kind.BROKER_FENCED, Kind.BROKER_SHUTTING_DOWN})
-"""A broker goes: leaders move from it, in-sync sets lose it."""
+"""The events in which a broker goes down, losing leadership and leaving ISRs."""
 BACK: Final = frozenset({Kind.BROKER_JOINED, Kind.BROKER_RESTARTED, Kind.BROKER_UNFENCED})
-"""A broker comes: in-sync sets and leadership go to it."""
+"""The events in which a broker comes up, joining ISRs and gaining leadership."""
 UNCLEAN: Final = frozenset({Kind.UNCLEAN_ELECTION, Kind.POSSIBLY_UNCLEAN_ELECTION})
 OF_LEADERS: Final = frozenset({Kind.LEADER_MOVED, Kind.LEADER_LOST, *UNCLEAN})
 OF_ISR: Final = frozenset({Kind.ISR_SHRANK, Kind.ISR_EXPANDED})

@@ -1,7 +1,8 @@
-"""Which partitions are being reassigned, and what their replicas were before.
+"""Detect the start and end of partition reassignments, with the replicas before and after.
 
-The metadata log and ZooKeeper write both at once. Polling learns of the replicas and of the list of reassignments by
-two questions: a change of replicas is noted until the next list says whether it is still going on.
+The metadata log and ZooKeeper report replicas and reassignments together. Polling reads them in separate
+requests, so a replica change stays pending until the next list of reassignments shows whether it is still in
+progress.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from ktui.frozen import frozen
 
 @frozen
 class MoveStep:
-    """The beginning or the end of one reassignment; replicas by their numbers."""
+    """The start or end of one partition's reassignment. `before` and `after` are replica set numbers."""
 
     kind: Kind
     topic: str
@@ -28,14 +29,14 @@ class MoveStep:
 
 @dataclass(slots=True)
 class Moves:
-    """Reassignments as they are told, one source at a time."""
+    """A detector of started and finished reassignments, fed by one source at a time."""
 
     is_noting: bool = False
-    """Whether replicas and reassignments are told apart (polling)."""
+    """Whether replicas and reassignments are reported separately, as with polling."""
     _notes: dict[str, dict[int, tuple[int, int]]] = field(default_factory=dict)
 
     def steps(self, old: Topic, new: Topic) -> Iterator[MoveStep]:
-        """What begins and what ends between two states of a topic."""
+        """Yield the reassignments that started or finished between two states of a topic."""
         was, now = set(old.moving), set(new.moving)
         for index in sorted(now - was):
             yield self._step(Kind.REASSIGNMENT_STARTED, old, new, index)
@@ -45,7 +46,9 @@ class Moves:
     def replicas_changed(
         self, name: str, index: int, before: int, after: int, *, is_moving: bool
     ) -> Kind | None:
-        """What a change of replicas means by itself; None: nothing yet."""
+        """Handle a change of a partition's replicas, and return the event kind it implies, or None if there is
+        none yet.
+        """
         if self.is_noting:
             first, _ = self._notes.setdefault(name, {}).get(index, (before, after))
             self._notes[name][index] = (first, after)
@@ -53,7 +56,7 @@ class Moves:
         return None if is_moving else Kind.REASSIGNMENT_FINISHED
 
     def settled(self, topics: TopicMap) -> Iterator[MoveStep]:
-        """The list of reassignments is newer than the notes: those that are not in it are over."""
+        """Remove and yield the pending replica changes that are absent from the latest list of reassignments."""
         for name in list(self._notes):
             topic = topics.get(name)
             moving = set(topic.moving) if topic is not None else set()
@@ -66,15 +69,19 @@ class Moves:
                 del self._notes[name]
 
     def forget(self, name: str) -> None:
-        """The topic is gone, or another one."""
+        """Discard the pending replica changes of a deleted or recreated topic."""
         self._notes.pop(name, None)
 
     def _step(self, kind: Kind, old: Topic, new: Topic, index: int) -> MoveStep:
+        """Build the start or end event of a reassignment, consuming the partition's pending replica change if
+        it has one.
+        """
         noted = self._notes.get(new.name, {}).pop(index, None)
         before, after = noted or (_replicas(old, index), _replicas(new, index))
         return MoveStep(kind, new.name, index, before, after)
 
 
 def _replicas(topic: Topic, index: int) -> int:
+    """Return the number of a partition's replica set, or 0 if the partition does not exist."""
     replicas = column(topic.table, Column.REPLICAS)
     return replicas[index] if index < len(replicas) else 0

@@ -1,4 +1,4 @@
-"""How long a change waits to be told with its cause."""
+"""Decide how long a change waits for its cause before it is reported."""
 
 from __future__ import annotations
 
@@ -9,31 +9,32 @@ from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.timeline.steps import PossibleCauses
 
 HOLD_S: Final = {SourceName.METADATA_LOG: 1.5, SourceName.ZOOKEEPER: 2.0, SourceName.POLL: 2.5}
-"""Leaders may drop a dead follower before its session ends."""
+"""The minimum wait by source. Leaders may drop a dead follower before its session expires."""
 
 
 @dataclass(slots=True)
 class CauseWait:
-    """A controller writes that a broker is fenced after all that follows from it: seconds later in a large cluster.
+    """A per-broker deadline that holds back a burst of changes until their cause can have arrived.
 
-    The broker is what these changes have in common. While they come, all of them wait; and then as long again as they
-    came, for who writes or reads so much is slow.
+    A controller writes that a broker is fenced after all the resulting changes, which takes seconds in a large
+    cluster. All changes that concern the broker wait while the burst continues, and then for as long again as
+    it lasted, because writing or reading that many changes is slow.
     """
 
     _storms: dict[int, tuple[float, float]] = field(default_factory=dict)
-    """By broker: since when it loses leaders and places in ISRs, and until when what it lost waits."""
+    """For each broker, when it started losing leaderships and ISR memberships, and until when those changes wait."""
 
     def note(self, ties: PossibleCauses, source: SourceName, now: float) -> None:
-        """A change without a cause is here."""
+        """Extend the deadline of each broker that may have caused a new, unexplained change."""
         for broker in ties.away:
             since, until = self._storms.get(broker, (now, now))
             since = since if now <= until else now
             self._storms[broker] = (since, now + max(HOLD_S[source], now - since))
 
     def until(self, ties: PossibleCauses, due: float) -> float:
-        """When a change that waits until `due` at least is told."""
+        """Return when a change must be reported: at `due`, or later if a related burst continues."""
         return max((due, *(self._storms[broker][1] for broker in ties.away if broker in self._storms)))
 
     def end(self, broker: int) -> None:
-        """The cause is known."""
+        """Clear a broker's deadline, because the cause is now known."""
         self._storms.pop(broker, None)

@@ -1,4 +1,4 @@
-"""What a change of one value means: leaders and in-sync sets."""
+"""Classify leader and ISR changes as timeline events, with their possible causes."""
 
 from __future__ import annotations
 
@@ -13,25 +13,27 @@ from ktui.frozen import frozen
 
 @frozen
 class PossibleCauses:
-    """What may have caused a change: brokers that it took something from or gave something to, or a reassignment."""
+    """The possible causes of a change: the brokers it removed (`away`) or added (`back`), or a reassignment."""
 
     away: tuple[int, ...] = ()
     back: tuple[int, ...] = ()
     is_moving: bool = False
     is_unclean: bool = False
-    """Whether it is an unclean election or follows from one. No broker's departure or return explains those."""
+    """Whether the change is an unclean election or results from one. No broker's departure or return explains those.
+    """
 
     def while_moving(self) -> PossibleCauses:
+        """Return a copy that includes a reassignment as a possible cause."""
         return PossibleCauses(self.away, self.back, is_moving=True)
 
 
 NO_TIES: Final = PossibleCauses()
 Step: TypeAlias = tuple[Kind, int, int, PossibleCauses]
-"""Kind, what it was, what it is, and what may have caused it."""
+"""The event kind, the old value, the new value, and the possible causes."""
 
 
 def leader_steps(before: int, after: int) -> tuple[Step, ...]:
-    """From one leader to another; nothing where one of them is not known."""
+    """Return the event for a leader change, or nothing if the leader is unchanged or either leader is unknown."""
     if before == after or NOT_LOADED in (before, after):
         return ()
     if after == NO_LEADER:
@@ -42,7 +44,10 @@ def leader_steps(before: int, after: int) -> tuple[Step, ...]:
 
 
 def isr_steps(before: int, after: int) -> tuple[Step, ...]:
-    """From one in-sync set to another, by their numbers: who left it, then who came. Order does not count."""
+    """Return the shrink and expand events between two ISRs, which are given as replica set numbers.
+
+    The shrink comes first. The order of the replicas is ignored.
+    """
     was, now = replicas_of(before), replicas_of(after)
     left = tuple(sorted(set(was) - set(now)))
     came = tuple(sorted(set(now) - set(was)))
@@ -60,7 +65,7 @@ def isr_steps(before: int, after: int) -> tuple[Step, ...]:
 
 
 def is_outside(leader: int, isr: int) -> bool:
-    """Whether the in-sync set is known and the leader is not in it."""
+    """Return whether the ISR is known and the leader is not in it."""
     members = replicas_of(isr)
     return leader >= 0 and bool(members) and leader not in members
 

@@ -1,4 +1,4 @@
-"""A story: one cause and what followed from it, told in one line or entry by entry."""
+"""Define the immutable timeline that screens read, and its event groups: each is one cause with its effects."""
 
 from __future__ import annotations
 
@@ -14,65 +14,71 @@ from ktui.adapters.timeline.kinds import Kind
 
 @dataclass(frozen=True, eq=False)
 class Story:
-    """Unchanging; the same object until something in it changes. Instants are seconds since the epoch."""
+    """An immutable group of timeline entries: one cause and the changes that followed from it.
+
+    The same object is reused until the group changes. Times are in seconds since the epoch.
+    """
 
     id: int
     head: Entry | None
-    """The cause; None: none is known."""
+    """The cause, or None if it is unknown."""
     parts: tuple[Part, ...]
-    """The head first, then what followed in the order in which it was seen."""
+    """The batches of entries: the cause first, then its effects in the order in which they were seen."""
     counts: Mapping[Kind, int]
-    """Entries by kind, those that were dropped included."""
+    """The number of entries of each kind, including dropped entries."""
     started_at: float
     last_at: float
-    """When the last of its changes happened."""
+    """The time of the latest change."""
     is_open: bool = False
-    """Whether more is to come: the broker is not back and in sync, the reassignment goes on."""
+    """Whether more entries are expected, because the broker is not back in sync or the reassignment is in progress."""
     healed_at: float | None = None
     back: Entry | None = None
-    """The last return of its broker."""
+    """The latest return of the group's broker."""
     dropped: int = 0
-    """Entries that only `counts` knows of, for want of memory."""
+    """The number of entries that were dropped to save memory, and appear only in `counts`."""
 
     @property
     def size(self) -> int:
-        """Entries that are held."""
+        """Return the number of retained entries."""
         return self._ends[-1] if self.parts else 0
 
     @cached_property
     def _ends(self) -> tuple[int, ...]:
+        """Return the running total of entries after each batch."""
         return tuple(accumulate(part.size for part in self.parts))
 
     def entry(self, index: int) -> Entry:
-        """IndexError beyond the end."""
+        """Return the entry at an index across all batches. Raises IndexError if the index is out of range."""
         position = bisect_right(self._ends, index)
         return self.parts[position].entry(index - (self._ends[position - 1] if position else 0))
 
     @property
     def is_observed(self) -> bool:
-        """Whether it was found by comparing answers."""
+        """Return whether the group's first change was inferred by polling."""
         return any(is_observed(part.stamp) for part in self.parts[:1])
 
     @property
     def broker(self) -> int | None:
+        """Return the ID of the broker that caused the group, or None."""
         return self.head.broker if self.head is not None else None
 
     def names_topic(self, name: str) -> bool:
+        """Return whether any entry concerns this topic."""
         return any(part.names_topic(name) for part in self.parts)
 
 
 @dataclass(frozen=True, eq=False)
 class TimelineView:
-    """What is kept, a new object whenever something in it changed."""
+    """An immutable snapshot of the retained event groups, which is replaced whenever a group changes."""
 
     stories: tuple[Story, ...] = ()
-    """Oldest first."""
+    """The event groups, oldest first."""
     kept: int = 0
-    """Entries."""
+    """The number of retained entries."""
     dropped: int = 0
-    """Entries that were forgotten for want of memory."""
+    """The number of entries that were dropped to save memory."""
     since: float | None = None
-    """From when on nothing is missing; None: nothing has been read yet."""
+    """The time from which the timeline is complete, or None before the first load."""
 
     def __iter__(self) -> Iterator[Story]:
         return iter(self.stories)

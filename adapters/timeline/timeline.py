@@ -1,4 +1,4 @@
-"""From the steps of the reducer to stories. Only the source that owns a field tells of it."""
+"""Turn the reducer's steps into event groups. Only the source that owns a field reports its changes."""
 
 from __future__ import annotations
 
@@ -30,12 +30,15 @@ from ktui.adapters.timeline.story import TimelineView
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024
 BURST_S: Final = 1.0
-"""Changes of settings that follow each other within this time are one story."""
+"""The longest gap between config, ACL or feature changes that still form one event group."""
 QUORUM: Final = "quorum"
 
 
 class Timeline:
-    """Used by the thread of the feed; `view` may be read by any."""
+    """The history of a cluster's events, grouped by cause.
+
+    Only the feed's thread updates it. Any thread may read `view`.
+    """
 
     def __init__(
         self,
@@ -57,15 +60,15 @@ class Timeline:
         self._lists_moves = False
         self._levels: dict[str, int] = {}
         self._fresh: set[str] = set()
-        """Topics that came a moment ago: their first configuration is not a change."""
+        """Newly created topics, whose first configuration is not a change."""
         self.view = TimelineView()
 
     def listen(self, listener: EntryListener) -> None:
-        """Call it with every part in the order in which they are told: the cause before what it caused."""
+        """Register a listener for each batch of reported entries. A cause is always reported before its effects."""
         self._book.listeners.append(listener)
 
     def forget(self, since: float) -> None:
-        """Begin again with what is known now: nothing has happened since this moment."""
+        """Discard all events, and restart the timeline at `since` with the current state as the baseline."""
         listeners, self._book = self._book.listeners, Incidents(self._clock, self._limit_bytes)
         self._book.listeners = listeners
         if self.is_watching:
@@ -74,20 +77,20 @@ class Timeline:
 
     @property
     def due(self) -> float | None:
-        """When `settle` must be called at the latest, on the clock; None: nothing is held back."""
+        """Return the clock time by which `settle` must be called, or None if no entry is held back."""
         return self._book.due
 
     @property
     def is_watching(self) -> bool:
-        """Whether the first load is over, so that what is different is a change."""
+        """Return whether the first load is complete, so that differences count as changes."""
         return self._topics.source is not None
 
     @property
     def topics_told_by(self) -> SourceName | None:
-        """The source that topics were told by last; None before the first load."""
+        """Return the source that last reported topics, or None before the first load."""
         return self._topics.source
 
-    # -- what the reducer tells -------------------------------------------------------------------------
+    # -- updates from the reducer -----------------------------------------------------------------------
 
     def topics_changed(
         self,
@@ -100,7 +103,7 @@ class Timeline:
         may_take_over: bool,
         unclean: Collection[tuple[str, int]] = (),
     ) -> None:
-        """The owner's topics around one event."""
+        """Record the topic and partition changes of one event, given the owning source's topics before and after it."""
         was_watching = self.is_watching
         pairs = self._topics.follow(owner, before, after, pairs, may_take_over=may_take_over)
         if not was_watching:
@@ -123,7 +126,7 @@ class Timeline:
         self._book.end_moves(differ.gone_moving)
 
     def moves_listed(self, stamp: Stamp, topics: TopicMap) -> None:
-        """Polling read which partitions are being reassigned; `topics` know it by now."""
+        """Record the reassignments that have finished, after polling has updated `topics` with those in progress."""
         self._lists_moves = True
         steps = list(self._moves.settled(topics))
         if steps:
@@ -132,7 +135,9 @@ class Timeline:
     def brokers_changed(
         self, stamp: Stamp, owner: SourceName, brokers: Iterable[Broker], *, is_fresh: bool
     ) -> None:
-        """The owner's list of brokers; `is_fresh`: it has just told of it."""
+        """Record the changes in the owning source's broker list. `is_fresh` means that the source has just
+        reported it.
+        """
         told_by = self._brokers.source
         if not is_fresh and (told_by is None or owner is SourceName.POLL):
             return
@@ -140,17 +145,17 @@ class Timeline:
             self._book.broker(Entry(kind, stamp, broker=broker, detail=detail), state)
 
     def brokers_forgotten(self, brokers: Iterable[int]) -> None:
-        """These do not belong to the cluster any more: nobody waits for them to come back."""
+        """Close the incidents of brokers that no longer belong to the cluster."""
         self._book.end_brokers(brokers)
 
     def cluster_replaced(self, stamp: Stamp) -> None:
-        """Another cluster answers: what epochs and brokers were says nothing of it."""
+        """Record a gap because a different cluster is responding, and discard the previous epochs and elections."""
         self._controller.doubt()
         self.elections = Elections()
         self.gap(stamp, "a different cluster is now responding at this address")
 
     def controller_changed(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
-        """What the best witness says."""
+        """Record a controller move, or the loss or recovery of the quorum, as reported by the best source."""
         for kind, before, after, detail in self._controller.follow(controller, is_absent=is_absent):
             entry = Entry(kind, stamp, before=before, after=after, detail=detail)
             if kind is Kind.QUORUM_LOST:
@@ -166,7 +171,7 @@ class Timeline:
         self, stamp: Stamp, resource_type: str, name: str, before: Mapping[str, str | None],
         after: Mapping[str, str | None],
     ) -> None:  # fmt: skip
-        """Settings of one resource by name, before (where known) and after."""
+        """Record one entry for each changed config of a resource. `before` holds the previous values, where known."""
         topic = name if resource_type == "topic" and name else None
         broker = int(name) if resource_type == "broker" and name.isdecimal() else None
         of = "" if topic is not None or broker is not None else f" of {resource_type} {name or '(default)'}"
@@ -180,7 +185,7 @@ class Timeline:
     def settings_changed(
         self, stamp: Stamp, topic: str, before: TopicSettings | None, after: TopicSettings
     ) -> None:
-        """The configuration of a topic as it is asked for again and again; what becomes known is not a change."""
+        """Record the differences between two polls of a topic's settings. A value that becomes known is not a change."""
         if before is None or before == after or topic in self._fresh:
             self._fresh.discard(topic)
             return
@@ -194,12 +199,14 @@ class Timeline:
             self.config_changed(stamp, "topic", topic, was, changed)
 
     def acls_changed(self, stamp: Stamp, added: Iterable[str], removed: Iterable[str]) -> None:
+        """Record one entry for each removed and each added ACL."""
         for rule in removed:
             self._book.add(Entry(Kind.ACL_CHANGED, stamp, before=rule), "acl", joins_s=BURST_S)
         for rule in added:
             self._book.add(Entry(Kind.ACL_CHANGED, stamp, after=rule), "acl", joins_s=BURST_S)
 
     def features_changed(self, stamp: Stamp, levels: Mapping[str, int]) -> None:
+        """Record the new level of each feature, with its previous level if known."""
         for name, level in levels.items():
             before = self._levels.get(name)
             self._levels[name] = level
@@ -207,15 +214,16 @@ class Timeline:
             self._book.add(entry, "feature", joins_s=BURST_S)
 
     def metadata_version_changed(self, stamp: Stamp, before: str, after: str) -> None:
+        """Record a change of metadata.version as a feature change."""
         entry = Entry(Kind.FEATURE_CHANGED, stamp, before=before, after=after, detail="metadata.version")
         self._book.add(entry, "feature", joins_s=BURST_S)
 
     def connectors_changed(self, stamp: Stamp, connectors: Iterable[Connector]) -> None:
-        """All that workers of Kafka Connect told of."""
+        """Record connector failures and recoveries, given the complete current list of connectors."""
         self._connectors.take(self._book, stamp, connectors)
 
     def source_stale(self, stamp: Stamp, reason: str | None) -> None:
-        """A source that has told of the cluster failed, or (None) works again."""
+        """Record that a source has become stale, or that it has resumed if `reason` is None."""
         group = f"source {stamp.source}"
         if reason is None:
             self._book.close(Entry(Kind.SOURCE_RESUMED, stamp, detail=str(stamp.source)), group)
@@ -223,16 +231,21 @@ class Timeline:
             self._book.open(Entry(Kind.SOURCE_STALE, stamp, detail=f"{stamp.source}: {reason}"), group)
 
     def gap(self, stamp: Stamp, reason: str) -> None:
+        """Record that events may have been missed, and why."""
         self._book.add(Entry(Kind.GAP, stamp, detail=reason), "gap")
 
     def settle(self, shares: Mapping[int, BrokerShare]) -> None:
-        """The batch is over, or time has passed: tell what has waited, and make the view."""
+        """Close healed incidents, report the entries that are due, and publish a new `view`.
+
+        Call it after each batch of events, and when `due` is reached.
+        """
         self._book.heal(shares)
         self._book.settle()
         self.view = self._book.store.view()
 
 
 def _rows(steps: Iterable[MoveStep]) -> ChangeRows:
+    """Return a block builder with one row for each started or finished reassignment."""
     rows = ChangeRows([])
     for step in steps:
         rows.add(step.kind, step.topic, step.index, step.before, step.after, 0)
@@ -240,6 +253,7 @@ def _rows(steps: Iterable[MoveStep]) -> ChangeRows:
 
 
 def _configs(settings: TopicSettings) -> dict[str, str | None]:
+    """Return a topic's settings as Kafka config names and string values."""
     values = {
         "min.insync.replicas": settings.min_isr,
         "retention.ms": settings.retention_ms,
@@ -250,7 +264,7 @@ def _configs(settings: TopicSettings) -> dict[str, str | None]:
 
 
 def _id_text(topic_id: bytes | None) -> str | None:
-    """As Kafka's own tools write it."""
+    """Format a topic ID as unpadded URL-safe Base64, as Kafka's own tools do."""
     return None if topic_id is None else urlsafe_b64encode(topic_id).rstrip(b"=").decode("ascii")
 
 
@@ -260,7 +274,12 @@ def _id_text(topic_id: bytes | None) -> str | None:
 # compared once: what a lagging or differing source says is not a storm of changes.
 @dataclass(slots=True)
 class TopicsTold:
-    """`source` is None before the first complete load, which is not a change."""
+    """A detector of topic changes that handles a change of the source that owns topics.
+
+    While one source owns the topics, its changes are passed through. When another source takes over, the two
+    are compared once, so that a lagging or differing source does not cause a burst of changes. `source` is None
+    before the first complete load, which is not a change.
+    """
 
     source: SourceName | None = None
     _topics: TopicMap = field(default_factory=TopicMap)
@@ -274,9 +293,9 @@ class TopicsTold:
         *,
         may_take_over: bool,
     ) -> Sequence[Pair]:
-        """Pairs of what is different. `before`, `after` and `pairs` are the owner's, around one event.
+        """Return the changed topics, given the owner's topics `before` and `after` an event and its changed `pairs`.
 
-        `may_take_over`: whether an owner that is not the one before is known to be up to date.
+        `may_take_over` means that a new owner is known to be up to date.
         """
         if owner is self.source and self._topics is before:
             self._topics = after
@@ -291,6 +310,7 @@ class TopicsTold:
 
 
 def _compared(told: TopicMap, topics: TopicMap) -> Iterator[Pair]:
+    """Yield an (old, new) pair for each topic that was added, replaced or removed between two topic maps."""
     held = {topic.name: topic for topic in told}
     for topic in topics:
         old = held.pop(topic.name, None)
