@@ -17,14 +17,14 @@ ControllerStep: TypeAlias = tuple[Kind, int | None, int | None, str | None]
 class ControllerTold:
     """A detector that compares each reported controller with the previous one."""
 
-    _held: Controller | None = None
+    _controller: Controller | None = None
     _is_lost: bool = False
-    _may_be_another: bool = False
+    _allows_epoch_reset: bool = False
     """Whether the next controller may belong to a recreated cluster, whose epochs restart from 1."""
 
     def doubt(self) -> None:
         """Accept a lower epoch from the next controller, because the cluster was unreachable or has been replaced."""
-        self._may_be_another = True
+        self._allows_epoch_reset = True
 
     def follow(self, controller: Controller | None, *, is_absent: bool) -> Iterator[ControllerStep]:
         """Yield the controller and quorum events since the previous report. Reports with an outdated epoch are
@@ -33,51 +33,56 @@ class ControllerTold:
         `is_absent` means that there is known to be no controller. ZooKeeper mode has no quorum, so a brief
         absence there is part of a move.
         """
-        held = self._held
+        previous = self._controller
         if controller is None:
-            if is_absent and held is not None and held.source == "quorum" and not self._is_lost:
+            if is_absent and previous is not None and previous.source == "quorum" and not self._is_lost:
                 self._is_lost = True
-                yield (Kind.QUORUM_LOST, held.id, None, None)
+                yield (Kind.QUORUM_LOST, previous.id, None, None)
             elif not is_absent:
                 self.doubt()
             return
-        if held is not None and _is_older(controller, held):
-            if not self._may_be_another:
+        if previous is not None and _has_older_epoch(controller, previous):
+            if not self._allows_epoch_reset:
                 return
-            held = replace(held, epoch=None)
-        self._may_be_another = False
-        self._held = controller
-        if held is not None and _has_moved(held, controller):
-            yield (Kind.CONTROLLER_MOVED, held.id, controller.id, _epochs(held, controller))
+            previous = replace(previous, epoch=None)
+        self._allows_epoch_reset = False
+        self._controller = controller
+        if previous is not None and _has_moved(previous, controller):
+            yield (
+                Kind.CONTROLLER_MOVED,
+                previous.id,
+                controller.id,
+                _format_epoch_change(previous, controller),
+            )
         if self._is_lost:
             self._is_lost = False
-            yield (Kind.QUORUM_REGAINED, None, controller.id, _epoch(controller))
+            yield (Kind.QUORUM_REGAINED, None, controller.id, _format_epoch(controller))
 
 
-def _is_older(controller: Controller, held: Controller) -> bool:
+def _has_older_epoch(controller: Controller, previous: Controller) -> bool:
     """Return whether a controller has a lower epoch than the previous controller from the same source."""
-    if controller.source != held.source or controller.epoch is None or held.epoch is None:
+    if controller.source != previous.source or controller.epoch is None or previous.epoch is None:
         return False
-    return controller.epoch < held.epoch
+    return controller.epoch < previous.epoch
 
 
-def _has_moved(held: Controller, controller: Controller) -> bool:
+def _has_moved(previous: Controller, controller: Controller) -> bool:
     """Return whether the controller's ID changed, or its epoch changed according to the same source."""
-    if held.id != controller.id:
+    if previous.id != controller.id:
         return True
-    both_known = held.epoch is not None and controller.epoch is not None
-    return held.source == controller.source and both_known and held.epoch != controller.epoch
+    both_known = previous.epoch is not None and controller.epoch is not None
+    return previous.source == controller.source and both_known and previous.epoch != controller.epoch
 
 
-def _epoch(controller: Controller) -> str | None:
+def _format_epoch(controller: Controller) -> str | None:
     """Return the text "epoch N", or None if the epoch is unknown."""
     return None if controller.epoch is None else f"epoch {controller.epoch}"
 
 
-def _epochs(held: Controller, controller: Controller) -> str | None:
+def _format_epoch_change(previous: Controller, controller: Controller) -> str | None:
     """Return the text "epoch A → B", or only the new epoch if the two are not comparable."""
     if controller.epoch is None:
         return None
-    if held.source != controller.source or held.epoch is None:
-        return _epoch(controller)
-    return f"epoch {held.epoch} → {controller.epoch}"
+    if previous.source != controller.source or previous.epoch is None:
+        return _format_epoch(controller)
+    return f"epoch {previous.epoch} → {controller.epoch}"

@@ -23,7 +23,7 @@ Sink: TypeAlias = tuple[Callable[[Row], None], int, int, int]
 _UNCLEAN: Final = PossibleCauses(is_unclean=True)
 
 
-class _Sinks(dict[tuple[int, int, bool], tuple[Sink, ...]]):
+class _RowSinkCache(dict[tuple[int, int, bool], tuple[Sink, ...]]):
     """A cache of the rows to emit for each (before, after, is being reassigned) combination.
 
     A burst of changes has few distinct combinations, so each is classified only once.
@@ -41,12 +41,12 @@ class _Sinks(dict[tuple[int, int, bool], tuple[Sink, ...]]):
         before, after, is_moving = key
         sinks = self[key] = tuple(
             (
-                self._rows_for(ties.while_moving() if is_moving else ties).values.extend,
+                self._rows_for(causes.while_moving() if is_moving else causes).values.extend,
                 NUMBER_OF[kind],
                 was,
                 now,
             )
-            for kind, was, now, ties in self._steps(before, after)
+            for kind, was, now, causes in self._steps(before, after)
         )
         return sinks
 
@@ -65,15 +65,15 @@ class Differ:
         self._stamp = stamp
         self._moves = moves
         self._elections = elections or Elections()
-        self._judges = stamp.source is not SourceName.METADATA_LOG
+        self._infers_unclean = stamp.source is not SourceName.METADATA_LOG
         """Whether unclean elections must be inferred. The metadata log flags them itself."""
         self._flagged: dict[str, list[int]] = {}
         for name, index in unclean:
             self._flagged.setdefault(name, []).append(index)
         self._names: list[str] = []
         self._rows: dict[PossibleCauses, ChangeRows] = {}
-        self._leader_sinks = _Sinks(leader_steps, self._rows_for)
-        self._isr_sinks = _Sinks(isr_steps, self._rows_for)
+        self._leader_sinks = _RowSinkCache(leader_steps, self._builder_for)
+        self._isr_sinks = _RowSinkCache(isr_steps, self._builder_for)
         self.recreated: list[tuple[Topic, Topic]] = []
         self.fresh: list[str] = []
         """The names of topics that were created or recreated."""
@@ -88,20 +88,20 @@ class Differ:
         """Record the changes between the old and new state of one topic."""
         old, new, rows = pair
         if old is None and new is not None:
-            self._add(NO_TIES, Kind.TOPIC_CREATED, new, -1, NOTHING, new.partition_count)
+            self._add_row(NO_TIES, Kind.TOPIC_CREATED, new, -1, NOTHING, new.partition_count)
             self.fresh.append(new.name)
         elif new is None and old is not None:
-            self._add(NO_TIES, Kind.TOPIC_DELETED, old, -1, old.partition_count, NOTHING)
-            self._topic_gone(old)
+            self._add_row(NO_TIES, Kind.TOPIC_DELETED, old, -1, old.partition_count, NOTHING)
+            self._record_removal(old)
         elif old is not None and new is not None and old is not new:
             if old.id != new.id and old.id is not None and new.id is not None:
                 self.recreated.append((old, new))
                 self.fresh.append(new.name)
-                self._topic_gone(old)
+                self._record_removal(old)
             elif not new.is_deleting:  # changes caused by the deletion are not separate events
-                self._compare(old, new, rows)
+                self._compare_topic(old, new, rows)
 
-    def _topic_gone(self, gone: Topic) -> None:
+    def _record_removal(self, gone: Topic) -> None:
         """Record that a topic was deleted or recreated, which ends its reassignments."""
         self.gone.append(gone.name)
         self._moves.forget(gone.name)
@@ -110,22 +110,22 @@ class Differ:
 
     def packed(self) -> list[tuple[PossibleCauses, Changes]]:
         """Return the collected changes as one block for each set of possible causes."""
-        return [(ties, rows.packed(self._stamp)) for ties, rows in self._rows.items()]
+        return [(causes, rows.packed(self._stamp)) for causes, rows in self._rows.items()]
 
-    def _add(
-        self, ties: PossibleCauses, kind: Kind, topic: Topic, index: int, before: int, after: int
+    def _add_row(
+        self, causes: PossibleCauses, kind: Kind, topic: Topic, index: int, before: int, after: int
     ) -> None:
         """Add a change row for a topic or partition, with the replication factor as its extra value."""
-        self._rows_for(ties).add(kind, topic.name, index, before, after, topic.replication_factor or 0)
+        self._builder_for(causes).add(kind, topic.name, index, before, after, topic.replication_factor or 0)
 
-    def _rows_for(self, ties: PossibleCauses) -> ChangeRows:
+    def _builder_for(self, causes: PossibleCauses) -> ChangeRows:
         """Return the row builder for a set of possible causes, creating it if necessary."""
-        rows = self._rows.get(ties)
+        rows = self._rows.get(causes)
         if rows is None:
-            rows = self._rows[ties] = ChangeRows(self._names)
+            rows = self._rows[causes] = ChangeRows(self._names)
         return rows
 
-    def _compare(self, old: Topic, new: Topic, rows: bytes | None) -> None:
+    def _compare_topic(self, old: Topic, new: Topic, rows: bytes | None) -> None:
         """Record the partition and reassignment changes between two states of the same topic."""
         moving: Collection[int] = ()
         if old.moving or new.moving:
@@ -134,7 +134,9 @@ class Differ:
             self._compare_tables(old, new, rows, moving)
         if moving and old.moving != new.moving:
             for step in self._moves.steps(old, new):
-                self._add(PossibleCauses(is_moving=True), step.kind, new, step.index, step.before, step.after)
+                self._add_row(
+                    PossibleCauses(is_moving=True), step.kind, new, step.index, step.before, step.after
+                )
 
     def _compare_tables(self, old: Topic, new: Topic, rows: bytes | None, moving: Collection[int]) -> None:
         """Record added partitions and changes of replicas, leaders and ISRs, including unclean elections.
@@ -142,10 +144,10 @@ class Differ:
         `rows` holds the changed rows if the source already knows them.
         """
         if rows is None:
-            had, has = count(old.table), count(new.table)
-            if has > had:
-                self._add(NO_TIES, Kind.PARTITIONS_ADDED, new, -1, had, has)
-            self._compare_replicas(old, new, min(had, has), moving)
+            old_count, new_count = count(old.table), count(new.table)
+            if new_count > old_count:
+                self._add_row(NO_TIES, Kind.PARTITIONS_ADDED, new, -1, old_count, new_count)
+            self._compare_replicas(old, new, min(old_count, new_count), moving)
             rows = differing_rows(old.table, new.table)
         name, names = new.name, self._names
         number = len(names)
@@ -153,7 +155,7 @@ class Differ:
         unclean = self._add_flagged(old, new) if name in self._flagged else set()
         for index, leader, epoch, isr, leader_now, epoch_now, _, _ in rows_in(rows):
             if leader != leader_now and epoch >= 0 and index not in unclean:
-                is_suspect = self._judges and (
+                is_suspect = self._infers_unclean and (
                     is_outside(leader_now, isr) or (isr == EMPTY and leader_now >= 0)
                 )
                 if is_suspect and (verdict := self._elections.judge(old, new, index)):
@@ -186,7 +188,7 @@ class Differ:
                     new.name, index, was[index], now[index], is_moving=index in moving
                 )
                 if kind is not None:
-                    self._add(PossibleCauses(is_moving=True), kind, new, index, was[index], now[index])
+                    self._add_row(PossibleCauses(is_moving=True), kind, new, index, was[index], now[index])
 
     def _add_flagged(self, old: Topic, new: Topic) -> set[int]:
         """Add the elections that the source itself flags as unclean, and return their partitions."""
@@ -198,7 +200,9 @@ class Differ:
     def _add_unclean(self, kind: Kind, old: Topic, new: Topic, index: int) -> None:
         """Add the row of an unclean election, and remember the election if it may have lost records."""
         before, after = partition_at(old.table, index), partition_at(new.table, index)
-        self._rows_for(_UNCLEAN).add(kind, new.name, index, before.leader, after.leader, after.leader_epoch)
+        self._builder_for(_UNCLEAN).add(
+            kind, new.name, index, before.leader, after.leader, after.leader_epoch
+        )
         # With ELR, the controller also flags a leader that is re-elected after its own crash. It may have lost
         # unflushed records, which its followers then truncate. For an only replica, the election changes nothing.
         if before.replicas == (after.leader,):
@@ -209,5 +213,5 @@ class Differ:
 
     def _add_isr_after_unclean(self, name: str, index: int, before: int, after: int) -> None:
         """Add the ISR change rows that result from an unclean election."""
-        for kind, was, now, ties in isr_steps(before, after):
-            self._rows_for(replace(ties, is_unclean=True)).add(kind, name, index, was, now, NOTHING)
+        for kind, was, now, causes in isr_steps(before, after):
+            self._builder_for(replace(causes, is_unclean=True)).add(kind, name, index, was, now, NOTHING)

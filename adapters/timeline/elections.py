@@ -22,7 +22,7 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.timeline.kinds import Kind
 
 
-class _LastLed(NamedTuple):
+class _LastOnlineState(NamedTuple):
     """A partition as last seen with a leader. With ELR, the controller then empties its ISR."""
 
     partition: Partition
@@ -42,11 +42,11 @@ class Elections:
     def __init__(self) -> None:
         self.candidates: CandidatesByTopic = {}
         self.unclean: UncleanByTopic = {}
-        self._last_led: dict[str, dict[int, _LastLed]] = {}
+        self._last_led: dict[str, dict[int, _LastOnlineState]] = {}
 
     def isr_emptied(self, old: Topic, index: int) -> None:
         """Remember the last ISR of a partition that went offline."""
-        last = _LastLed(partition_at(old.table, index), old.settings.min_isr)
+        last = _LastOnlineState(partition_at(old.table, index), old.settings.min_isr)
         self._last_led.setdefault(old.name, {})[index] = last
 
     def isr_refilled(self, topic: str, index: int) -> None:
@@ -79,7 +79,7 @@ class Elections:
         last = self._last_led.get(old.name, {}).get(index)
         if last is not None and last.directly_precedes(before):
             return broker == last.partition.leader
-        known = self._candidates_of(old.name, before)
+        known = self._current_candidates(old.name, before)
         return broker == before.leader or (known is not None and broker in known.last_known)
 
     def record(self, elections: Mapping[str, Mapping[int, UncleanElection]]) -> None:
@@ -98,7 +98,7 @@ class Elections:
 
     def _clean_leaders(self, topic: str, before: Partition) -> tuple[frozenset[int], bool]:
         """Return the replicas known to be safe to elect, and whether no other replica can be."""
-        known = self._candidates_of(topic, before)
+        known = self._current_candidates(topic, before)
         if known is not None:
             return frozenset((*before.isr, *known.eligible, *known.last_known)), True
         last = self._last_led.get(topic, {}).get(before.index)
@@ -107,7 +107,7 @@ class Elections:
             return frozenset(last.partition.isr), last.min_isr == 1 and last.directly_precedes(before)
         return frozenset(before.isr), True
 
-    def _candidates_of(self, topic: str, partition: Partition) -> LeaderCandidates | None:
+    def _current_candidates(self, topic: str, partition: Partition) -> LeaderCandidates | None:
         """Return a partition's eligible leader replicas, or None unless they were reported for its leader epoch."""
         known = self.candidates.get(topic, {}).get(partition.index)
         return known if known is not None and known.leader_epoch == partition.leader_epoch else None

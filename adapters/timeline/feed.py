@@ -31,7 +31,7 @@ class TimelineFeed(ReducerObserver):
     held: SourcesHeld
     timeline: Timeline
     _stale: set[SourceName] = field(default_factory=set)
-    _tells_configs: set[SourceName] = field(default_factory=set)
+    _config_sources: set[SourceName] = field(default_factory=set)
 
     @property
     def unclean_elections(self) -> UncleanByTopic:
@@ -75,11 +75,11 @@ class TimelineFeed(ReducerObserver):
             return
         now = self.held.views[owner].topics
         before, pairs = steps.get(owner, (now, ()))
-        told_by = self.timeline.topics_told_by
-        is_better = told_by is not None and BEST_FIRST.index(owner) < BEST_FIRST.index(told_by)
+        previous_owner = self.timeline.topics_told_by
+        is_better = previous_owner is not None and BEST_FIRST.index(owner) < BEST_FIRST.index(previous_owner)
         self.timeline.topics_changed(
             stamp, owner, before, now, pairs,
-            may_take_over=is_better or owner is told_by or (is_fresh and stamp.source is owner),
+            may_take_over=is_better or owner is previous_owner or (is_fresh and stamp.source is owner),
             unclean=unclean if stamp.source is owner else (),
         )  # fmt: skip
 
@@ -116,7 +116,7 @@ class TimelineFeed(ReducerObserver):
     ) -> None:
         """Forward polled topic settings (`told`), unless a better source already reports config changes."""
         owner = self.held.topics_owner(self.held.loaded)
-        if owner is not None and owner not in self._tells_configs:
+        if owner is not None and owner not in self._config_sources:
             for name, settings in told.items():
                 self.timeline.settings_changed(stamp, name, before.get(name), settings)
 
@@ -124,7 +124,7 @@ class TimelineFeed(ReducerObserver):
         """Forward a metadata version change reported by brokers, unless the metadata log reports it as a feature."""
         was, now = before.metadata_version, after.metadata_version
         owner = self.held.topics_owner(self.held.loaded)
-        if was and now and was != now and owner not in self._tells_configs:
+        if was and now and was != now and owner not in self._config_sources:
             self.timeline.metadata_version_changed(stamp, was, now)
 
     def other(self, event: ConfigsChanged | AclsChanged | FeaturesChanged | Gap) -> None:
@@ -134,12 +134,12 @@ class TimelineFeed(ReducerObserver):
             return
         match event:
             case ConfigsChanged(stamp=stamp, resource_type=resource_type, resource_name=name):
-                self._tells_configs.add(stamp.source)
+                self._config_sources.add(stamp.source)
                 timeline.config_changed(stamp, resource_type, name, {}, event.changes)
             case AclsChanged():
                 timeline.acls_changed(event.stamp, event.added, event.removed)
             case FeaturesChanged():
-                self._tells_configs.add(event.stamp.source)
+                self._config_sources.add(event.stamp.source)
                 timeline.features_changed(event.stamp, event.levels)
             case Gap():
                 timeline.gap(event.stamp, event.reason)

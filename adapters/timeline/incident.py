@@ -10,7 +10,7 @@ from ktui.adapters.timeline.kinds import Kind
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
 from ktui.adapters.timeline.story import Story
 
-_CASE_BYTES = 700
+_INCIDENT_BYTES = 700
 
 
 @dataclass(slots=True, eq=False)
@@ -45,7 +45,7 @@ class Incident:
     """The time of the latest change."""
     size: int = 0
     """The number of retained entries."""
-    byte_count: int = _CASE_BYTES
+    byte_count: int = _INCIDENT_BYTES
     is_open: bool = False
     is_away: bool = False
     """Whether the incident's broker is still down."""
@@ -81,11 +81,13 @@ class Incident:
 
     def strip(self) -> int:
         """Drop all entries except the cause, the broker's return and unreported entries. Return the number dropped."""
-        kept = [h for h in self.held if h.due is not None or h is self.head or h is self.back]
-        count = self.size - sum(held.part.size for held in kept)
+        retained = [
+            item for item in self.held if item.due is not None or item is self.head or item is self.back
+        ]
+        count = self.size - sum(item.part.size for item in retained)
         if count:
-            self.held, self.size = kept, self.size - count
-            self.byte_count = _CASE_BYTES + sum(held.part.byte_count for held in kept)
+            self.held, self.size = retained, self.size - count
+            self.byte_count = _INCIDENT_BYTES + sum(item.part.byte_count for item in retained)
             self.dropped += count
             self.frozen = None
         return count
@@ -97,14 +99,14 @@ class Incident:
         head = self.head
         if held.is_return and self.back is not None:
             head = self.back
-        return _cause(head.part) if head is not None else None
+        return _as_cause(head.part) if head is not None else None
 
     def story(self) -> Story:
         """Return the incident as an immutable event group, which is cached until the incident changes."""
         if self.frozen is None:
             head = self.head.part.entry(0) if self.head is not None else None
             back = self.back.part.entry(0) if self.back is not None else None
-            parts = tuple(held.part for held in self.held)
+            parts = tuple(item.part for item in self.held)
             # Leaders drop a dead broker before its session expires, so an effect can be earlier than the cause.
             first = min(part.at for part in parts)
             self.frozen = Story(
@@ -114,7 +116,7 @@ class Incident:
         return self.frozen
 
 
-def _cause(part: Part) -> Cause | None:
+def _as_cause(part: Part) -> Cause | None:
     """Return a cause that refers to a batch's first entry, or None if the batch has not been reported yet."""
     if part.seq is None:
         return None

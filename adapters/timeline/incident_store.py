@@ -12,20 +12,20 @@ class IncidentStore:
     def __init__(self, limit_bytes: int) -> None:
         self._limit_bytes = limit_bytes
         self._incidents: dict[int, Incident] = {}
-        self._stories: dict[int, Story | None] = {}
+        self._groups: dict[int, Story | None] = {}
         self._sizes: dict[int, tuple[int, int]] = {}
         self._stale: set[int] = set()
         self._bytes = 0
-        self._kept = 0
+        self._entry_count = 0
         self._dropped = 0
         self._since: float | None = None
-        self._view = TimelineView()
+        self._snapshot = TimelineView()
 
     def begin(self, at: float) -> None:
         """Set the time from which the timeline is complete, unless it is already set."""
         if self._since is None:
             self._since = at
-            self._view = TimelineView(since=at)
+            self._snapshot = TimelineView(since=at)
 
     def holds(self, incident: Incident) -> bool:
         """Return whether an incident is still in the store."""
@@ -35,10 +35,10 @@ class IncidentStore:
         """Add an incident, or account for changes to an incident that is already stored."""
         byte_count, size = self._sizes.get(incident.id, (0, 0))
         self._bytes += incident.byte_count - byte_count
-        self._kept += incident.size - size
+        self._entry_count += incident.size - size
         self._sizes[incident.id] = (incident.byte_count, incident.size)
         self._incidents[incident.id] = incident
-        self._stories.setdefault(incident.id, None)
+        self._groups.setdefault(incident.id, None)
         self._stale.add(incident.id)
 
     def remove(self, incident: Incident) -> None:
@@ -46,8 +46,8 @@ class IncidentStore:
         if self._incidents.pop(incident.id, None) is not None:
             byte_count, size = self._sizes.pop(incident.id)
             self._bytes -= byte_count
-            self._kept -= size
-            del self._stories[incident.id]
+            self._entry_count -= size
+            del self._groups[incident.id]
             self._stale.discard(incident.id)
             self._stale.add(0)
 
@@ -61,7 +61,7 @@ class IncidentStore:
             if self._bytes <= self._limit_bytes:
                 break
             is_last = len(self._incidents) == 1
-            if incident.is_open or is_last or any(held.due is not None for held in incident.held):
+            if incident.is_open or is_last or any(item.due is not None for item in incident.held):
                 self._dropped += incident.strip()
                 if incident.held:
                     self.changed(incident)
@@ -75,8 +75,8 @@ class IncidentStore:
         """Return the immutable timeline, rebuilding it only if an incident has changed."""
         if self._stale:
             for key in self._stale & self._incidents.keys():
-                self._stories[key] = self._incidents[key].story()
+                self._groups[key] = self._incidents[key].story()
             self._stale.clear()
-            stories = tuple(story for story in self._stories.values() if story is not None)
-            self._view = TimelineView(stories, self._kept, self._dropped, self._since)
-        return self._view
+            groups = tuple(group for group in self._groups.values() if group is not None)
+            self._snapshot = TimelineView(groups, self._entry_count, self._dropped, self._since)
+        return self._snapshot

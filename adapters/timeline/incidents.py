@@ -52,48 +52,48 @@ class Incidents:
         self._seq = 0
         self._next_id = 1
         self._brokers: dict[int, Incident] = {}
-        self._moves: dict[str, Incident] = {}
-        self._loose: dict[str, Incident] = {}
+        self._reassignments: dict[str, Incident] = {}
+        self._latest_by_group: dict[str, Incident] = {}
         self._waiting: list[tuple[Incident, Held]] = []
-        self._patience = CauseWait()
+        self._cause_wait = CauseWait()
 
     # -- reporting --------------------------------------------------------------------------------------
 
-    def _tell(self, incident: Incident, held: Held) -> None:
+    def _report(self, incident: Incident, item: Held) -> None:
         """Assign sequence numbers and a cause to a batch of entries, and pass it to the listeners."""
-        held.due = None
-        held.part = told(held.part, self._seq + 1, incident.cause_for(held))
-        self._seq += held.part.size
+        item.due = None
+        item.part = told(item.part, self._seq + 1, incident.cause_for(item))
+        self._seq += item.part.size
         incident.frozen = None
         self.store.changed(incident)
         for listener in self.listeners:
-            listener(held.part)
+            listener(item.part)
 
-    def _tell_waiting(self, is_ready: Callable[[Incident, Held], bool]) -> None:
+    def _report_waiting(self, is_ready: Callable[[Incident, Held], bool]) -> None:
         """Report the held-back batches for which `is_ready` returns true."""
         ready: list[tuple[Incident, Held]] = []
-        left: list[tuple[Incident, Held]] = []
+        remaining: list[tuple[Incident, Held]] = []
         for pair in self._waiting:
-            (ready if is_ready(*pair) else left).append(pair)
-        self._waiting = left
-        for incident, held in ready:
-            self._tell(incident, held)
+            (ready if is_ready(*pair) else remaining).append(pair)
+        self._waiting = remaining
+        for incident, item in ready:
+            self._report(incident, item)
 
     @property
     def due(self) -> float | None:
         """Return the clock time at which the next held-back batch must be reported, or None if there is none."""
-        return min(map(self._due_of, self._waiting), default=None)
+        return min(map(self._deadline, self._waiting), default=None)
 
-    def _due_of(self, waiting: tuple[Incident, Held]) -> float:
+    def _deadline(self, waiting: tuple[Incident, Held]) -> float:
         """Return the clock time at which a held-back batch must be reported."""
-        held = waiting[1]
-        return self._patience.until(held.ties, held.due or 0.0)
+        item = waiting[1]
+        return self._cause_wait.until(item.ties, item.due or 0.0)
 
     def settle(self) -> None:
         """Report the batches whose deadline has passed, and trim the store to its memory limit."""
         if self._waiting:
             now = self._clock()
-            self._tell_waiting(lambda incident, held: self._due_of((incident, held)) <= now)
+            self._report_waiting(lambda incident, item: self._deadline((incident, item)) <= now)
         self.store.trim()
 
     # -- single entries ---------------------------------------------------------------------------------
@@ -103,7 +103,7 @@ class Incidents:
 
         The entry joins the latest incident of its group if that changed within `joins_s` seconds.
         """
-        incident = self._loose.get(group)
+        incident = self._latest_by_group.get(group)
         at = entry.stamp.seen_at
         if (
             incident is None
@@ -111,10 +111,10 @@ class Incidents:
             or not _is_within(joins_s, incident.last_seen_at, at)
             or not self.store.holds(incident)
         ):
-            incident = self._loose[group] = self._new(group)
-        held = Held(entry)
-        self._put(incident, held)
-        self._tell(incident, held)
+            incident = self._latest_by_group[group] = self._create_incident(group)
+        item = Held(entry)
+        self._add_item(incident, item)
+        self._report(incident, item)
         return incident
 
     def open(self, entry: Entry, group: str) -> None:
@@ -125,41 +125,41 @@ class Incidents:
 
     def close(self, entry: Entry, group: str) -> None:
         """Report an entry as the end of the group's open incident, or as a separate incident if none is open."""
-        incident = self._loose.pop(group, None)
+        incident = self._latest_by_group.pop(group, None)
         if incident is None or not incident.is_open or not self.store.holds(incident):
             self.add(entry, group)
             return
-        held = Held(entry, is_own=True)
-        self._put(incident, held)
+        item = Held(entry, is_own=True)
+        self._add_item(incident, item)
         incident.is_open, incident.healed_at = False, entry.at
-        self._tell(incident, held)
+        self._report(incident, item)
 
     def is_open(self, group: str) -> bool:
         """Return whether a group has an open incident."""
-        incident = self._loose.get(group)
+        incident = self._latest_by_group.get(group)
         return incident is not None and incident.is_open
 
     def go_on(self, entry: Entry, group: str) -> None:
         """Report an independent entry as part of the group's open incident."""
-        incident, held = self._loose[group], Held(entry, is_own=True)
-        self._put(incident, held)
-        self._tell(incident, held)
+        incident, item = self._latest_by_group[group], Held(entry, is_own=True)
+        self._add_item(incident, item)
+        self._report(incident, item)
 
     def add_to(self, entry: Entry, ties: PossibleCauses, group: str, opened: str) -> None:
         """Add an entry to the open incident of the group `opened`, or to that of a broker that may have caused it.
 
         If neither exists, the entry starts an incident in `group`, and waits for a cause if `ties` lists any.
         """
-        held = Held(entry, ties, self._clock() + HOLD_S[entry.stamp.source])
-        incident = self._loose.get(opened) if self.is_open(opened) else None
-        incident = incident or self._answerable(ties, entry.stamp.seen_at)
-        waits = incident is None and ties != NO_TIES
-        incident = incident or self._loose_incident(group, entry.stamp.seen_at, -1.0)
-        self._put(incident, held)
-        if waits:
-            self._waiting.append((incident, held))
+        item = Held(entry, ties, self._clock() + HOLD_S[entry.stamp.source])
+        incident = self._latest_by_group.get(opened) if self.is_open(opened) else None
+        incident = incident or self._find_departure_incident(ties, entry.stamp.seen_at)
+        must_wait = incident is None and ties != NO_TIES
+        incident = incident or self._recent_or_new_incident(group, entry.stamp.seen_at, -1.0)
+        self._add_item(incident, item)
+        if must_wait:
+            self._waiting.append((incident, item))
         else:
-            self._tell(incident, held)
+            self._report(incident, item)
 
     # -- brokers ----------------------------------------------------------------------------------------
 
@@ -172,45 +172,56 @@ class Incidents:
             if incident is not None:
                 incident.is_open, incident.frozen = False, None
                 self.store.changed(incident)
-            incident = self._brokers[broker] = self._new(BROKER)
+            incident = self._brokers[broker] = self._create_incident(BROKER)
             incident.is_open = True
         incident.is_away = state is not BrokerState.UP
-        held = Held(entry)
-        self._put(incident, held)
+        item = Held(entry)
+        self._add_item(incident, item)
         if incident.head is None:
-            incident.head = held
+            incident.head = item
         elif entry.kind in BACK:
-            incident.back = held
-        self._tell(incident, held)
-        self._adopt(incident, broker, at, away=entry.kind in AWAY, back=entry.kind in BACK)
-        self._tell_waiting(lambda owner, _: owner is incident)
+            incident.back = item
+        self._report(incident, item)
+        self._attribute_to_broker(incident, broker, at, away=entry.kind in AWAY, back=entry.kind in BACK)
+        self._report_waiting(lambda owner, _: owner is incident)
 
-    def _adopt(self, incident: Incident, broker: int, at: float, *, away: bool, back: bool) -> None:
+    def _attribute_to_broker(
+        self, incident: Incident, broker: int, at: float, *, away: bool, back: bool
+    ) -> None:
         """Move the recent or held-back changes that a broker's departure or return explains into its incident."""
-        self._patience.end(broker)
+        self._cause_wait.end(broker)
         adopted: set[int] = set()
-        recent = [self._loose[group] for group in (PARTITIONS, CONTROLLER) if group in self._loose]
+        recent = [
+            self._latest_by_group[group]
+            for group in (PARTITIONS, CONTROLLER)
+            if group in self._latest_by_group
+        ]
         waiting = (owner for owner, _ in self._waiting if owner.group in (PARTITIONS, CONTROLLER))
-        for loose in dict.fromkeys([*recent, *waiting]):
-            if loose.is_open or not self.store.holds(loose):
+        for unattributed in dict.fromkeys([*recent, *waiting]):
+            if unattributed.is_open or not self.store.holds(unattributed):
                 continue
-            for held in list(loose.held):
-                is_its = (away and broker in held.ties.away) or (back and broker in held.ties.back)
-                is_its = is_its or (away and not held.ties.away and _took(incident, held.part))
-                is_recent = held.due is not None or _is_within(ADOPT_S, held.part.stamp.seen_at, at)
-                if is_its and is_recent:
-                    held.is_return = not away
-                    loose.remove(held)
-                    self._put(incident, held)
-                    adopted.add(id(held))
-            if loose.held:
-                self.store.changed(loose)
+            for item in list(unattributed.held):
+                is_caused = (away and broker in item.ties.away) or (back and broker in item.ties.back)
+                is_caused = is_caused or (
+                    away and not item.ties.away and _restores_lost_leaders(incident, item.part)
+                )
+                is_recent = item.due is not None or _is_within(ADOPT_S, item.part.stamp.seen_at, at)
+                if is_caused and is_recent:
+                    item.is_return = not away
+                    unattributed.remove(item)
+                    self._add_item(incident, item)
+                    adopted.add(id(item))
+            if unattributed.held:
+                self.store.changed(unattributed)
             else:
-                self.store.remove(loose)
-                if self._loose.get(loose.group) is loose:
-                    del self._loose[loose.group]
+                self.store.remove(unattributed)
+                if self._latest_by_group.get(unattributed.group) is unattributed:
+                    del self._latest_by_group[unattributed.group]
         if adopted:
-            self._waiting = [(incident if id(h) in adopted else c, h) for c, h in self._waiting]
+            self._waiting = [
+                (incident if id(pending) in adopted else current, pending)
+                for current, pending in self._waiting
+            ]
 
     def heal(self, shares: Mapping[int, BrokerShare]) -> None:
         """Close the incidents whose broker is back and has all of its replicas in sync."""
@@ -226,9 +237,9 @@ class Incidents:
         for broker in brokers:
             incident = self._brokers.pop(broker, None)
             if incident is not None and incident.is_open:
-                self._end(incident)
+                self._close_unhealed(incident)
 
-    def _end(self, incident: Incident) -> None:
+    def _close_unhealed(self, incident: Incident) -> None:
         """Close an incident without marking it as healed."""
         incident.is_open, incident.frozen = False, None
         if self.store.holds(incident):
@@ -238,52 +249,56 @@ class Incidents:
 
     def changes(self, packed: Iterable[tuple[PossibleCauses, Changes]]) -> None:
         """Assign the change blocks of one event to incidents, according to their possible causes."""
-        for ties, changes in sorted(packed, key=lambda pair: pair[0] != MOVING):
-            if ties.is_unclean:
-                self._elected_uncleanly(changes)
-            elif ties == MOVING:
-                self._moved(changes)
-            elif ties == NO_TIES:
-                self._topics_changed(changes)
+        for causes, changes in sorted(packed, key=lambda pair: pair[0] != MOVING):
+            if causes.is_unclean:
+                self._add_unclean_elections(changes)
+            elif causes == MOVING:
+                self._add_reassignment_changes(changes)
+            elif causes == NO_TIES:
+                self._add_topic_changes(changes)
             else:
-                self._partitions_changed(ties, changes)
+                self._add_partition_changes(causes, changes)
 
-    def _elected_uncleanly(self, changes: Changes) -> None:
+    def _add_unclean_elections(self, changes: Changes) -> None:
         """File unclean elections, and the ISR changes that follow them, in an incident of their own."""
-        incident = self._loose_incident(UNCLEAN_ELECTIONS, changes.stamp.seen_at, GAP_S)
-        held = Held(changes, is_own=True)  # the head may be another partition's election
-        incident.head = incident.head or held
-        self._put(incident, held)
-        self._tell(incident, held)
+        incident = self._recent_or_new_incident(UNCLEAN_ELECTIONS, changes.stamp.seen_at, GAP_S)
+        item = Held(changes, is_own=True)  # the head may be another partition's election
+        incident.head = incident.head or item
+        self._add_item(incident, item)
+        self._report(incident, item)
 
-    def _partitions_changed(self, ties: PossibleCauses, changes: Changes) -> None:
+    def _add_partition_changes(self, causes: PossibleCauses, changes: Changes) -> None:
         """Add leader and ISR changes to the incident that explains them, or hold them back until a cause appears."""
         at = changes.stamp.seen_at
-        held = Held(changes, ties, self._clock() + HOLD_S[changes.stamp.source])
-        incident = self._answerable(ties, at) or (
-            self._moves.get(changes.topics[0]) if ties.is_moving else None
+        item = Held(changes, causes, self._clock() + HOLD_S[changes.stamp.source])
+        incident = self._find_departure_incident(causes, at) or (
+            self._reassignments.get(changes.topics[0]) if causes.is_moving else None
         )
-        waits = False
+        must_wait = False
         if incident is None:
-            incident = self._returning(ties, at)
-            held.is_return = incident is not None
+            incident = self._find_return_incident(causes, at)
+            item.is_return = incident is not None
             # A broker's replicas can return before the broker is reported as up, so wait for that report.
-            waits = incident is None or incident.is_away
-        if incident is None and ties.back and not ties.away:
-            lost_by = (each for each in self._brokers.values() if each.is_open and _took(each, changes))
+            must_wait = incident is None or incident.is_away
+        if incident is None and causes.back and not causes.away:
+            lost_by = (
+                candidate
+                for candidate in self._brokers.values()
+                if candidate.is_open and _restores_lost_leaders(candidate, changes)
+            )
             incident = next(filter(self.store.holds, lost_by), None)
-            waits = incident is None
-        incident = incident or self._loose_incident(PARTITIONS, at, GAP_S)
-        self._put(incident, held)
-        if waits:
-            self._patience.note(ties, changes.stamp.source, self._clock())
-            self._waiting.append((incident, held))
+            must_wait = incident is None
+        incident = incident or self._recent_or_new_incident(PARTITIONS, at, GAP_S)
+        self._add_item(incident, item)
+        if must_wait:
+            self._cause_wait.note(causes, changes.stamp.source, self._clock())
+            self._waiting.append((incident, item))
         else:
-            self._tell(incident, held)
+            self._report(incident, item)
 
-    def _answerable(self, ties: PossibleCauses, at: float) -> Incident | None:
+    def _find_departure_incident(self, causes: PossibleCauses, at: float) -> Incident | None:
         """Return the incident of a broker in `causes.away` that is down or has only just returned, or None."""
-        for broker in ties.away:
+        for broker in causes.away:
             incident = self._brokers.get(broker)
             if incident is not None and self.store.holds(incident):
                 returned = incident.back or incident.head
@@ -292,9 +307,9 @@ class Incidents:
                     return incident
         return None
 
-    def _returning(self, ties: PossibleCauses, at: float) -> Incident | None:
+    def _find_return_incident(self, causes: PossibleCauses, at: float) -> Incident | None:
         """Return the incident of a broker in `causes.back` that is returning or has recently returned, or None."""
-        for broker in ties.back:
+        for broker in causes.back:
             incident = self._brokers.get(broker)
             if incident is None or not self.store.holds(incident):
                 continue
@@ -302,70 +317,72 @@ class Incidents:
                 return incident
             returned = incident.back or incident.head
             if (
-                ties.away
+                causes.away
                 and returned is not None
                 and _is_within(REBALANCE_S, returned.part.stamp.seen_at, at)
             ):
                 return incident
         return None
 
-    def _topics_changed(self, changes: Changes) -> None:
+    def _add_topic_changes(self, changes: Changes) -> None:
         """Report created and deleted topics and added partitions, grouping changes that are close in time."""
-        incident = self._loose_incident(TOPICS, changes.stamp.seen_at, GAP_S / 2)
-        held = Held(changes)
-        self._put(incident, held)
-        self._tell(incident, held)
+        incident = self._recent_or_new_incident(TOPICS, changes.stamp.seen_at, GAP_S / 2)
+        item = Held(changes)
+        self._add_item(incident, item)
+        self._report(incident, item)
 
-    def _moved(self, changes: Changes) -> None:
+    def _add_reassignment_changes(self, changes: Changes) -> None:
         """Report started or finished reassignments, and close their incident when all have finished."""
         begins = Kind.REASSIGNMENT_STARTED in changes.counts
-        incident = None if begins else self._moves.get(changes.topics[0])
+        incident = None if begins else self._reassignments.get(changes.topics[0])
         if incident is None:
-            incident = self._loose_incident(REASSIGNMENT, changes.stamp.seen_at, GAP_S)
-        held = Held(changes)
+            incident = self._recent_or_new_incident(REASSIGNMENT, changes.stamp.seen_at, GAP_S)
+        item = Held(changes)
         if begins:
-            self._moves = {name: other for name, other in self._moves.items() if other.is_open}
-            incident.head, incident.is_open = incident.head or held, True
-            self._moves.update(dict.fromkeys(changes.topics, incident))
-        self._put(incident, held)
-        self._tell(incident, held)
-        if incident.is_open and _moves_left(incident) <= 0:
+            self._reassignments = {
+                name: other for name, other in self._reassignments.items() if other.is_open
+            }
+            incident.head, incident.is_open = incident.head or item, True
+            self._reassignments.update(dict.fromkeys(changes.topics, incident))
+        self._add_item(incident, item)
+        self._report(incident, item)
+        if incident.is_open and _remaining_reassignments(incident) <= 0:
             incident.is_open, incident.healed_at, incident.frozen = False, changes.at, None
 
     def end_moves(self, gone: Mapping[str, int]) -> None:
         """End the reassignments of deleted topics. `gone` maps each topic to its number of reassigning partitions."""
         for name, partitions in gone.items():
-            incident = self._moves.pop(name, None)
+            incident = self._reassignments.pop(name, None)
             if incident is not None and incident.is_open:
                 incident.moves_ended += partitions
-                if _moves_left(incident) <= 0:
-                    self._end(incident)
+                if _remaining_reassignments(incident) <= 0:
+                    self._close_unhealed(incident)
 
     # -- incidents --------------------------------------------------------------------------------------
 
-    def _loose_incident(self, group: str, at: float, gap_s: float) -> Incident:
+    def _recent_or_new_incident(self, group: str, at: float, gap_s: float) -> Incident:
         """Return the group's latest incident if it changed within `gap_s` and is not too old, or else start a
         new one.
         """
-        incident = self._loose.get(group)
+        incident = self._latest_by_group.get(group)
         if (
             incident is None
             or not self.store.holds(incident)
             or not _is_within(gap_s, incident.last_seen_at, at)
             or not _is_within(LONGEST_S, incident.first_seen_at, at)
         ):
-            incident = self._loose[group] = self._new(group)
+            incident = self._latest_by_group[group] = self._create_incident(group)
         return incident
 
-    def _new(self, group: str) -> Incident:
+    def _create_incident(self, group: str) -> Incident:
         """Create an empty incident with the next ID."""
         incident = Incident(self._next_id, group)
         self._next_id += 1
         return incident
 
-    def _put(self, incident: Incident, held: Held) -> None:
+    def _add_item(self, incident: Incident, item: Held) -> None:
         """Add a batch of entries to an incident, and update the store."""
-        incident.add(held)
+        incident.add(item)
         self.store.changed(incident)
 
 
@@ -374,20 +391,20 @@ def _is_within(limit_s: float, then: float, now: float) -> bool:
     return abs(now - then) <= limit_s
 
 
-def _moves_left(incident: Incident) -> int:
+def _remaining_reassignments(incident: Incident) -> int:
     """Return the number of an incident's reassignments that are still in progress."""
-    over = incident.counts[Kind.REASSIGNMENT_FINISHED] + incident.moves_ended
-    return incident.counts[Kind.REASSIGNMENT_STARTED] - over
+    ended = incident.counts[Kind.REASSIGNMENT_FINISHED] + incident.moves_ended
+    return incident.counts[Kind.REASSIGNMENT_STARTED] - ended
 
 
-def _took(incident: Incident, found: Part) -> bool:
+def _restores_lost_leaders(incident: Incident, batch: Part) -> bool:
     """Return whether a batch only elects leaders in topics that lost their leaders in this incident.
 
     ZooKeeper reports the loss and the election as separate steps.
     """
-    if not isinstance(found, Changes) or set(found.counts) != {Kind.LEADER_MOVED}:
+    if not isinstance(batch, Changes) or set(batch.counts) != {Kind.LEADER_MOVED}:
         return False
     if not incident.counts[Kind.LEADER_LOST]:
         return False
-    lost = [held.part.leaderless for held in incident.held if isinstance(held.part, Changes)]
-    return all(any(name in names for names in lost) for name in found.topics)
+    lost = [item.part.leaderless for item in incident.held if isinstance(item.part, Changes)]
+    return all(any(name in names for names in lost) for name in batch.topics)

@@ -33,15 +33,15 @@ class Moves:
 
     is_noting: bool = False
     """Whether replicas and reassignments are reported separately, as with polling."""
-    _notes: dict[str, dict[int, tuple[int, int]]] = field(default_factory=dict)
+    _pending: dict[str, dict[int, tuple[int, int]]] = field(default_factory=dict)
 
     def steps(self, old: Topic, new: Topic) -> Iterator[MoveStep]:
         """Yield the reassignments that started or finished between two states of a topic."""
-        was, now = set(old.moving), set(new.moving)
-        for index in sorted(now - was):
-            yield self._step(Kind.REASSIGNMENT_STARTED, old, new, index)
-        for index in sorted(was - now):
-            yield self._step(Kind.REASSIGNMENT_FINISHED, old, new, index)
+        previous, current = set(old.moving), set(new.moving)
+        for index in sorted(current - previous):
+            yield self._transition(Kind.REASSIGNMENT_STARTED, old, new, index)
+        for index in sorted(previous - current):
+            yield self._transition(Kind.REASSIGNMENT_FINISHED, old, new, index)
 
     def replicas_changed(
         self, name: str, index: int, before: int, after: int, *, is_moving: bool
@@ -50,38 +50,38 @@ class Moves:
         none yet.
         """
         if self.is_noting:
-            first, _ = self._notes.setdefault(name, {}).get(index, (before, after))
-            self._notes[name][index] = (first, after)
+            first, _ = self._pending.setdefault(name, {}).get(index, (before, after))
+            self._pending[name][index] = (first, after)
             return None
         return None if is_moving else Kind.REASSIGNMENT_FINISHED
 
     def settled(self, topics: TopicMap) -> Iterator[MoveStep]:
         """Remove and yield the pending replica changes that are absent from the latest list of reassignments."""
-        for name in list(self._notes):
+        for name in list(self._pending):
             topic = topics.get(name)
             moving = set(topic.moving) if topic is not None else set()
-            notes = self._notes[name]
-            for index in sorted(notes.keys() - moving):
-                before, after = notes.pop(index)
+            pending = self._pending[name]
+            for index in sorted(pending.keys() - moving):
+                before, after = pending.pop(index)
                 if topic is not None and before != after:
                     yield MoveStep(Kind.REASSIGNMENT_FINISHED, name, index, before, after)
-            if not notes:
-                del self._notes[name]
+            if not pending:
+                del self._pending[name]
 
     def forget(self, name: str) -> None:
         """Discard the pending replica changes of a deleted or recreated topic."""
-        self._notes.pop(name, None)
+        self._pending.pop(name, None)
 
-    def _step(self, kind: Kind, old: Topic, new: Topic, index: int) -> MoveStep:
+    def _transition(self, kind: Kind, old: Topic, new: Topic, index: int) -> MoveStep:
         """Build the start or end event of a reassignment, consuming the partition's pending replica change if
         it has one.
         """
-        noted = self._notes.get(new.name, {}).pop(index, None)
-        before, after = noted or (_replicas(old, index), _replicas(new, index))
+        pending = self._pending.get(new.name, {}).pop(index, None)
+        before, after = pending or (_replica_set_number(old, index), _replica_set_number(new, index))
         return MoveStep(kind, new.name, index, before, after)
 
 
-def _replicas(topic: Topic, index: int) -> int:
+def _replica_set_number(topic: Topic, index: int) -> int:
     """Return the number of a partition's replica set, or 0 if the partition does not exist."""
     replicas = column(topic.table, Column.REPLICAS)
     return replicas[index] if index < len(replicas) else 0

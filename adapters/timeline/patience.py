@@ -21,20 +21,20 @@ class CauseWait:
     it lasted, because writing or reading that many changes is slow.
     """
 
-    _storms: dict[int, tuple[float, float]] = field(default_factory=dict)
+    _bursts: dict[int, tuple[float, float]] = field(default_factory=dict)
     """For each broker, when it started losing leaderships and ISR memberships, and until when those changes wait."""
 
     def note(self, ties: PossibleCauses, source: SourceName, now: float) -> None:
         """Extend the deadline of each broker that may have caused a new, unexplained change."""
         for broker in ties.away:
-            since, until = self._storms.get(broker, (now, now))
+            since, until = self._bursts.get(broker, (now, now))
             since = since if now <= until else now
-            self._storms[broker] = (since, now + max(HOLD_S[source], now - since))
+            self._bursts[broker] = (since, now + max(HOLD_S[source], now - since))
 
     def until(self, ties: PossibleCauses, due: float) -> float:
         """Return when a change must be reported: at `due`, or later if a related burst continues."""
-        return max((due, *(self._storms[broker][1] for broker in ties.away if broker in self._storms)))
+        return max((due, *(self._bursts[broker][1] for broker in ties.away if broker in self._bursts)))
 
     def end(self, broker: int) -> None:
         """Clear a broker's deadline, because the cause is now known."""
-        self._storms.pop(broker, None)
+        self._bursts.pop(broker, None)

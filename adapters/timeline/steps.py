@@ -48,19 +48,19 @@ def isr_steps(before: int, after: int) -> tuple[Step, ...]:
 
     The shrink comes first. The order of the replicas is ignored.
     """
-    was, now = replicas_of(before), replicas_of(after)
-    left = tuple(sorted(set(was) - set(now)))
-    came = tuple(sorted(set(now) - set(was)))
-    if not left and not came:
+    old_isr, new_isr = replicas_of(before), replicas_of(after)
+    left = tuple(sorted(set(old_isr) - set(new_isr)))
+    joined = tuple(sorted(set(new_isr) - set(old_isr)))
+    if not left and not joined:
         return ()
-    if not came:
+    if not joined:
         return ((Kind.ISR_SHRANK, before, after, PossibleCauses(away=left)),)
     if not left:
-        return ((Kind.ISR_EXPANDED, before, after, PossibleCauses(back=came)),)
-    between = number_of(broker for broker in was if broker in now)
+        return ((Kind.ISR_EXPANDED, before, after, PossibleCauses(back=joined)),)
+    between = number_of(broker for broker in old_isr if broker in new_isr)
     return (
         (Kind.ISR_SHRANK, before, between, PossibleCauses(away=left)),
-        (Kind.ISR_EXPANDED, between, after, PossibleCauses(back=came)),
+        (Kind.ISR_EXPANDED, between, after, PossibleCauses(back=joined)),
     )
 
 

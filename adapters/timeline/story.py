@@ -40,17 +40,17 @@ class Story:
     @property
     def size(self) -> int:
         """Return the number of retained entries."""
-        return self._ends[-1] if self.parts else 0
+        return self._cumulative_sizes[-1] if self.parts else 0
 
     @cached_property
-    def _ends(self) -> tuple[int, ...]:
+    def _cumulative_sizes(self) -> tuple[int, ...]:
         """Return the running total of entries after each batch."""
         return tuple(accumulate(part.size for part in self.parts))
 
     def entry(self, index: int) -> Entry:
         """Return the entry at an index across all batches. Raises IndexError if the index is out of range."""
-        position = bisect_right(self._ends, index)
-        return self.parts[position].entry(index - (self._ends[position - 1] if position else 0))
+        position = bisect_right(self._cumulative_sizes, index)
+        return self.parts[position].entry(index - (self._cumulative_sizes[position - 1] if position else 0))
 
     @property
     def is_observed(self) -> bool:

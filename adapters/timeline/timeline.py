@@ -50,35 +50,35 @@ class Timeline:
         self._screen = screen or ScreenPriority()
         self._clock = clock
         self._limit_bytes = limit_bytes
-        self._book = Incidents(clock, limit_bytes)
+        self._incidents = Incidents(clock, limit_bytes)
         self._topics = TopicsTold()
         self._brokers = BrokersTold()
         self._controller = ControllerTold()
         self._connectors = ConnectorStories()
-        self._moves = Moves()
+        self._reassignments = Moves()
         self.elections = Elections()
-        self._lists_moves = False
+        self._lists_reassignments = False
         self._levels: dict[str, int] = {}
-        self._fresh: set[str] = set()
+        self._new_topics: set[str] = set()
         """Newly created topics, whose first configuration is not a change."""
         self.view = TimelineView()
 
     def listen(self, listener: EntryListener) -> None:
         """Register a listener for each batch of reported entries. A cause is always reported before its effects."""
-        self._book.listeners.append(listener)
+        self._incidents.listeners.append(listener)
 
     def forget(self, since: float) -> None:
         """Discard all events, and restart the timeline at `since` with the current state as the baseline."""
-        listeners, self._book = self._book.listeners, Incidents(self._clock, self._limit_bytes)
-        self._book.listeners = listeners
+        listeners, self._incidents = self._incidents.listeners, Incidents(self._clock, self._limit_bytes)
+        self._incidents.listeners = listeners
         if self.is_watching:
-            self._book.store.begin(since)
-        self.view = self._book.store.view()
+            self._incidents.store.begin(since)
+        self.view = self._incidents.store.view()
 
     @property
     def due(self) -> float | None:
         """Return the clock time by which `settle` must be called, or None if no entry is held back."""
-        return self._book.due
+        return self._incidents.due
 
     @property
     def is_watching(self) -> bool:
@@ -107,30 +107,32 @@ class Timeline:
         was_watching = self.is_watching
         pairs = self._topics.follow(owner, before, after, pairs, may_take_over=may_take_over)
         if not was_watching:
-            self._book.store.begin(stamp.seen_at)
+            self._incidents.store.begin(stamp.seen_at)
         if not pairs:
             return
-        self._moves.is_noting = owner is SourceName.POLL and self._lists_moves
-        differ = Differ(stamp, self._moves, unclean, self.elections)
+        self._reassignments.is_noting = owner is SourceName.POLL and self._lists_reassignments
+        differ = Differ(stamp, self._reassignments, unclean, self.elections)
         for pair in self._screen.before_each(pairs):
             differ.take(pair)
         self.elections.drop_topics(differ.gone)
         self.elections.record(differ.unclean)
-        self._fresh.update(differ.fresh)
+        self._new_topics.update(differ.fresh)
         for old, new in differ.recreated:
-            ids = (_id_text(old.id), _id_text(new.id))
-            self._book.add(
+            ids = (_format_topic_id(old.id), _format_topic_id(new.id))
+            self._incidents.add(
                 Entry(Kind.TOPIC_RECREATED, stamp, topic=new.name, before=ids[0], after=ids[1]), "recreated"
             )
-        self._book.changes(differ.packed())
-        self._book.end_moves(differ.gone_moving)
+        self._incidents.changes(differ.packed())
+        self._incidents.end_moves(differ.gone_moving)
 
     def moves_listed(self, stamp: Stamp, topics: TopicMap) -> None:
         """Record the reassignments that have finished, after polling has updated `topics` with those in progress."""
-        self._lists_moves = True
-        steps = list(self._moves.settled(topics))
+        self._lists_reassignments = True
+        steps = list(self._reassignments.settled(topics))
         if steps:
-            self._book.changes([(PossibleCauses(is_moving=True), _rows(steps).packed(stamp))])
+            self._incidents.changes(
+                [(PossibleCauses(is_moving=True), _reassignment_rows(steps).packed(stamp))]
+            )
 
     def brokers_changed(
         self, stamp: Stamp, owner: SourceName, brokers: Iterable[Broker], *, is_fresh: bool
@@ -138,15 +140,15 @@ class Timeline:
         """Record the changes in the owning source's broker list. `is_fresh` means that the source has just
         reported it.
         """
-        told_by = self._brokers.source
-        if not is_fresh and (told_by is None or owner is SourceName.POLL):
+        previous_owner = self._brokers.source
+        if not is_fresh and (previous_owner is None or owner is SourceName.POLL):
             return
         for kind, broker, state, detail in self._brokers.follow(owner, {b.id: b for b in brokers}):
-            self._book.broker(Entry(kind, stamp, broker=broker, detail=detail), state)
+            self._incidents.broker(Entry(kind, stamp, broker=broker, detail=detail), state)
 
     def brokers_forgotten(self, brokers: Iterable[int]) -> None:
         """Close the incidents of brokers that no longer belong to the cluster."""
-        self._book.end_brokers(brokers)
+        self._incidents.end_brokers(brokers)
 
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Record a gap because a different cluster is responding, and discard the previous epochs and elections."""
@@ -159,13 +161,13 @@ class Timeline:
         for kind, before, after, detail in self._controller.follow(controller, is_absent=is_absent):
             entry = Entry(kind, stamp, before=before, after=after, detail=detail)
             if kind is Kind.QUORUM_LOST:
-                self._book.open(entry, QUORUM)
+                self._incidents.open(entry, QUORUM)
             elif kind is Kind.QUORUM_REGAINED:
-                self._book.close(entry, QUORUM)
+                self._incidents.close(entry, QUORUM)
             else:
                 is_broker = before is not None and self._brokers.knows(before)
-                ties = PossibleCauses(away=(before,)) if is_broker and before is not None else NO_TIES
-                self._book.add_to(entry, ties, CONTROLLER, opened=QUORUM)
+                causes = PossibleCauses(away=(before,)) if is_broker and before is not None else NO_TIES
+                self._incidents.add_to(entry, causes, CONTROLLER, opened=QUORUM)
 
     def config_changed(
         self, stamp: Stamp, resource_type: str, name: str, before: Mapping[str, str | None],
@@ -174,36 +176,38 @@ class Timeline:
         """Record one entry for each changed config of a resource. `before` holds the previous values, where known."""
         topic = name if resource_type == "topic" and name else None
         broker = int(name) if resource_type == "broker" and name.isdecimal() else None
-        of = "" if topic is not None or broker is not None else f" of {resource_type} {name or '(default)'}"
+        suffix = (
+            "" if topic is not None or broker is not None else f" of {resource_type} {name or '(default)'}"
+        )
         for setting, value in after.items():
             entry = Entry(
                 Kind.CONFIG_CHANGED, stamp, broker=broker, topic=topic,
-                before=before.get(setting), after=value, detail=f"{setting}{of}",
+                before=before.get(setting), after=value, detail=f"{setting}{suffix}",
             )  # fmt: skip
-            self._book.add(entry, "config", joins_s=BURST_S)
+            self._incidents.add(entry, "config", joins_s=BURST_S)
 
     def settings_changed(
         self, stamp: Stamp, topic: str, before: TopicSettings | None, after: TopicSettings
     ) -> None:
         """Record the differences between two polls of a topic's settings. A value that becomes known is not a change."""
-        if before is None or before == after or topic in self._fresh:
-            self._fresh.discard(topic)
+        if before is None or before == after or topic in self._new_topics:
+            self._new_topics.discard(topic)
             return
-        was, now = _configs(before), _configs(after)
+        previous, current = _settings_as_configs(before), _settings_as_configs(after)
         changed = {
             name: value
-            for name, value in now.items()
-            if value is not None and was[name] is not None and value != was[name]
+            for name, value in current.items()
+            if value is not None and previous[name] is not None and value != previous[name]
         }
         if self.is_watching:
-            self.config_changed(stamp, "topic", topic, was, changed)
+            self.config_changed(stamp, "topic", topic, previous, changed)
 
     def acls_changed(self, stamp: Stamp, added: Iterable[str], removed: Iterable[str]) -> None:
         """Record one entry for each removed and each added ACL."""
-        for rule in removed:
-            self._book.add(Entry(Kind.ACL_CHANGED, stamp, before=rule), "acl", joins_s=BURST_S)
-        for rule in added:
-            self._book.add(Entry(Kind.ACL_CHANGED, stamp, after=rule), "acl", joins_s=BURST_S)
+        for acl in removed:
+            self._incidents.add(Entry(Kind.ACL_CHANGED, stamp, before=acl), "acl", joins_s=BURST_S)
+        for acl in added:
+            self._incidents.add(Entry(Kind.ACL_CHANGED, stamp, after=acl), "acl", joins_s=BURST_S)
 
     def features_changed(self, stamp: Stamp, levels: Mapping[str, int]) -> None:
         """Record the new level of each feature, with its previous level if known."""
@@ -211,40 +215,40 @@ class Timeline:
             before = self._levels.get(name)
             self._levels[name] = level
             entry = Entry(Kind.FEATURE_CHANGED, stamp, before=before, after=level, detail=name)
-            self._book.add(entry, "feature", joins_s=BURST_S)
+            self._incidents.add(entry, "feature", joins_s=BURST_S)
 
     def metadata_version_changed(self, stamp: Stamp, before: str, after: str) -> None:
         """Record a change of metadata.version as a feature change."""
         entry = Entry(Kind.FEATURE_CHANGED, stamp, before=before, after=after, detail="metadata.version")
-        self._book.add(entry, "feature", joins_s=BURST_S)
+        self._incidents.add(entry, "feature", joins_s=BURST_S)
 
     def connectors_changed(self, stamp: Stamp, connectors: Iterable[Connector]) -> None:
         """Record connector failures and recoveries, given the complete current list of connectors."""
-        self._connectors.take(self._book, stamp, connectors)
+        self._connectors.take(self._incidents, stamp, connectors)
 
     def source_stale(self, stamp: Stamp, reason: str | None) -> None:
         """Record that a source has become stale, or that it has resumed if `reason` is None."""
         group = f"source {stamp.source}"
         if reason is None:
-            self._book.close(Entry(Kind.SOURCE_RESUMED, stamp, detail=str(stamp.source)), group)
+            self._incidents.close(Entry(Kind.SOURCE_RESUMED, stamp, detail=str(stamp.source)), group)
         else:
-            self._book.open(Entry(Kind.SOURCE_STALE, stamp, detail=f"{stamp.source}: {reason}"), group)
+            self._incidents.open(Entry(Kind.SOURCE_STALE, stamp, detail=f"{stamp.source}: {reason}"), group)
 
     def gap(self, stamp: Stamp, reason: str) -> None:
         """Record that events may have been missed, and why."""
-        self._book.add(Entry(Kind.GAP, stamp, detail=reason), "gap")
+        self._incidents.add(Entry(Kind.GAP, stamp, detail=reason), "gap")
 
     def settle(self, shares: Mapping[int, BrokerShare]) -> None:
         """Close healed incidents, report the entries that are due, and publish a new `view`.
 
         Call it after each batch of events, and when `due` is reached.
         """
-        self._book.heal(shares)
-        self._book.settle()
-        self.view = self._book.store.view()
+        self._incidents.heal(shares)
+        self._incidents.settle()
+        self.view = self._incidents.store.view()
 
 
-def _rows(steps: Iterable[MoveStep]) -> ChangeRows:
+def _reassignment_rows(steps: Iterable[MoveStep]) -> ChangeRows:
     """Return a block builder with one row for each started or finished reassignment."""
     rows = ChangeRows([])
     for step in steps:
@@ -252,7 +256,7 @@ def _rows(steps: Iterable[MoveStep]) -> ChangeRows:
     return rows
 
 
-def _configs(settings: TopicSettings) -> dict[str, str | None]:
+def _settings_as_configs(settings: TopicSettings) -> dict[str, str | None]:
     """Return a topic's settings as Kafka config names and string values."""
     values = {
         "min.insync.replicas": settings.min_isr,
@@ -263,7 +267,7 @@ def _configs(settings: TopicSettings) -> dict[str, str | None]:
     return {name: None if value is None else str(value) for name, value in values.items()}
 
 
-def _id_text(topic_id: bytes | None) -> str | None:
+def _format_topic_id(topic_id: bytes | None) -> str | None:
     """Format a topic ID as unpadded URL-safe Base64, as Kafka's own tools do."""
     return None if topic_id is None else urlsafe_b64encode(topic_id).rstrip(b"=").decode("ascii")
 
@@ -305,16 +309,16 @@ class TopicsTold:
             return ()
         if owner is not self.source and not may_take_over:
             return ()
-        told, self.source, self._topics = self._topics, owner, after
-        return list(_compared(told, after))
+        previous, self.source, self._topics = self._topics, owner, after
+        return list(_diff_topics(previous, after))
 
 
-def _compared(told: TopicMap, topics: TopicMap) -> Iterator[Pair]:
+def _diff_topics(previous: TopicMap, topics: TopicMap) -> Iterator[Pair]:
     """Yield an (old, new) pair for each topic that was added, replaced or removed between two topic maps."""
-    held = {topic.name: topic for topic in told}
+    remaining = {topic.name: topic for topic in previous}
     for topic in topics:
-        old = held.pop(topic.name, None)
+        old = remaining.pop(topic.name, None)
         if old is not topic:
             yield Pair(old, topic)
-    for old in held.values():
+    for old in remaining.values():
         yield Pair(old, None)
