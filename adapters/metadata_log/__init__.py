@@ -1,12 +1,15 @@
-"""Follows the metadata log of KRaft controllers, live or from a folder, as events.
+"""Read the KRaft metadata log, live or from a directory, and turn it into cluster events.
 
-Fetch and FetchSnapshot with replica id -1: the leader keeps no state for such a reader. `follower.Tail` holds
-back what is above the high watermark, because a new leader may withdraw it. When the log has moved on past
-ktui, a newer snapshot is loaded beside the old state and the difference is reported after a `Gap`.
+Start with `source.py`. It drives `follower.py`, which fetches the log, and `image.py`, which applies the
+records.
 
-The log owns topics, leaders, ISRs, reassignments, settings and brokers. It does not hold the settings in
-brokers' files, nor whether a fenced broker still answers: for these brokers are asked. Which replicas are
-offline follows from the brokers that are down. SCRAM credentials, tokens and passwords end at the decoder.
-Record types and versions that are unknown are counted and shown; where topics or brokers could be wrong
-because of one, the log is given up and brokers are asked.
+Fetch and FetchSnapshot are sent with replica ID -1, so the leader keeps no state for ktui. Records above the
+high watermark are held back, because a new leader may truncate them. If the log is truncated past ktui's
+position, a newer snapshot is loaded beside the old state, and the difference is reported after a `Gap`.
+
+The log owns topics, leaders, ISRs, reassignments, configs and brokers. It contains neither static broker
+configs nor whether a fenced broker still responds, so those are polled from the brokers. Offline replicas are
+derived from the brokers that are down. The decoder discards SCRAM credentials, tokens and passwords. Unknown
+record types and versions are counted and shown. If one of them could make topics or brokers wrong, ktui falls
+back to polling.
 """

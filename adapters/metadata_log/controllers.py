@@ -1,4 +1,6 @@
-"""Where the controllers are: given, told by the quorum (3.9 and newer), or in the configuration of a broker."""
+"""Discover controller addresses from the user's settings, from the quorum (Kafka 3.9 and later), or from broker
+configs.
+"""
 
 from __future__ import annotations
 
@@ -17,14 +19,16 @@ from ktui.adapters.polling.poller import PollState
 
 __all__ = ["AGAIN_S", "Controllers", "voters_in"]
 AGAIN_S: Final = 10.0
-"""While there is no leader, a broker holds the question for as long as it may: it is not asked in every round."""
+"""The minimum interval between discovery attempts. Without a quorum leader, a broker holds the request until it
+times out.
+"""
 
 HELD_S: Final = 2.0
-"""After this long without an answer it is held, and we look at the settings of the brokers."""
+"""The time to wait for DescribeQuorum before falling back to the brokers' configs."""
 
 
 class Controllers:
-    """Addresses of controllers, those by id and those of which only the address is known."""
+    """The known controller addresses, with their node IDs where those are known."""
 
     def __init__(self, poll_state: PollState) -> None:
         self._poll_state = poll_state
@@ -32,37 +36,43 @@ class Controllers:
         self._others: tuple[Address, ...] = ()
         self._asked_at = -AGAIN_S
         self.are_doubtful = True
-        """Whether those that are known did not lead to a leader, or nobody was asked yet."""
+        """Whether discovery is needed, because it has not run yet or the known addresses did not lead to a leader."""
 
     def learn(self, addresses: Mapping[int, Address]) -> None:
-        """Take what an answer or the log told."""
+        """Add or update controller addresses, by node ID, from a response or from the log."""
         self._by_id.update(addresses)
 
     def address_of(self, controller: int | None) -> Address | None:
+        """Return a controller's address, or None if it is unknown."""
         return self._by_id.get(controller) if controller is not None else None
 
     def known(self) -> list[Address]:
-        """All of them, those that the user named first."""
+        """Return all known addresses, starting with those that the user configured."""
         named = self._poll_state.target.bootstrap_controllers
         return list(dict.fromkeys((*named, *self._by_id.values(), *self._others)))
 
     async def find(self) -> list[Address]:
-        """All that are known, asking for more where those are in doubt. Raises why nobody told of any."""
+        """Return all known addresses, running discovery first if they are in doubt.
+
+        Raises AdapterError if discovery fails and no address is known.
+        """
         is_due = time.monotonic() - self._asked_at > AGAIN_S
         if self.are_doubtful and is_due and self._poll_state.target.bootstrap_servers:
             self._asked_at = time.monotonic() if self.known() else self._asked_at
             with suppress(AdapterError, TimeoutError):
                 async with asyncio.timeout(HELD_S):
                     await self._ask_quorum()
-            if not (self._by_id or self._others):  # those that the user named may be some that hang
+            if not (self._by_id or self._others):  # the configured controllers may be unresponsive
                 await self._ask_brokers()
         return self.known()
 
     async def _ask_quorum(self) -> None:
+        """Add the controller addresses from a DescribeQuorum response."""
         answer = await describe_quorum(self._poll_state.any_broker(Lane.FORWARD))
         self.learn({node: next(iter(told.values())) for node, told in answer.listeners.items() if told})
 
     async def _ask_brokers(self) -> None:
+        """Add the controller addresses from the brokers' configs. A failure is raised only if no address is known."""
         try:
             found = await configured_controllers(self._poll_state)
         except AdapterError:

@@ -1,4 +1,4 @@
-"""From what a batch did, or from a whole state, to the events that say so."""
+"""Build cluster events from the changes of one batch, or from a complete metadata state."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from ktui.adapters.polling.releases import metadata_version_text
 def events_of(
     stamp: Stamp, journal: Journal, state: ClusterState, topics: TopicsChange, *, is_complete: bool = False
 ) -> list[ClusterEvent]:
-    """What the journal and the change of topics come to; settings before the topics that they belong to."""
+    """Return the cluster events for a journal and a set of topic changes. Settings come before their topics."""
     events: list[ClusterEvent] = []
     if journal.has_new_mode or METADATA_VERSION in journal.features:
         events.append(identity_of(stamp, state))
@@ -52,13 +52,13 @@ def events_of(
 
 
 def identity_of(stamp: Stamp, state: ClusterState) -> ClusterIdentified:
-    """Kind of cluster and metadata version; its id is not in the log."""
+    """Return the event that reports the cluster's mode and metadata version. The log does not contain the cluster ID."""
     level = state.features.get(METADATA_VERSION)
     return ClusterIdentified(stamp, None, state.mode, metadata_version_text(level) if level else None)
 
 
 def controller_of(state: ClusterState) -> Controller | None:
-    """Who was elected last; None: no election was seen."""
+    """Return the most recently elected controller, or None if no election was seen."""
     if state.leader is None:
         return None
     node, epoch = state.leader
@@ -66,7 +66,10 @@ def controller_of(state: ClusterState) -> Controller | None:
 
 
 def everything(state: ClusterState) -> tuple[Journal, TopicsChange]:
-    """A whole state; configuration, access rules and features are not told of: they are not news."""
+    """Return the changes that describe a complete state, for the first load.
+
+    Configs, ACLs and features are omitted, because their initial values are not changes.
+    """
     journal = Journal(
         has_new_brokers=True,
         has_new_leader=state.leader is not None,
@@ -77,7 +80,7 @@ def everything(state: ClusterState) -> tuple[Journal, TopicsChange]:
 
 
 def difference(older: ClusterState, newer: ClusterState) -> tuple[Journal, TopicsChange]:
-    """What is other in a newer state, of which nobody knows how it came to be."""
+    """Return the changes between two metadata states, for when the records between them are unavailable."""
     journal = Journal(
         has_new_brokers=True,
         has_new_leader=newer.leader is not None and newer.leader != older.leader,
@@ -102,6 +105,7 @@ def difference(older: ClusterState, newer: ClusterState) -> tuple[Journal, Topic
 def _configs_between(
     older: dict[ConfigResource, dict[str, str]], newer: dict[ConfigResource, dict[str, str]]
 ) -> dict[ConfigResource, dict[str, str | None]]:
+    """Return the changed config values by resource, with None for removed values."""
     told: dict[ConfigResource, dict[str, str | None]] = {}
     for resource in older.keys() | newer.keys():
         was, now = older.get(resource, {}), newer.get(resource, {})
@@ -112,7 +116,7 @@ def _configs_between(
 
 
 def _whose_settings(journal: Journal, state: ClusterState, topics: TopicsChange) -> list[str]:
-    """Topics whose settings may be other than before."""
+    """Return the names of the topics whose effective settings may have changed."""
     if journal.has_new_defaults:
         return [topic.name for topic in state.topics.by_id.values()]
     named = [name for kind, name in journal.configs if kind == "topic"]

@@ -1,4 +1,4 @@
-"""Follows the metadata log from outside the quorum: a snapshot, then what is appended and committed."""
+"""Follow the metadata log from outside the quorum: load a snapshot, then apply batches as they are committed."""
 
 from __future__ import annotations
 
@@ -36,20 +36,23 @@ from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
 
 WAIT_S: Final = 1.0
-"""An idle log grows twice a second; after this long without an answer we ask the leader for a sign of life."""
+"""The maximum wait of a fetch. An idle log grows twice per second, so a longer silence calls for a liveness check."""
 _UNKNOWN: Final = -1
 FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
-"""Asks for the bytes from a position on."""
+"""A function that fetches the bytes of a snapshot from a given position."""
 
 
 class LogFollower:
-    """`load` once, then `follow` again and again; both raise AdapterError and may be called again after that."""
+    """A reader that loads the metadata log and then follows it, emitting cluster events.
+
+    Call `load` once, then `follow` repeatedly. Both may raise AdapterError and can then be retried.
+    """
 
     def __init__(self, poll_state: PollState, leading: Leading) -> None:
         self.image: MetadataImage | None = None
-        """What has been told."""
+        """The metadata that has been reported so far."""
         self.must_load = True
-        """Whether there is nothing to go on with: nothing was loaded yet, or it cannot be relied on."""
+        """Whether a full load is needed, because nothing is loaded or the image is unreliable."""
         self.leading = leading
         self._poll_state = poll_state
         self._tail = Tail(0, 0)
@@ -59,11 +62,14 @@ class LogFollower:
 
     @property
     def offset(self) -> int:
-        """Everything below it has been told."""
+        """Return the offset below which all records have been reported."""
         return self._tail.applied
 
     async def load(self, sink: Sink, *, gap: str | None = None) -> None:
-        """Read everything that there is; tells all of it, or what is other than was told. `gap`: why that is unseen."""
+        """Load the whole log, and emit the complete state or its differences from the previous image.
+
+        If `gap` is given, a gap event with that reason comes first.
+        """
         before, told = self.image, self._tail.applied
         with kept(MANY):
             image = await self._loaded()
@@ -79,7 +85,7 @@ class LogFollower:
         sink([*events, *self._leader(stamp)])
 
     async def follow(self, sink: Sink) -> None:
-        """Wait for what comes next and tell it batch by batch; where the log moved past us, read all of it again."""
+        """Fetch once, and emit the events of each newly committed batch. Reload if the log was truncated or replaced."""
         assert self.image is not None
         fetched = await self._fetch(self._tail, WAIT_S)
         if fetched.snapshot is not None:
@@ -95,18 +101,18 @@ class LogFollower:
                 with kept(least=WORTH_KEEPING):
                     events = await in_steps(self.image.taking(batch, seen_at=time.time()))
             except BaseException:
-                self.forget()  # it may have been taken by half
+                self.forget()  # the batch may be half applied
                 raise
             sink(events)
 
     def forget(self) -> None:
-        """Nothing can be gone on with: the next load tells of everything."""
+        """Discard the image, so that the next load reports the complete state."""
         self.image, self.must_load = None, True
 
     async def _loaded(self) -> MetadataImage:
-        """A fresh image up to the high watermark of the moment when it was begun.
+        """Build a new image up to the high watermark at the start of the load.
 
-        What comes next is on its way while something is decoded.
+        The next fetch is in flight while the previous response is decoded.
         """
         tail, until, image = Tail(0, 0), _UNKNOWN, self._fresh()
         arriving = self._ask_for(tail)
@@ -140,7 +146,10 @@ class LogFollower:
             arriving.cancel()
 
     def _ask_for(self, tail: Tail, after: asyncio.Event | None = None) -> asyncio.Future[FetchedLog]:
+        """Start a background fetch from the tail's position, waiting first for the `after` event if it is given."""
+
         async def ask() -> FetchedLog:
+            """Wait for the `after` event, if any, and then fetch the log."""
             if after is not None:
                 await after.wait()
             return await self._fetch(tail, WAIT_S)
@@ -148,8 +157,13 @@ class LogFollower:
         return asyncio.ensure_future(ask())
 
     def _slices(self, snapshot: SnapshotId) -> FetchSlice:
+        """Return a function that fetches slices of a snapshot from the quorum leader."""
+
         async def slice_from(position: int) -> SnapshotSlice:
+            """Fetch the slice of the snapshot that starts at a byte position."""
+
             async def ask(link: Link, epoch: int) -> SnapshotSlice:
+                """Send the FetchSnapshot request over a link to the leader."""
                 return await fetch_snapshot(
                     link,
                     snapshot,
@@ -163,12 +177,16 @@ class LogFollower:
         return slice_from
 
     def _fresh(self) -> MetadataImage:
+        """Create an empty image with the current topic defaults and security protocol."""
         return MetadataImage(
             defaults=self._poll_state.log.defaults, protocol=str(self._poll_state.pool.security.protocol)
         )
 
     async def _fetch(self, tail: Tail, wait_s: float) -> FetchedLog:
+        """Fetch the records after the tail from the quorum leader, and update the known leader and high watermark."""
+
         async def ask(link: Link, epoch: int) -> FetchedLog:
+            """Send the Fetch request over a link to the leader."""
             return await fetch_log(
                 link,
                 tail.next_offset,
@@ -189,6 +207,10 @@ class LogFollower:
         return fetched
 
     def _committed(self, tail: Tail, fetched: FetchedLog) -> list[LogBatch]:
+        """Append a response's batches to the tail, and return those that are now committed.
+
+        Raises ProtocolError if a batch is corrupt.
+        """
         try:
             tail.read(fetched.records)
         except Damaged as damage:
@@ -196,7 +218,10 @@ class LogFollower:
         return tail.committed(fetched.high_watermark)
 
     def _leader(self, stamp: Stamp) -> Sequence[ClusterEvent]:
-        """Who leads, when that is another one than was told; the record of the election says the same later."""
+        """Return a controller event if the leader or epoch differs from the last one reported.
+
+        The election record in the log confirms the change later.
+        """
         now = self.leading.leader, self.leading.epoch
         leader, epoch = now
         if now == self._told_leader or leader is None:
@@ -207,31 +232,37 @@ class LogFollower:
         return (ControllerChanged(stamp, Controller(leader, epoch, "quorum", endpoint)),)
 
     def _stamp(self) -> Stamp:
+        """Return a stamp with the current time and the last applied offset."""
         return Stamp(SourceName.METADATA_LOG, time.time(), position=self._tail.applied - 1)
 
 
 # The end of the log as one leader after the other has told it: what is committed is given out, the rest is held.
 class Tail:
-    """Reads from an offset on; `epoch` is that of the last record before it."""
+    """A buffer for the end of the metadata log that holds batches until they are committed, across leader changes.
+
+    Reading starts at `offset`, and `epoch` is the leader epoch of the record before it.
+    """
 
     def __init__(self, offset: int, epoch: int) -> None:
         self.applied = offset
-        """Everything below this offset was given out."""
+        """The offset below which all batches have been released."""
         self._applied_epoch = epoch
         self._held: deque[LogBatch] = deque()
 
     @property
     def next_offset(self) -> int:
-        """Where to read on."""
+        """Return the offset to fetch next."""
         return self._held[-1].last_offset + 1 if self._held else self.applied
 
     @property
     def last_epoch(self) -> int:
-        """The leader epoch of the last record that was read."""
+        """Return the leader epoch of the last record that was read."""
         return self._held[-1].epoch if self._held else self._applied_epoch
 
     def read(self, records: bytes | memoryview) -> None:
-        """Take an answer's batches; those that were read before are passed over. Raises Damaged."""
+        """Buffer the batches of a response, skipping those already read. Raises `Damaged` for corrupt or
+        non-contiguous batches.
+        """
         for batch in batches(records):
             if batch.last_offset < self.next_offset:
                 continue
@@ -240,7 +271,7 @@ class Tail:
             self._held.append(batch)
 
     def committed(self, high_watermark: int) -> list[LogBatch]:
-        """What became committed, in its order; it is not held any more."""
+        """Remove and return the buffered batches below the high watermark, in order."""
         ready: list[LogBatch] = []
         while self._held and self._held[0].last_offset < high_watermark:
             batch = self._held.popleft()
@@ -249,7 +280,10 @@ class Tail:
         return ready
 
     def diverge(self, end_offset: int, epoch: int) -> bool:
-        """Withdraw what this leader does not have; False: that reaches below what was given out."""
+        """Drop the buffered batches that the leader does not have.
+
+        Returns False if the logs diverge in batches that were already released.
+        """
         while self._held and (self._held[-1].last_offset >= end_offset or self._held[-1].epoch > epoch):
             self._held.pop()
         return self.next_offset <= end_offset and self.last_epoch <= epoch
@@ -259,9 +293,10 @@ class Tail:
 async def load_snapshot(
     fetch: FetchSlice, image: MetadataImage, on_received: Callable[[], None] = lambda: None
 ) -> int:
-    """Fill an image that is empty; returns the bytes read. Raises ProtocolError for a snapshot that is not whole.
+    """Load a snapshot into an empty image, and return the number of bytes read.
 
-    `on_received` is called when all of it is there: the last of it is still to be decoded.
+    The next slice is in flight while the previous one is decoded. `on_received` is called when the last slice
+    arrives, before it is decoded. Raises ProtocolError if the snapshot is incomplete.
     """
     pending, position, last = b"", 0, None
     arriving = asyncio.ensure_future(fetch(0))
@@ -287,7 +322,7 @@ async def load_snapshot(
 
 
 def _from_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
-    """The batch that was cut off by the end of the slice before, and the rest, of which nothing is copied."""
+    """Yield the completed batch that the previous slice cut off, then the rest of this slice without copying it."""
     if pending:
         missing = size_of(pending + records[:SIZE_TOLD]) - len(pending)
         yield memoryview(pending + records[:missing])
@@ -299,7 +334,7 @@ def _from_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
 async def _load(
     data: memoryview, image: MetadataImage, last: LogBatch | None
 ) -> tuple[bytes, LogBatch | None]:
-    """Load the whole batches; returns what is left and the last batch."""
+    """Load all complete batches into the image, and return the leftover bytes and the last batch."""
     position = 0
     while True:
         try:

@@ -1,13 +1,11 @@
-"""The cluster as its metadata log tells it: batches go in, in their order, events come out, batch by batch.
+"""Apply metadata log batches in order, and produce the cluster events of each batch.
 
-Pure: it reads no clock and does no I/O, so that a follower, a folder of segments and a test use the same one.
+The image reads no clock and does no I/O, so the live follower, the segment reader and tests share it. Pass each
+batch to `MetadataImage.apply_batch`.
 
-    image = MetadataImage()
-    for batch in batches(segment):
-        events = image.take(batch, seen_at=now)
-
-A snapshot is loaded batch by batch into a fresh image, whose state `whole` then tells; `since` tells what is other in
-it than in an older image. After both, the log goes on at the snapshot's end offset.
+A snapshot is loaded batch by batch into a new image. `full_state_events` then reports the complete state, or
+`events_since` reports its differences from an older image. In both cases, the log continues at the snapshot's
+end offset.
 """
 
 from __future__ import annotations
@@ -31,24 +29,30 @@ from ktui.adapters.metadata_log.state import ClusterState
 from ktui.adapters.metadata_log.topics_image import TopicsChange
 
 _BETWEEN_LOOKS: Final = 256
-"""Changes between two looks at the clock."""
+"""The number of changes applied between checks of the time slice."""
 
 
 class MetadataImage:
-    """`state` is that after the last batch."""
+    """A state machine that applies metadata log batches and returns cluster events. `state` is the result so far."""
 
     def __init__(self, *, defaults: TopicSettings = UNKNOWN_SETTINGS, protocol: str | None = None) -> None:
-        """`defaults`: what the brokers' files say of topics; `protocol`: whose listener is told of a broker."""
+        """Create an empty image.
+
+        `defaults` are the topic settings from the static broker configs. `protocol` is the security protocol of
+        the listener to report for each broker.
+        """
         self.state: Final = ClusterState(defaults, protocol)
         self._waiting: list[MetadataChange] | None = None
-        """What a transaction has told so far."""
+        """The changes buffered in the open transaction, or None outside a transaction."""
 
     def take(self, batch: LogBatch, *, seen_at: float) -> list[ClusterEvent]:
-        """Apply a batch of the log: what it changed, stamped with the batch. `seen_at`: seconds since the epoch."""
+        """Apply a batch and return its events, stamped with its offsets and time. `seen_at` is in seconds since
+        the epoch.
+        """
         return at_once(self.taking(batch, seen_at=seen_at))
 
     def taking(self, batch: LogBatch, *, seen_at: float) -> Steps[list[ClusterEvent]]:
-        """The same in steps."""
+        """Apply a batch and return its events, yielding to the event loop."""
         at = batch.timestamp_ms / 1000
         yield from self._apply(batch, at)
         topics = yield from self.state.topics.finish()
@@ -56,35 +60,36 @@ class MetadataImage:
         return events_of(stamp, self._journal(), self.state, topics)
 
     def loading(self, batch: LogBatch, *, is_snapshot: bool = True) -> Steps[None]:
-        """Apply a batch, of a snapshot or of the log after it; nothing is told before `whole` or `since`."""
+        """Apply a batch of a snapshot, or of the log after it, without producing events. Yields to the event loop."""
         yield from self._apply(batch, None if is_snapshot else batch.timestamp_ms / 1000)
 
     def whole(self, stamp: Stamp) -> Steps[list[ClusterEvent]]:
-        """Everything there is now."""
+        """Finish loading and return the events that describe the complete state, yielding to the event loop."""
         yield from self.state.topics.finish()
         self._journal()
         journal, topics = everything(self.state)
         return events_of(stamp, journal, self.state, topics, is_complete=True)
 
     def since(self, older: MetadataImage, stamp: Stamp) -> Steps[list[ClusterEvent]]:
-        """What is other than in an older image."""
+        """Finish loading and return the events for the differences from an older image, yielding to the event loop."""
         yield from self.state.topics.finish()
         self._journal()
         journal, topics = difference(older.state, self.state)
         return events_of(stamp, journal, self.state, topics, is_complete=True)
 
     def set_defaults(self, defaults: TopicSettings, stamp: Stamp) -> list[ClusterEvent]:
-        """What the brokers' files say of topics by now, and the settings that come of it."""
+        """Update the topic defaults from the static broker configs, and return the resulting settings events."""
         if not self.state.settings.set_defaults(defaults):
             return []
         return events_of(stamp, Journal(has_new_defaults=True), self.state, TopicsChange())
 
     def _journal(self) -> Journal:
-        """What was noted since the last call."""
+        """Return the current journal and replace it with an empty one."""
         journal, self.state.journal = self.state.journal, Journal()
         return journal
 
     def _apply(self, batch: LogBatch, at: float | None) -> Steps[None]:
+        """Decode a batch and apply its changes to the state, yielding to the event loop."""
         changes = yield from decode(batch)
         pace = StepPace()
         for number, change in enumerate(changes):
@@ -94,7 +99,7 @@ class MetadataImage:
                 pace.restart()
 
     def _take(self, change: MetadataChange, epoch: int, at: float | None) -> None:
-        """One change, or, inside a transaction, keep it until that ends."""
+        """Apply one change, or buffer it until the open transaction ends. An aborted transaction is discarded."""
         if isinstance(change, TransactionMark):
             held, self._waiting = self._waiting, [] if change is TransactionMark.BEGIN else None
             if change is TransactionMark.END:

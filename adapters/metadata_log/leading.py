@@ -1,4 +1,4 @@
-"""Asking whoever leads the metadata log: any controller tells who that is, and in which epoch."""
+"""Send requests to the leader of the metadata log. Any controller can name the leader and its epoch."""
 
 from __future__ import annotations
 
@@ -23,25 +23,25 @@ from ktui.adapters.metadata_log.controllers import Controllers
 T = TypeVar("T")
 
 ANSWER_S: Final = 1.5
-"""Beyond the wait that a question carries itself."""
+"""The time allowed for a response, in addition to the request's own wait time."""
 NO_LEADER: Final = "the controller quorum has no leader"
 
 
 class Leading:
-    """Holds who leads; a question goes there, or, when nobody is known, to one controller after the other."""
+    """A client that sends requests to the quorum leader, trying each controller in turn if the leader is unknown."""
 
     def __init__(self, pool: BrokerPool, controllers: Controllers) -> None:
         self.epoch = 0
         self.leader: int | None = None
         self.address: Address | None = None
-        """The node that answered as the leader last."""
+        """The address of the node that last responded as the leader."""
         self._pool = pool
         self._controllers = controllers
 
     async def ask(self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
-        """Put a question (a link and the leader epoch go in) to the leader, looking for it where needed.
+        """Call `question` with a link to the leader and the leader epoch, finding the leader first if necessary.
 
-        Raises the last error if a whole round finds no leader: ConnectFailed, NoResponseError or RequestError.
+        Raises ConnectFailed, NoResponseError or RequestError if no controller leads to a leader.
         """
         waiting = [self.address] if self.address else []
         waiting += [each for each in await self._controllers.find() if each not in waiting]
@@ -66,7 +66,7 @@ class Leading:
             except RequestError as refusal:
                 if refusal.code != ErrorCode.INCONSISTENT_CLUSTER_ID:
                     raise
-                failures.append(refusal)  # this address is another cluster's by now, the others may not be
+                failures.append(refusal)  # this address now belongs to another cluster, but others may not
                 self._leave(address)
             else:
                 self.address, self._controllers.are_doubtful = address, False
@@ -77,18 +77,21 @@ class Leading:
         raise _worst(failures)
 
     def forget(self) -> None:
-        """Nobody could be reached, or it is another cluster: who answers next may have epochs from 1."""
+        """Forget the leader and epoch, because an unreachable or replaced cluster may restart its epochs from 1."""
         self.epoch, self.leader, self.address = 0, None, None
 
     def note(self, leader: Leader) -> None:
-        """What an answer of the leader itself said."""
+        """Update the leader, the epoch and the controller addresses from a response by the leader."""
         self._controllers.learn(leader.addresses)
         if leader.id is not None:
             self.leader = leader.id
         self.epoch = max(self.epoch, leader.epoch)
 
     def _turn(self, told: Leader, by: Address, waiting: list[Address]) -> None:
-        """Somebody else leads, or nobody does: who is named is asked next, whoever told of an older epoch again."""
+        """Handle a response from a controller that is not the leader, by queueing the leader that it names.
+
+        If it only reveals a newer epoch, all known controllers are queued again.
+        """
         self._controllers.learn(told.addresses)
         is_news = told.epoch > self.epoch
         self._leave(by)
@@ -102,18 +105,19 @@ class Leading:
             waiting.extend(each for each in self._controllers.known() if each not in waiting)
 
     def _leave(self, address: Address) -> None:
+        """Stop treating an address as the leader's."""
         if self.address == address:
             self.address = None
 
 
 def _says_nothing_of_it(failure: AdapterError) -> bool:
-    """Whether no controller of the cluster was reached."""
+    """Return whether a failure is a connection failure or a response from a different cluster."""
     is_foreign = isinstance(failure, RequestError) and failure.code == ErrorCode.INCONSISTENT_CLUSTER_ID
     return is_foreign or isinstance(failure, ConnectFailed)
 
 
 def _worst(failures: list[AdapterError]) -> AdapterError:
-    """What to tell of a round in which nobody answered as the leader."""
+    """Return the most informative error to raise when no controller responded as the leader."""
     reached = [failure for failure in failures if not isinstance(failure, ConnectFailed)]
     unreached = [failure for failure in failures if isinstance(failure, ConnectFailed)]
     if any(isinstance(failure, LeaderMoved) for failure in reached):

@@ -1,4 +1,4 @@
-"""Brokers and controllers as the log tells them."""
+"""Track the brokers and controllers that are registered in the metadata log."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ktui.adapters.metadata_log.decoding.records import (
 )
 
 PROTOCOLS: Final = ("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")
-"""By code (`SecurityProtocol` of kafka-clients)."""
+"""The security protocols, indexed by their `SecurityProtocol` code in kafka-clients."""
 
 MemberChange = (
     BrokerRegistered | BrokerUnregistered | BrokerStateChanged | ControllerRegistered | ControllerUnregistered
@@ -26,17 +26,22 @@ MemberChange = (
 
 @dataclass(slots=True)
 class Members:
-    """`protocol` is the security protocol of the listener whose address is told of a broker that has several."""
+    """The registered brokers and controllers.
+
+    If a broker has several listeners, `protocol` is the security protocol of the listener to report.
+    """
 
     protocol: str | None = None
     brokers: dict[int, BrokerRegistered] = field(default_factory=dict)
     controllers: dict[int, tuple[RegisteredListener, ...]] = field(default_factory=dict)
     _registered_at: dict[int, float] = field(default_factory=dict)
     _fenced_at: dict[int, float | None] = field(default_factory=dict)
-    """Of those that are fenced, however often they registered since."""
+    """The time at which each fenced broker was fenced. Registering again does not reset it."""
 
     def take(self, change: MemberChange, at: float | None) -> bool:
-        """Keep a change that happened at this instant (None: not known); whether brokers are others now."""
+        """Apply a registration or state change made at time `at` (None if unknown). Return whether the brokers
+        changed.
+        """
         match change:
             case BrokerRegistered():
                 self.brokers[change.id] = change
@@ -60,25 +65,27 @@ class Members:
         return True
 
     def up(self) -> frozenset[int]:
-        """Ids of the brokers that are registered and not fenced."""
+        """Return the IDs of the brokers that are registered and not fenced."""
         return frozenset(broker.id for broker in self.brokers.values() if not broker.is_fenced)
 
     def told(self) -> list[Broker]:
-        """The brokers by id."""
+        """Return the registered brokers in the cluster model's form, sorted by ID."""
         return [self._told(self.brokers[broker]) for broker in sorted(self.brokers)]
 
     def controller_endpoint(self, controller: int) -> str | None:
-        """host:port of a controller, where the log tells it (3.7 and newer)."""
+        """Return a controller's host:port, or None if it is not in the log (which has it from Kafka 3.7)."""
         listeners = self.controllers.get(controller)
         return f"{listeners[0].host}:{listeners[0].port}" if listeners else None
 
     def _note_fencing(self, broker: BrokerRegistered, at: float | None) -> None:
+        """Record when a broker was first fenced, or clear the time if it is not fenced."""
         if broker.is_fenced:
             self._fenced_at.setdefault(broker.id, at)
         else:
             self._fenced_at.pop(broker.id, None)
 
     def _take_state(self, change: BrokerStateChanged, at: float | None) -> bool:
+        """Apply a fencing or shutdown change to a registered broker, and return whether its state changed."""
         held = self.brokers.get(change.id)
         if held is None:
             return False
@@ -92,6 +99,7 @@ class Members:
         return now != held
 
     def _told(self, broker: BrokerRegistered) -> Broker:
+        """Convert a broker registration to the cluster model's broker."""
         state = BrokerState.UP
         if broker.is_fenced:
             state = BrokerState.FENCED
@@ -110,6 +118,7 @@ class Members:
         )
 
     def _listener(self, listeners: Sequence[RegisteredListener]) -> RegisteredListener | None:
+        """Return the listener that uses the configured security protocol, or else the first listener."""
         for listener in listeners:
             code = listener.security_protocol
             if self.protocol is not None and PROTOCOLS[code : code + 1] == (self.protocol,):

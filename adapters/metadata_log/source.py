@@ -1,4 +1,4 @@
-"""The metadata log as a source of events: read, followed, and given up for polling while it cannot be had."""
+"""Provide the metadata log as a source of cluster events, falling back to polling while it is unavailable."""
 
 from __future__ import annotations
 
@@ -29,21 +29,24 @@ WHAT: Final = "metadata log"
 WHERE: Final = "controllers"
 RECORDS: Final = "records"
 PATIENCE_S: Final = 3.0
-"""A change of leaders takes less; after this time we ask the brokers instead."""
+"""The time without a response before falling back to polling. A leader change takes less."""
 PAUSE_S: Final = 0.25
 MOST_PAUSE_S: Final = 10.0
 REFUSED_PAUSE_S: Final = 30.0
 FREEZE_S: Final = 1.0
-"""After a load; what it made is then not looked through for garbage any more."""
+"""The delay after a load before its objects are excluded from garbage collection."""
 IN_ZOOKEEPER: Final = "the cluster stores its metadata in ZooKeeper"
 
 
 class _Unreadable(NotSupported):
-    """Topics or brokers may be wrong for records that were not understood."""
+    """Raised when undecodable records may have made the topics or brokers wrong."""
 
 
 class MetadataLogSource:
-    """Ends by cancellation only: a log that cannot be read is a fault, and tried again with back-off."""
+    """A source that follows the KRaft metadata log until it is cancelled.
+
+    A failure to read the log is reported and retried with backoff.
+    """
 
     name = SourceName.METADATA_LOG
 
@@ -60,6 +63,7 @@ class MetadataLogSource:
         self._must_tell_all = False
 
     async def run(self, sink: Sink) -> None:
+        """Load and follow the log, passing its events to `sink` and retrying after failures, until cancelled."""
         self._sink = sink
         while True:
             try:
@@ -76,19 +80,22 @@ class MetadataLogSource:
                 self._pause_s = min(self._pause_s * 2, self._longest_pause())
 
     def look_at(self, topics: Collection[str]) -> None:
-        """All topics are told of as soon as they change."""
+        """Do nothing, because the log reports changes to all topics immediately."""
 
     def refresh(self) -> None:
-        """Try at once where it has been given up."""
+        """Retry immediately if the source is backing off."""
         self._wakes.set()
 
     def tell_all(self) -> None:
+        """Reload the log at the next opportunity, and report the complete state again."""
         self._must_tell_all = True
 
     def heard_at(self) -> float | None:
+        """Return the monotonic time of the last response from the log, or None if there has been none."""
         return self._heard_at
 
     async def _round(self) -> None:
+        """Load the log or fetch its next batches, then check the result and update the source's status."""
         if self._poll_state.mode is Mode.ZOOKEEPER:
             raise NotSupported(IN_ZOOKEEPER)
         if self._must_tell_all:
@@ -105,12 +112,13 @@ class MetadataLogSource:
         self._note_success()
 
     def _tell(self, events: Sequence[ClusterEvent]) -> None:
+        """Record the time of the response, and pass any events to the sink."""
         self._heard_at = time.monotonic()
         if events:
             self._sink(events)
 
     def _check(self, state: ClusterState) -> None:
-        """Records that could not be read are told; where topics or brokers may be wrong for it, the log is given up."""
+        """Report undecodable records. Raises `_UnreadableLogError` if they may have made topics or brokers wrong."""
         doubt = doubt_of(state)
         if doubt != self._doubt:
             self._doubt = doubt
@@ -120,6 +128,7 @@ class MetadataLogSource:
             raise _Unreadable(f"it contains records that this version of ktui cannot read ({doubt})")
 
     def _note_success(self) -> None:
+        """Reset the backoff, clear any reported failure, and mark the log as live."""
         self._pause_s = PAUSE_S
         if self._fault is not None:
             self._fault = None
@@ -129,6 +138,7 @@ class MetadataLogSource:
             self._poll_state.log.put(LogState.LIVE)
 
     def _note_failure(self, error: AdapterError) -> None:
+        """Log a failure, and fall back to polling if it persists or the controllers belong to another cluster."""
         log.info("metadata log: %s", error)
         if isinstance(error, RequestError) and error.code == ErrorCode.INCONSISTENT_CLUSTER_ID:
             self._follower.must_load = True
@@ -139,7 +149,7 @@ class MetadataLogSource:
             self._give_up(str(error))
 
     def _give_up(self, reason: str) -> None:
-        """Brokers are asked from now on."""
+        """Report why the log is unavailable, and mark it as stale so that the brokers are polled instead."""
         if reason != self._fault:
             self._fault = reason
             told = f"{reason}; polling the brokers instead"
@@ -147,17 +157,21 @@ class MetadataLogSource:
         self._poll_state.log.put(LogState.STALE)
 
     def _longest_pause(self) -> float:
-        """While it is not given up yet, a new leader is waited for."""
+        """Return the backoff limit, which stays short while waiting for a new leader before falling back."""
         return MOST_PAUSE_S if self._fault is not None else PAUSE_S
 
     async def _rest(self, seconds: float) -> None:
+        """Sleep for `seconds`, or until `refresh` is called."""
         self._wakes.clear()
         with suppress(TimeoutError):
             async with asyncio.timeout(seconds):
                 await self._wakes.wait()
 
     async def _rest_until_others_are_written(self) -> None:
-        """The whole log would be read again for the same records; another metadata.version may write others."""
+        """Wait until metadata.version changes or `refresh` is called.
+
+        Until then, a reload would only encounter the same undecodable records.
+        """
         version = self._poll_state.metadata_version
         while True:
             await self._rest(REFUSED_PAUSE_S)
@@ -167,17 +181,18 @@ class MetadataLogSource:
             version = now
 
     def _take_defaults(self) -> None:
-        """What the brokers' files say of topics, which is not in the log."""
+        """Apply the topic defaults from the static broker configs, which are not in the log, and emit any changes."""
         image = self._follower.image
         if image is not None and (events := image.set_defaults(self._poll_state.log.defaults, self._stamp())):
             self._sink(events)
 
     def _stamp(self) -> Stamp:
+        """Return a stamp for this source with the current time."""
         return Stamp(SourceName.METADATA_LOG, time.time())
 
 
 def doubt_of(state: ClusterState) -> str | None:
-    """Which records could not be read, in one sentence."""
+    """Return a summary of the records that could not be decoded, or None if there are none."""
     parts = [
         f"{count:,} of type {kind} version {version}"
         for (kind, version), count in sorted(state.unreadable.items())

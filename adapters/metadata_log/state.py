@@ -1,4 +1,4 @@
-"""The state of a cluster that the records of its log add up to, and a journal of what the current batch did to it."""
+"""Hold the cluster state that results from the metadata log's records, and a journal of the current batch's changes."""
 
 from __future__ import annotations
 
@@ -51,11 +51,11 @@ _NEEDED: Final = frozenset(
         RecordType.BROKER_REGISTRATION_CHANGE,
     )
 )  # fmt: skip
-"""Without one of these, topics or brokers would be told wrong."""
+"""The record types without which the topics or brokers would be wrong."""
 
 
 class ClusterState:
-    """Changes go in one by one."""
+    """The topics, nodes, configs, ACLs and features that result from applying metadata records one by one."""
 
     def __init__(self, defaults: TopicSettings, protocol: str | None) -> None:
         self.topics: Final = TopicsImage()
@@ -65,21 +65,22 @@ class ClusterState:
         self.features: Final[dict[str, int]] = {}
         self.configs: Final[dict[ConfigResource, dict[str, str]]] = {}
         self.leader: tuple[int, int] | None = None
-        """Who was elected last, and the epoch."""
+        """The ID and epoch of the most recently elected quorum leader."""
         self.migration_state = 0
         self.journal = Journal()
         self.unreadable: Final[Counter[tuple[int, int]]] = Counter()
-        """Records of a type or version that is not known, by type and version."""
+        """The number of records with an unknown type or version, by type and version."""
         self.malformed = 0
         self.is_exact = True
-        """False once a record was passed over without which topics or brokers are not as they are told."""
+        """Whether the topics and brokers are reliable. It becomes False once an essential record has been skipped."""
 
     @property
     def mode(self) -> Mode:
+        """Return whether the cluster is migrating from ZooKeeper or runs in KRaft mode."""
         return Mode.MIGRATING if self.migration_state in _MIGRATING else Mode.KRAFT
 
     def put(self, change: MetadataChange, epoch: int, at: float | None) -> None:
-        """Apply a change of this leader epoch and instant."""
+        """Apply a decoded record that was written in leader epoch `epoch` at time `at`."""
         match change:
             case PartitionRun():
                 self.topics.put_run(change)
@@ -116,12 +117,14 @@ class ClusterState:
                 assert_never(change)
 
     def _remove_topic(self, topic: bytes) -> None:
+        """Remove a topic, given by its ID, together with its configs."""
         name = self.topics.remove(topic)
         if name is not None:
             self.settings.forget(name)
             self.configs.pop(("topic", name), None)
 
     def _put_config(self, change: ConfigSet) -> None:
+        """Set or delete a config value, and record the change in the journal."""
         resource = change.resource_type, change.resource_name
         values = self.configs.setdefault(resource, {})
         if change.value is None:
@@ -134,6 +137,7 @@ class ClusterState:
         self.journal.has_new_defaults |= self.settings.take(change)
 
     def _put_feature(self, change: FeatureSet) -> None:
+        """Set a feature level, or remove the feature at level 0, and record the change in the journal."""
         self.journal.features[change.name] = change.level
         if change.level:
             self.features[change.name] = change.level
@@ -141,6 +145,7 @@ class ClusterState:
             self.features.pop(change.name, None)
 
     def _put_acl(self, change: AclAdded | AclRemoved) -> None:
+        """Add or remove an ACL, and record the change in the journal."""
         if isinstance(change, AclAdded):
             self.acls[change.id] = change.sentence
             self.journal.acls_added.append(change.sentence)
@@ -150,6 +155,7 @@ class ClusterState:
             self.journal.acls_removed.append(sentence)
 
     def _note_unreadable(self, record: UnreadableRecord) -> None:
+        """Count an undecodable record, and mark the state as inexact if the record is essential."""
         if record.is_malformed:
             self.malformed += 1
         else:
@@ -164,17 +170,22 @@ class ClusterState:
 # for itself while it runs applies to what that broker leads; it is not looked at, as nobody can say it of a topic.
 @dataclass(slots=True)
 class SettingsChain:
-    """The values of topics and of all brokers, and the settings that they come to."""
+    """A resolver of effective topic settings: topic overrides, then cluster-wide defaults, then static broker
+    configs.
+
+    The log contains the first two. The third, `defaults`, is supplied from outside or is unknown. Dynamic
+    per-broker configs are ignored, because they apply only to the partitions that one broker leads.
+    """
 
     defaults: TopicSettings = UNKNOWN_SETTINGS
-    """What applies where the log says nothing; the values that are None are not known."""
+    """The settings that apply where the log has no value. None means unknown."""
     _topics: dict[str, dict[str, str]] = field(default_factory=dict)
     _brokers: dict[str, str] = field(default_factory=dict)
     _for_all: TopicSettings | None = None
     _shared: dict[TopicSettings, TopicSettings] = field(default_factory=dict)
 
     def take(self, change: ConfigSet) -> bool:
-        """Keep a value; whether it concerns every topic."""
+        """Store a topic or cluster-wide config change, and return whether it affects every topic."""
         if change.resource_type == "topic" and change.name in TOPIC_NAMES:
             values = self._topics.setdefault(change.resource_name, {})
             _put(values, change.name, change.value)
@@ -187,17 +198,17 @@ class SettingsChain:
         return False
 
     def forget(self, topic: str) -> None:
-        """The topic is gone, its values with it."""
+        """Discard the overrides of a deleted topic."""
         self._topics.pop(topic, None)
 
     def set_defaults(self, defaults: TopicSettings) -> bool:
-        """What the brokers' files say; whether that is news."""
+        """Set the defaults from the static broker configs, and return whether they changed."""
         is_news = defaults != self.defaults
         self.defaults, self._for_all = defaults, None
         return is_news
 
     def of(self, topic: str) -> TopicSettings:
-        """What applies to this topic."""
+        """Return a topic's effective settings."""
         for_all = self._for_all
         if for_all is None:
             for_all = self._for_all = broker_settings(self._brokers, self.defaults)
@@ -208,11 +219,12 @@ class SettingsChain:
         return self._shared.setdefault(settings, settings)
 
     def of_all(self, topics: Iterable[str]) -> dict[str, TopicSettings]:
-        """The same for many."""
+        """Return the effective settings of these topics, by name."""
         return {name: self.of(name) for name in topics}
 
 
 def _put(values: dict[str, str], name: str, value: str | None) -> None:
+    """Set a key, or delete it if `value` is None."""
     if value is None:
         values.pop(name, None)
     else:

@@ -1,4 +1,4 @@
-"""The partitions of one topic while a batch is applied: the table it had, and what is new in it."""
+"""Edit one topic's partition table while a batch is applied."""
 
 from __future__ import annotations
 
@@ -13,32 +13,32 @@ _UNKNOWN: Final = (NOT_LOADED, NOT_LOADED, EMPTY, EMPTY, NOT_TOLD, -1)
 
 
 class GrowingTable:
-    """A table that is written in place, and rows beyond its end."""
+    """A mutable copy of a topic's columnar partition table, to which partitions can be added."""
 
     __slots__ = ("_added", "_table", "_values", "rows")
 
     def __init__(self, table: bytes) -> None:
         self.rows = count(table)
-        """Of the table; those beyond its end are not counted."""
+        """The number of rows in the table, excluding those added beyond its end."""
         self._table = table
         self._values: array[int] | None = None
         self._added: dict[int, list[int]] = {}
 
     @property
     def has_holes(self) -> bool:
-        """Whether there may be indexes that nobody told of."""
+        """Return whether partitions were added beyond the table's end, so that some indexes may be missing."""
         return bool(self._added)
 
     @property
     def values(self) -> array[int]:
-        """Column after column, to be written to."""
+        """Return the table as a writable array, column after column, copying it on first use."""
         values = self._values
         if values is None:
             values = self._values = array("i", self._table)
         return values
 
     def put_run(self, first: int, table: bytes) -> None:
-        """Neighbouring partitions, whole."""
+        """Set consecutive partitions from a packed table, starting at index `first`."""
         is_untouched = self._values is None and not self._added
         if is_untouched and first == 0 and len(table) >= len(self._table):
             self._table, self.rows = table, count(table)
@@ -52,13 +52,16 @@ class GrowingTable:
                 self._put_row(first + place, values[place::rows].tolist())
 
     def put(self, partition: PartitionSet) -> None:
-        """One partition, whole."""
+        """Set all fields of one partition."""
         self._put_row(partition.partition, [
             partition.leader, partition.leader_epoch, partition.replicas, partition.isr, NOT_TOLD, partition.epoch,
         ])  # fmt: skip
 
     def change(self, change: PartitionChanged) -> bool:
-        """Whether there is such a partition. A leader that is told raises its epoch, be it the same (KIP-500)."""
+        """Apply a change to a partition, and return whether the partition exists.
+
+        A change that names a leader increments the leader epoch, even if the leader is the same (KIP-500).
+        """
         index = change.partition
         if index < self.rows:
             row = self.values[index :: self.rows].tolist()
@@ -78,7 +81,7 @@ class GrowingTable:
         return True
 
     def joined(self) -> bytes:
-        """The table as it is now; indexes that nobody told of are marked as not loaded."""
+        """Return the packed table, with missing partition indexes marked as not loaded."""
         if not self._added:
             return self._table if self._values is None else self._values.tobytes()
         before, rows = self.rows, max(self._added) + 1
@@ -91,6 +94,7 @@ class GrowingTable:
         return values.tobytes()
 
     def _put_row(self, index: int, row: list[int]) -> None:
+        """Write a partition's row into the table, or store it separately if it lies beyond the end."""
         if index < self.rows:
             self.values[index :: self.rows] = array("i", row)
         else:

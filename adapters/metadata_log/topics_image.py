@@ -1,4 +1,4 @@
-"""The topics as the log tells them: changes go in record by record, new frozen tables come out batch by batch."""
+"""Apply topic and partition records one by one, and produce new immutable partition tables after each batch."""
 
 from __future__ import annotations
 
@@ -23,57 +23,62 @@ from ktui.adapters.metadata_log.decoding.records import (
 from ktui.adapters.metadata_log.topic_rows import GrowingTable
 
 INTERNAL: Final = frozenset({"__consumer_offsets", "__transaction_state", "__share_group_state"})
-"""What brokers mark as internal (`Topic.isInternal` of kafka-clients)."""
+"""The topics that brokers mark as internal (`Topic.isInternal` in kafka-clients)."""
 _BETWEEN_LOOKS: Final = 64
 _INT: Final = array("i").itemsize
 _COLUMNS: Final = len(Column)
 _REPLICAS, _ISR, _VERSION = int(Column.REPLICAS), int(Column.ISR), int(Column.VERSION)
 
 Change: TypeAlias = tuple[int, int, tuple[int, int]]
-"""The number of a table, a partition, and what is told of it as in `PartitionChangeRun`."""
+"""A table's index, a partition index, and the (leader, ISR) pair as in `PartitionChangeRun`."""
 
 
 @dataclass(slots=True)
 class TopicsChange:
-    """What a batch did to the topics."""
+    """The changes that one batch made to the topics."""
 
     changed: list[TopicState] = field(default_factory=list)
     removed: list[str] = field(default_factory=list)
-    """Names that are gone and did not come back."""
+    """The names of topics that were deleted and not recreated."""
     created: list[str] = field(default_factory=list)
     unclean: list[tuple[str, int]] = field(default_factory=list)
-    """Partitions that got a leader which may lack records."""
+    """The partitions whose newly elected leader may be missing records."""
     steps: list[TableStep | None] = field(default_factory=list)
-    """How the tables of the changed ones came to be, where it is known."""
+    """For each changed topic, its previous table and changed rows, or None if they are unknown."""
 
     def __bool__(self) -> bool:
         return bool(self.changed or self.removed)
 
 
 class TopicsImage:
-    """All topics. `by_id` is as it was after the last batch; what the current one does waits for `finish`."""
+    """All topics in the metadata log, by topic ID.
+
+    `by_id` holds the tables as of the last finished batch. The current batch's partition changes appear after
+    `finish`.
+    """
 
     def __init__(self) -> None:
         self.by_id: dict[bytes, TopicState] = {}
         self.strays = 0
-        """Records about topics or partitions that nothing was told of."""
+        """The number of records that referred to an unknown topic or partition."""
         self._rows: dict[bytes, GrowingTable] = {}
         self._stepped: dict[bytes, Stepped] = {}
-        """Topics of which no more than leaders and in-sync sets changed; they are not among the rows."""
+        """The topics in which only leaders and ISRs changed. They have no table builder."""
         self._moves: dict[bytes, dict[int, tuple[bool, bool]]] = {}
-        """Partitions to or from which replicas are moved: (removing, adding)."""
+        """The partitions that are being reassigned, as (is removing replicas, is adding replicas)."""
         self._recovering: set[tuple[bytes, int]] = set()
         self._created: dict[bytes, str] = {}
         self._removed: list[str] = []
         self._unclean: list[tuple[bytes, int]] = []
 
     def create(self, name: str, topic: bytes) -> None:
+        """Add an empty topic with the ID `topic`."""
         self._created[topic] = name
         self.by_id[topic] = TopicState(name, topic, name in INTERNAL, b"", ())
         self._rows[topic] = GrowingTable(b"")
 
     def remove(self, topic: bytes) -> str | None:
-        """The name of the topic that is gone."""
+        """Remove a topic by ID and return its name, or return None if it is unknown."""
         state = self.by_id.pop(topic, None)
         if state is None:
             self.strays += 1
@@ -87,6 +92,7 @@ class TopicsImage:
         return state.name
 
     def put_run(self, run: PartitionRun) -> None:
+        """Set a run of consecutive partitions of one topic, none of which is being reassigned."""
         rows = self._rows_of(run.topic)
         if rows is None:
             return
@@ -96,6 +102,7 @@ class TopicsImage:
                 self._note_move(run.topic, index, removing=False, adding=False)
 
     def put(self, partition: PartitionSet) -> None:
+        """Set all fields of one partition, including its reassignment and recovery state."""
         rows = self._rows_of(partition.topic)
         if rows is not None:
             rows.put(partition)
@@ -103,7 +110,7 @@ class TopicsImage:
             self._note_recovery(partition.topic, partition.partition, partition.is_recovering)
 
     def change_run(self, run: PartitionChangeRun) -> None:
-        """Many changes, written at once."""
+        """Apply many leader and ISR changes, in bulk if possible and otherwise one by one."""
         topics = dict.fromkeys(run.topics)
         has_holes = any(self._rows[topic].has_holes for topic in self._rows.keys() & topics.keys())
         if topics.keys() <= self.by_id.keys() and not has_holes:
@@ -117,6 +124,7 @@ class TopicsImage:
             self.change(_single(topic, index, leader, isr))
 
     def change(self, change: PartitionChanged) -> None:
+        """Apply a change to one partition, or count it as a stray if the partition is unknown."""
         rows = self._rows_of(change.topic)
         if rows is None:
             return
@@ -129,7 +137,7 @@ class TopicsImage:
             self._note_recovery(change.topic, change.partition, change.is_recovering)
 
     def finish(self) -> Steps[TopicsChange]:
-        """End of a batch: new tables for what it touched."""
+        """End the batch: build new tables for the changed topics and return the changes, yielding to the event loop."""
         pace, change = (
             StepPace(),
             TopicsChange(removed=self._names_gone(), created=list(self._created.values())),
@@ -151,18 +159,22 @@ class TopicsImage:
         return change
 
     def _fresh_tables(self) -> Iterator[tuple[bytes, bytes, bytes | None]]:
-        """Topic, table, and where nothing but leaders and in-sync sets changed, in which rows."""
+        """Yield (topic ID, new table, changed rows) for each changed topic.
+
+        The changed rows are None unless only leaders and ISRs changed.
+        """
         for topic, rows in self._rows.items():
             yield topic, rows.joined(), None
         for topic, step in self._stepped.items():
             yield topic, step.table, step.rows
 
     def _table_of(self, topic: bytes) -> bytes:
-        """As it is by now."""
+        """Return a topic's partition table, including the current batch's changes."""
         rows = self._rows.get(topic)
         return rows.joined() if rows is not None else (self._stepped.get(topic) or self.by_id[topic]).table
 
     def _put_steps(self, steps: dict[bytes, Stepped]) -> None:
+        """Store tables that were updated in bulk, merging them with earlier changes in the same batch."""
         for topic in self._rows.keys() & steps.keys():
             self._rows[topic] = GrowingTable(steps.pop(topic).table)
         again = self._stepped.keys() & steps.keys()
@@ -172,12 +184,14 @@ class TopicsImage:
             self._stepped[topic] = Stepped(table, differing_rows(self.by_id[topic].table, table))
 
     def _rows_of(self, topic: bytes) -> GrowingTable | None:
+        """Return a topic's table builder, or count the record as a stray and return None if the topic is unknown."""
         rows = self._held_rows(topic)
         if rows is None:
             self.strays += 1
         return rows
 
     def _held_rows(self, topic: bytes) -> GrowingTable | None:
+        """Return a topic's table builder, creating it if necessary, or None if the topic is unknown."""
         rows = self._rows.get(topic)
         if rows is None:
             state = self._stepped.pop(topic, None) or self.by_id.get(topic)
@@ -186,6 +200,7 @@ class TopicsImage:
         return rows
 
     def _note_move(self, topic: bytes, index: int, removing: bool | None, adding: bool | None) -> None:
+        """Update whether a partition is removing or adding replicas. None leaves a flag unchanged."""
         moves = self._moves.get(topic, _NO_MOVES)
         was = moves.get(index, (False, False))
         now = was[0] if removing is None else removing, was[1] if adding is None else adding
@@ -197,6 +212,7 @@ class TopicsImage:
                 del self._moves[topic]
 
     def _note_recovery(self, topic: bytes, index: int, is_recovering: bool) -> None:
+        """Update a partition's leader recovery state, and record an unclean election when recovery starts."""
         key = topic, index
         if not is_recovering:
             self._recovering.discard(key)
@@ -205,11 +221,13 @@ class TopicsImage:
             self._unclean.append(key)
 
     def _names_gone(self) -> list[str]:
+        """Return the names of the topics that this batch deleted and did not recreate."""
         back = set(self._created.values())
         return [name for name in self._removed if name not in back]
 
 
 def _single(topic: bytes, index: int, leader: int, isr: int) -> PartitionChanged:
+    """Convert one (leader, ISR) entry of a run to an individual partition change."""
     new_leader = None if leader == LEADER_UNCHANGED else leader
     new_isr = None if isr == ISR_UNCHANGED else isr
     return PartitionChanged(topic, index, new_leader, None, new_isr, None, None, None)
@@ -220,15 +238,18 @@ _NO_MOVES: Final[Mapping[int, tuple[bool, bool]]] = {}
 
 # Changes of leaders and in-sync sets, written into the tables of many topics at once.
 class Stepped(NamedTuple):
-    """A table after changes of leaders and in-sync sets."""
+    """A partition table after a bulk update of leaders and ISRs, with its changed rows."""
 
     table: bytes
     rows: bytes
-    """Those that were told of, as `partitions.rows_in` reads them."""
+    """The changed rows, in the format that `partitions.rows_in` reads."""
 
 
 def stepped(tables: Sequence[bytes], changes: Collection[Change]) -> list[Stepped] | None:
-    """The tables, each of which has a change. None: two changes are about one partition, or it is not there."""
+    """Apply leader and ISR changes to the tables of many topics at once. Every table must have a change.
+
+    Returns None if a partition is changed twice or does not exist.
+    """
     values = array("i", b"".join(tables))
     sizes = list(map(count, tables))
     ends = list(accumulate(len(table) // _INT for table in tables))
@@ -244,7 +265,7 @@ def stepped(tables: Sequence[bytes], changes: Collection[Change]) -> list[Steppe
         epoch_now = epoch
         if leader_now == LEADER_UNCHANGED:
             leader_now = leader
-        else:  # one that is told raises its epoch, be it the same (KIP-500)
+        else:  # naming a leader increments the epoch, even if the leader is the same (KIP-500)
             epoch_now += 1
             values[at], values[epoch_at] = leader_now, epoch_now
         if isr_now == ISR_UNCHANGED:
@@ -257,6 +278,7 @@ def stepped(tables: Sequence[bytes], changes: Collection[Change]) -> list[Steppe
 
 
 def _cut(tables: bytes, ends: list[int], rows: bytes, rows_of: Counter[int]) -> list[Stepped]:
+    """Split the concatenated tables and changed rows back into one result per topic."""
     cut, start, first = [], 0, 0
     for number, end in enumerate(ends):
         after = first + ROW_BYTES * rows_of[number]

@@ -1,6 +1,7 @@
-"""Bytes of the metadata log to changes: `batch_decoder.py`. Fast and odd, tested against a plain decoder.
+"""Decode the bytes of the metadata log into typed changes. Start with `batch_decoder.py`.
 
-Records of a topic, or of a dead broker's partitions, follow each other and are all as long: `runs.py` and
-`change_runs.py` cut columns out of many at once. They check every byte that they take for granted; where
-one differs, records are read one by one.
+The code is optimised for speed, and is tested against a straightforward decoder. The records of one topic, or
+of a failed broker's partitions, are consecutive and equally long, so `partition_runs.py` and `change_runs.py`
+extract columns from many records at once. They verify every byte that they assume, and fall back to reading
+records one by one if any differs.
 """

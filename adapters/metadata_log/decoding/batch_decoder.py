@@ -1,7 +1,8 @@
-"""From a batch to changes, in the order of its records. What cannot be read is told as such and never guessed.
+"""Decode a batch into changes, in record order. An undecodable record is reported as such, never guessed.
 
-A record: length, attributes i8, timestamp delta, offset delta, key length, key, value length, value, header count;
-lengths and deltas are zigzag varints. Its value: frame version 1, type, version (unsigned varints), and the fields.
+A record consists of: length, attributes i8, timestamp delta, offset delta, key length, key, value length, value
+and header count. Lengths and deltas are zigzag varints. The value consists of frame version 1, the type and the
+version (unsigned varints), followed by the fields.
 """
 
 from __future__ import annotations
@@ -35,9 +36,9 @@ from ktui.adapters.metadata_log.decoding.runs import Runs
 
 _FRAME_VERSION: Final = 1
 _BETWEEN_LOOKS: Final = 64
-"""Records between two looks at the clock."""
+"""The number of records decoded between checks of the time slice."""
 _LEAST_FOR_RUNS: Final = 32
-"""Records of a batch in which it is worth looking for runs of changes."""
+"""The smallest batch in which looking for runs of changes pays off."""
 _TOPIC: Final = int(RecordType.TOPIC)
 _PARTITION: Final = int(RecordType.PARTITION)
 _CHANGE: Final = int(RecordType.PARTITION_CHANGE)
@@ -45,14 +46,14 @@ _TRANSACTION: Final = frozenset(map(int, TransactionMark))
 _LEADER_CHANGE: Final = 2
 _MALFORMED: Final = (IndexError, struct.error, ValueError, OverflowError)
 NO_TYPE: Final = -1
-"""Stands for the type of a record whose frame cannot be read."""
+"""The placeholder type of a record whose frame cannot be read."""
 _NO_RECORD: Final = UnreadableRecord(NO_TYPE, 0, is_malformed=True)
 _FLUSHED_AT: Final = 2048
-"""Rows that are cut into columns at once: some hundred microseconds."""
+"""The number of rows converted to columns at once, which takes a few hundred microseconds."""
 
 
 def decode(batch: LogBatch) -> Steps[list[MetadataChange]]:
-    """All records of a batch, in steps."""
+    """Decode all records of a batch into changes, yielding to the event loop."""
     changes: list[MetadataChange] = []
     if batch.is_control:
         _control(batch, changes)
@@ -62,7 +63,7 @@ def decode(batch: LogBatch) -> Steps[list[MetadataChange]]:
 
 
 class _Decoder:
-    """Goes through the records of one batch."""
+    """A decoder for the records of one batch, with fast paths for runs of similar records."""
 
     def __init__(self, batch: LogBatch, changes: list[MetadataChange]) -> None:
         self._data = batch.records
@@ -72,9 +73,10 @@ class _Decoder:
         self._topics = TopicRecords(batch.records)
         self._change_runs = ChangeRuns() if batch.count >= _LEAST_FOR_RUNS else None
         self._worked = 0
-        """Records that were read since the last look at the clock."""
+        """The number of records read since the last check of the time slice."""
 
     def run(self) -> Steps[None]:
+        """Decode all records and append their changes, yielding to the event loop."""
         pace, position, runs, topics = StepPace(), 0, self._runs, self._topics
         while self._left > 0:
             if (taken := runs.take(position, self._left)) is not None:
@@ -103,7 +105,10 @@ class _Decoder:
         self._end_runs()
 
     def _take(self, position: int, after_length: int, end: int) -> int:
-        """One record, or a run of changes; returns where to go on, which is here where it is known by now."""
+        """Decode one record or a run of partition changes, and return the position at which to continue.
+
+        Returns the same position if it has just learned the record's shape, so that the fast path reads it.
+        """
         try:
             frame, kind, version = _frame(self._data, position, after_length, end)
         except _MALFORMED:
@@ -131,10 +136,11 @@ class _Decoder:
         return frame.end
 
     def _end_runs(self) -> None:
+        """Convert the collected Partition records to changes, and append them."""
         self._add(self._runs.cut())
 
     def _add(self, parts: Iterable[MetadataChange | bytes]) -> None:
-        """Changes, and records that have to be read one by one."""
+        """Append decoded changes, first decoding any raw records among them one by one."""
         for part in parts:
             if isinstance(part, bytes):
                 self._changes.extend(_one_by_one(part))
@@ -143,7 +149,7 @@ class _Decoder:
 
 
 def _one_by_one(piece: bytes) -> list[MetadataChange]:
-    """Records whose lengths are known to be right."""
+    """Decode consecutive records one by one. Their lengths must already have been verified."""
     changes: list[MetadataChange] = []
     position = 0
     while position < len(piece):
@@ -159,6 +165,10 @@ def _one_by_one(piece: bytes) -> list[MetadataChange]:
 
 
 def _read(data: bytes, frame: RecordParts, kind: int, version: int) -> MetadataChange | None:
+    """Decode one record's body into a change, or return None if the record is irrelevant.
+
+    An unknown or malformed record is returned as an `UnreadableRecord`.
+    """
     end = frame.end - 1
     try:
         if kind == _CHANGE and version <= NEWEST_CHANGE:
@@ -181,7 +191,7 @@ def _read(data: bytes, frame: RecordParts, kind: int, version: int) -> MetadataC
 
 
 def _bounds(data: bytes, position: int) -> tuple[int, int]:
-    """Behind the length of the record at this position, and where the next one starts. Malformed bytes raise."""
+    """Return the positions after a record's length prefix and after the record. Raises if the bytes are malformed."""
     length, after_length = _zigzag(data, position)
     end = after_length + length
     if length <= 0 or end > len(data):
@@ -190,7 +200,7 @@ def _bounds(data: bytes, position: int) -> tuple[int, int]:
 
 
 def _frame(data: bytes, position: int, after_length: int, end: int) -> tuple[RecordParts, int, int]:
-    """Where the parts of a record lie, its type and version. Malformed bytes raise."""
+    """Return the positions of a record's parts, its type and its version. Raises if the bytes are malformed."""
     delta = after_length + 1
     while data[delta] > 0x7F:
         delta += 1
@@ -219,6 +229,7 @@ def _frame(data: bytes, position: int, after_length: int, end: int) -> tuple[Rec
 
 
 def _zigzag(data: bytes, position: int) -> tuple[int, int]:
+    """Read a zigzag varint, and return its value and the position after it."""
     value = data[position]
     position += 1
     if value > 0x7F:
@@ -231,7 +242,10 @@ def _zigzag(data: bytes, position: int) -> tuple[int, int]:
 
 
 def _control(batch: LogBatch, changes: list[MetadataChange]) -> None:
-    """Control records: only an election is of interest (key: version i16, type i16; value: version i16, leader i32)."""
+    """Append the leader elections in a control batch to `changes`, ignoring other control records.
+
+    The key is version i16 and type i16. The value starts with version i16 and leader i32.
+    """
     position = 0
     for _ in range(batch.count):
         try:
@@ -247,6 +261,7 @@ def _control(batch: LogBatch, changes: list[MetadataChange]) -> None:
 
 
 def _key_and_value(data: bytes, start: int, end: int) -> tuple[bytes, bytes]:
+    """Return a record's key and value. Raises ValueError if the record is truncated."""
     _, place = _zigzag(data, start + 1)
     _, place = _zigzag(data, place)
     size, place = _zigzag(data, place)
