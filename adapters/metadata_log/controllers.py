@@ -34,7 +34,7 @@ class Controllers:
         self._poll_state = poll_state
         self._by_id: dict[int, Address] = {}
         self._others: tuple[Address, ...] = ()
-        self._asked_at = -AGAIN_S
+        self._discovered_at = -AGAIN_S
         self.are_doubtful = True
         """Whether discovery is needed, because it has not run yet or the known addresses did not lead to a leader."""
 
@@ -56,28 +56,34 @@ class Controllers:
 
         Raises AdapterError if discovery fails and no address is known.
         """
-        is_due = time.monotonic() - self._asked_at > AGAIN_S
+        is_due = time.monotonic() - self._discovered_at > AGAIN_S
         if self.are_doubtful and is_due and self._poll_state.target.bootstrap_servers:
-            self._asked_at = time.monotonic() if self.known() else self._asked_at
+            self._discovered_at = time.monotonic() if self.known() else self._discovered_at
             with suppress(AdapterError, TimeoutError):
                 async with asyncio.timeout(HELD_S):
-                    await self._ask_quorum()
+                    await self._discover_from_quorum()
             if not (self._by_id or self._others):  # the configured controllers may be unresponsive
-                await self._ask_brokers()
+                await self._discover_from_broker_configs()
         return self.known()
 
-    async def _ask_quorum(self) -> None:
+    async def _discover_from_quorum(self) -> None:
         """Add the controller addresses from a DescribeQuorum response."""
-        answer = await describe_quorum(self._poll_state.any_broker(Lane.FORWARD))
-        self.learn({node: next(iter(told.values())) for node, told in answer.listeners.items() if told})
+        response = await describe_quorum(self._poll_state.any_broker(Lane.FORWARD))
+        self.learn(
+            {
+                node: next(iter(listeners.values()))
+                for node, listeners in response.listeners.items()
+                if listeners
+            }
+        )
 
-    async def _ask_brokers(self) -> None:
+    async def _discover_from_broker_configs(self) -> None:
         """Add the controller addresses from the brokers' configs. A failure is raised only if no address is known."""
         try:
-            found = await configured_controllers(self._poll_state)
+            configured = await configured_controllers(self._poll_state)
         except AdapterError:
             if not self.known():
                 raise
         else:
-            self.learn(found.by_id)
-            self._others = tuple(found.others)
+            self.learn(configured.by_id)
+            self._others = tuple(configured.others)

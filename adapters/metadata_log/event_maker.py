@@ -40,9 +40,9 @@ def events_of(
     )
     if journal.acls_added or journal.acls_removed:
         events.append(AclsChanged(stamp, journal.acls_added, journal.acls_removed))
-    concerned = _whose_settings(journal, state, topics)
-    if concerned:
-        events.append(SettingsChanged(stamp, state.settings.of_all(concerned)))
+    affected = _topics_with_new_settings(journal, state, topics)
+    if affected:
+        events.append(SettingsChanged(stamp, state.settings.of_all(affected)))
     if topics or is_complete:
         replaced = TopicsReplaced(
             stamp, topics.changed, topics.removed, is_complete, topics.unclean, topics.steps
@@ -91,31 +91,35 @@ def difference(older: ClusterState, newer: ClusterState) -> tuple[Journal, Topic
             for name in older.features.keys() | newer.features.keys()
             if older.features.get(name, 0) != newer.features.get(name, 0)
         },
-        configs=_configs_between(older.configs, newer.configs),
-        acls_added=[rule for key, rule in newer.acls.items() if key not in older.acls],
-        acls_removed=[rule for key, rule in older.acls.items() if key not in newer.acls],
+        configs=_diff_configs(older.configs, newer.configs),
+        acls_added=[acl for key, acl in newer.acls.items() if key not in older.acls],
+        acls_removed=[acl for key, acl in older.acls.items() if key not in newer.acls],
     )
-    held = older.topics.by_id
+    old_topics = older.topics.by_id
     names = {topic.name for topic in newer.topics.by_id.values()}
-    changed = [topic for key, topic in newer.topics.by_id.items() if held.get(key) != topic]
-    removed = [topic.name for topic in held.values() if topic.name not in names]
+    changed = [topic for key, topic in newer.topics.by_id.items() if old_topics.get(key) != topic]
+    removed = [topic.name for topic in old_topics.values() if topic.name not in names]
     return journal, TopicsChange(changed, removed)
 
 
-def _configs_between(
+def _diff_configs(
     older: dict[ConfigResource, dict[str, str]], newer: dict[ConfigResource, dict[str, str]]
 ) -> dict[ConfigResource, dict[str, str | None]]:
     """Return the changed config values by resource, with None for removed values."""
-    told: dict[ConfigResource, dict[str, str | None]] = {}
+    by_resource: dict[ConfigResource, dict[str, str | None]] = {}
     for resource in older.keys() | newer.keys():
-        was, now = older.get(resource, {}), newer.get(resource, {})
-        changes = {name: now.get(name) for name in was.keys() | now.keys() if was.get(name) != now.get(name)}
+        old_values, new_values = older.get(resource, {}), newer.get(resource, {})
+        changes = {
+            name: new_values.get(name)
+            for name in old_values.keys() | new_values.keys()
+            if old_values.get(name) != new_values.get(name)
+        }
         if changes:
-            told[resource] = changes
-    return told
+            by_resource[resource] = changes
+    return by_resource
 
 
-def _whose_settings(journal: Journal, state: ClusterState, topics: TopicsChange) -> list[str]:
+def _topics_with_new_settings(journal: Journal, state: ClusterState, topics: TopicsChange) -> list[str]:
     """Return the names of the topics whose effective settings may have changed."""
     if journal.has_new_defaults:
         return [topic.name for topic in state.topics.by_id.values()]

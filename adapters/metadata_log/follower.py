@@ -57,7 +57,7 @@ class LogFollower:
         self._poll_state = poll_state
         self._tail = Tail(0, 0)
         self._high_watermark = _UNKNOWN
-        self._told_leader: tuple[int | None, int] = (None, _UNKNOWN)
+        self._reported_leader: tuple[int | None, int] = (None, _UNKNOWN)
         self._cluster_id = poll_state.cluster_id
 
     @property
@@ -70,19 +70,19 @@ class LogFollower:
 
         If `gap` is given, a gap event with that reason comes first.
         """
-        before, told = self.image, self._tail.applied
+        before, previous_offset = self.image, self._tail.applied
         with kept(MANY):
-            image = await self._loaded()
+            image = await self._load_image()
         stamp = self._stamp()
         if before is None:
             events = await in_steps(image.whole(stamp))
         else:
             events = await in_steps(image.since(before, stamp))
         if gap is not None:
-            reason = f"{gap}; changes from offset {told:,} to {self._tail.applied:,} are unknown"
+            reason = f"{gap}; changes from offset {previous_offset:,} to {self._tail.applied:,} are unknown"
             events.insert(0, Gap(stamp, reason))
         self.image, self.must_load = image, False
-        sink([*events, *self._leader(stamp)])
+        sink([*events, *self._leader_change_events(stamp)])
 
     async def follow(self, sink: Sink) -> None:
         """Fetch once, and emit the events of each newly committed batch. Reload if the log was truncated or replaced."""
@@ -95,8 +95,8 @@ class LogFollower:
             if not self._tail.diverge(fetched.diverging.end_offset, fetched.diverging.epoch):
                 await self.load(sink, gap="the controllers' metadata log has been replaced")
             return
-        sink(self._leader(self._stamp()))
-        for batch in self._committed(self._tail, fetched):
+        sink(self._leader_change_events(self._stamp()))
+        for batch in self._take_committed(self._tail, fetched):
             try:
                 with kept(least=WORTH_KEEPING):
                     events = await in_steps(self.image.taking(batch, seen_at=time.time()))
@@ -109,43 +109,46 @@ class LogFollower:
         """Discard the image, so that the next load reports the complete state."""
         self.image, self.must_load = None, True
 
-    async def _loaded(self) -> MetadataImage:
+    async def _load_image(self) -> MetadataImage:
         """Build a new image up to the high watermark at the start of the load.
 
         The next fetch is in flight while the previous response is decoded.
         """
-        tail, until, image = Tail(0, 0), _UNKNOWN, self._fresh()
-        arriving = self._ask_for(tail)
+        tail, until, image = Tail(0, 0), _UNKNOWN, self._create_image()
+        pending_fetch = self._start_fetch(tail)
         try:
             while True:
-                fetched = await arriving
+                fetched = await pending_fetch
                 if self._poll_state.log.is_pending:
                     self._poll_state.log.put(LogState.LOADING)
                 if fetched.snapshot is not None:
-                    tail, image = Tail(fetched.snapshot.end_offset, fetched.snapshot.epoch), self._fresh()
+                    tail, image = (
+                        Tail(fetched.snapshot.end_offset, fetched.snapshot.epoch),
+                        self._create_image(),
+                    )
                     received = asyncio.Event()
-                    arriving = self._ask_for(tail, received)
-                    await load_snapshot(self._slices(fetched.snapshot), image, received.set)
+                    pending_fetch = self._start_fetch(tail, received)
+                    await load_snapshot(self._snapshot_fetcher(fetched.snapshot), image, received.set)
                     continue
                 if fetched.diverging is not None:
-                    tail, image = Tail(0, 0), self._fresh()
-                    arriving = self._ask_for(tail)
+                    tail, image = Tail(0, 0), self._create_image()
+                    pending_fetch = self._start_fetch(tail)
                     continue
                 until = max(until, fetched.high_watermark) if until < 0 else until
-                committed = self._committed(tail, fetched)
-                is_whole = 0 <= until <= tail.applied
-                if not is_whole:
-                    arriving = self._ask_for(tail)
+                committed = self._take_committed(tail, fetched)
+                is_caught_up = 0 <= until <= tail.applied
+                if not is_caught_up:
+                    pending_fetch = self._start_fetch(tail)
                     await asyncio.sleep(0)
                 for batch in committed:
                     await in_steps(image.loading(batch, is_snapshot=False))
-                if is_whole:
+                if is_caught_up:
                     self._tail = tail
                     return image
         finally:
-            arriving.cancel()
+            pending_fetch.cancel()
 
-    def _ask_for(self, tail: Tail, after: asyncio.Event | None = None) -> asyncio.Future[FetchedLog]:
+    def _start_fetch(self, tail: Tail, after: asyncio.Event | None = None) -> asyncio.Future[FetchedLog]:
         """Start a background fetch from the tail's position, waiting first for the `after` event if it is given."""
 
         async def ask() -> FetchedLog:
@@ -156,7 +159,7 @@ class LogFollower:
 
         return asyncio.ensure_future(ask())
 
-    def _slices(self, snapshot: SnapshotId) -> FetchSlice:
+    def _snapshot_fetcher(self, snapshot: SnapshotId) -> FetchSlice:
         """Return a function that fetches slices of a snapshot from the quorum leader."""
 
         async def slice_from(position: int) -> SnapshotSlice:
@@ -176,7 +179,7 @@ class LogFollower:
 
         return slice_from
 
-    def _fresh(self) -> MetadataImage:
+    def _create_image(self) -> MetadataImage:
         """Create an empty image with the current topic defaults and security protocol."""
         return MetadataImage(
             defaults=self._poll_state.log.defaults, protocol=str(self._poll_state.pool.security.protocol)
@@ -206,27 +209,27 @@ class LogFollower:
         self._high_watermark = fetched.high_watermark
         return fetched
 
-    def _committed(self, tail: Tail, fetched: FetchedLog) -> list[LogBatch]:
+    def _take_committed(self, tail: Tail, fetched: FetchedLog) -> list[LogBatch]:
         """Append a response's batches to the tail, and return those that are now committed.
 
         Raises ProtocolError if a batch is corrupt.
         """
         try:
             tail.read(fetched.records)
-        except Damaged as damage:
-            raise ProtocolError(f"metadata log: {damage}") from damage
+        except Damaged as error:
+            raise ProtocolError(f"metadata log: {error}") from error
         return tail.committed(fetched.high_watermark)
 
-    def _leader(self, stamp: Stamp) -> Sequence[ClusterEvent]:
+    def _leader_change_events(self, stamp: Stamp) -> Sequence[ClusterEvent]:
         """Return a controller event if the leader or epoch differs from the last one reported.
 
         The election record in the log confirms the change later.
         """
-        now = self.leading.leader, self.leading.epoch
-        leader, epoch = now
-        if now == self._told_leader or leader is None:
+        current = self.leading.leader, self.leading.epoch
+        leader, epoch = current
+        if current == self._reported_leader or leader is None:
             return ()
-        self._told_leader = now
+        self._reported_leader = current
         address = self.leading.address
         endpoint = str(address) if address else None
         return (ControllerChanged(stamp, Controller(leader, epoch, "quorum", endpoint)),)
@@ -299,29 +302,29 @@ async def load_snapshot(
     arrives, before it is decoded. Raises ProtocolError if the snapshot is incomplete.
     """
     pending, position, last = b"", 0, None
-    arriving = asyncio.ensure_future(fetch(0))
+    pending_fetch = asyncio.ensure_future(fetch(0))
     try:
         while True:
-            part = await arriving
+            part = await pending_fetch
             if part.position != position or (not part.records and position < part.size):
                 raise ProtocolError("FetchSnapshot: the response does not start at the requested position")
             position += len(part.records)
             if position < part.size:
-                arriving = asyncio.ensure_future(fetch(position))
+                pending_fetch = asyncio.ensure_future(fetch(position))
             else:
                 on_received()
-            for piece in _from_batches(pending, part.records):
-                pending, last = await _load(piece, image, last)
+            for piece in _align_to_batches(pending, part.records):
+                pending, last = await _load_batches(piece, image, last)
             if position >= part.size:
                 break
     finally:
-        arriving.cancel()
+        pending_fetch.cancel()
     if pending or last is None or not last.is_control:
         raise ProtocolError("FetchSnapshot: the snapshot is truncated")
     return position
 
 
-def _from_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
+def _align_to_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
     """Yield the completed batch that the previous slice cut off, then the rest of this slice without copying it."""
     if pending:
         missing = size_of(pending + records[:SIZE_TOLD]) - len(pending)
@@ -331,7 +334,7 @@ def _from_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
         yield records
 
 
-async def _load(
+async def _load_batches(
     data: memoryview, image: MetadataImage, last: LogBatch | None
 ) -> tuple[bytes, LogBatch | None]:
     """Load all complete batches into the image, and return the leftover bytes and the last batch."""
@@ -339,8 +342,8 @@ async def _load(
     while True:
         try:
             batch, position = batch_at(data, position)
-        except Damaged as damage:
-            raise ProtocolError(f"FetchSnapshot: {damage}") from damage
+        except Damaged as error:
+            raise ProtocolError(f"FetchSnapshot: {error}") from error
         if batch is None:
             return bytes(data[position:]), last
         await in_steps(image.loading(batch))

@@ -28,7 +28,7 @@ from ktui.adapters.metadata_log.journal import Journal
 from ktui.adapters.metadata_log.state import ClusterState
 from ktui.adapters.metadata_log.topics_image import TopicsChange
 
-_BETWEEN_LOOKS: Final = 256
+_CLOCK_CHECK_INTERVAL: Final = 256
 """The number of changes applied between checks of the time slice."""
 
 
@@ -42,7 +42,7 @@ class MetadataImage:
         the listener to report for each broker.
         """
         self.state: Final = ClusterState(defaults, protocol)
-        self._waiting: list[MetadataChange] | None = None
+        self._transaction: list[MetadataChange] | None = None
         """The changes buffered in the open transaction, or None outside a transaction."""
 
     def take(self, batch: LogBatch, *, seen_at: float) -> list[ClusterEvent]:
@@ -57,7 +57,7 @@ class MetadataImage:
         yield from self._apply(batch, at)
         topics = yield from self.state.topics.finish()
         stamp = Stamp(SourceName.METADATA_LOG, seen_at, at, batch.last_offset, batch.base_offset)
-        return events_of(stamp, self._journal(), self.state, topics)
+        return events_of(stamp, self._drain_journal(), self.state, topics)
 
     def loading(self, batch: LogBatch, *, is_snapshot: bool = True) -> Steps[None]:
         """Apply a batch of a snapshot, or of the log after it, without producing events. Yields to the event loop."""
@@ -66,14 +66,14 @@ class MetadataImage:
     def whole(self, stamp: Stamp) -> Steps[list[ClusterEvent]]:
         """Finish loading and return the events that describe the complete state, yielding to the event loop."""
         yield from self.state.topics.finish()
-        self._journal()
+        self._drain_journal()
         journal, topics = everything(self.state)
         return events_of(stamp, journal, self.state, topics, is_complete=True)
 
     def since(self, older: MetadataImage, stamp: Stamp) -> Steps[list[ClusterEvent]]:
         """Finish loading and return the events for the differences from an older image, yielding to the event loop."""
         yield from self.state.topics.finish()
-        self._journal()
+        self._drain_journal()
         journal, topics = difference(older.state, self.state)
         return events_of(stamp, journal, self.state, topics, is_complete=True)
 
@@ -83,7 +83,7 @@ class MetadataImage:
             return []
         return events_of(stamp, Journal(has_new_defaults=True), self.state, TopicsChange())
 
-    def _journal(self) -> Journal:
+    def _drain_journal(self) -> Journal:
         """Return the current journal and replace it with an empty one."""
         journal, self.state.journal = self.state.journal, Journal()
         return journal
@@ -93,19 +93,19 @@ class MetadataImage:
         changes = yield from decode(batch)
         pace = StepPace()
         for number, change in enumerate(changes):
-            self._take(change, batch.epoch, at)
-            if number % _BETWEEN_LOOKS == 0 and pace.is_over():
+            self._apply_change(change, batch.epoch, at)
+            if number % _CLOCK_CHECK_INTERVAL == 0 and pace.is_over():
                 yield
                 pace.restart()
 
-    def _take(self, change: MetadataChange, epoch: int, at: float | None) -> None:
+    def _apply_change(self, change: MetadataChange, epoch: int, at: float | None) -> None:
         """Apply one change, or buffer it until the open transaction ends. An aborted transaction is discarded."""
         if isinstance(change, TransactionMark):
-            held, self._waiting = self._waiting, [] if change is TransactionMark.BEGIN else None
+            buffered, self._transaction = self._transaction, [] if change is TransactionMark.BEGIN else None
             if change is TransactionMark.END:
-                for waiting in held or ():
-                    self.state.put(waiting, epoch, at)
-        elif self._waiting is not None and not isinstance(change, LeaderElected | UnreadableRecord):
-            self._waiting.append(change)
+                for pending in buffered or ():
+                    self.state.put(pending, epoch, at)
+        elif self._transaction is not None and not isinstance(change, LeaderElected | UnreadableRecord):
+            self._transaction.append(change)
         else:
             self.state.put(change, epoch, at)

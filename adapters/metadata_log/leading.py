@@ -43,38 +43,40 @@ class Leading:
 
         Raises ConnectFailed, NoResponseError or RequestError if no controller leads to a leader.
         """
-        waiting = [self.address] if self.address else []
-        waiting += [each for each in await self._controllers.find() if each not in waiting]
-        asked: dict[Address, int] = {}
+        candidates = [self.address] if self.address else []
+        candidates += [
+            candidate for candidate in await self._controllers.find() if candidate not in candidates
+        ]
+        tried: dict[Address, int] = {}
         failures: list[AdapterError] = []
-        while waiting:
-            address = waiting.pop(0)
-            if asked.get(address) == self.epoch:
+        while candidates:
+            address = candidates.pop(0)
+            if tried.get(address) == self.epoch:
                 continue
-            asked[address] = self.epoch
+            tried[address] = self.epoch
             link = self._pool.link(
                 address, Lane.LOG, timeout_s=wait_s + ANSWER_S, is_urgent=address == self.address
             )
             try:
-                answer = await question(link, self.epoch)
+                response = await question(link, self.epoch)
             except LeaderMoved as moved:
                 failures.append(moved)
-                self._turn(moved.leader, address, waiting)
+                self._follow_redirect(moved.leader, address, candidates)
             except (ConnectFailed, NoResponseError, NotALog) as failure:
                 failures.append(failure)
-                self._leave(address)
-            except RequestError as refusal:
-                if refusal.code != ErrorCode.INCONSISTENT_CLUSTER_ID:
+                self._drop_address(address)
+            except RequestError as error:
+                if error.code != ErrorCode.INCONSISTENT_CLUSTER_ID:
                     raise
-                failures.append(refusal)  # this address now belongs to another cluster, but others may not
-                self._leave(address)
+                failures.append(error)  # this address now belongs to another cluster, but others may not
+                self._drop_address(address)
             else:
                 self.address, self._controllers.are_doubtful = address, False
-                return answer
+                return response
         self._controllers.are_doubtful = True
-        if all(map(_says_nothing_of_it, failures)):
+        if all(map(_is_unreachable_or_foreign, failures)):
             self.forget()
-        raise _worst(failures)
+        raise _summarise_failures(failures)
 
     def forget(self) -> None:
         """Forget the leader and epoch, because an unreachable or replaced cluster may restart its epochs from 1."""
@@ -87,36 +89,38 @@ class Leading:
             self.leader = leader.id
         self.epoch = max(self.epoch, leader.epoch)
 
-    def _turn(self, told: Leader, by: Address, waiting: list[Address]) -> None:
+    def _follow_redirect(self, leader: Leader, responder: Address, candidates: list[Address]) -> None:
         """Handle a response from a controller that is not the leader, by queueing the leader that it names.
 
         If it only reveals a newer epoch, all known controllers are queued again.
         """
-        self._controllers.learn(told.addresses)
-        is_news = told.epoch > self.epoch
-        self._leave(by)
-        if told.epoch < self.epoch:
+        self._controllers.learn(leader.addresses)
+        is_newer_epoch = leader.epoch > self.epoch
+        self._drop_address(responder)
+        if leader.epoch < self.epoch:
             return
-        self.epoch = told.epoch
-        address = self._controllers.address_of(told.id)
+        self.epoch = leader.epoch
+        address = self._controllers.address_of(leader.id)
         if address is not None:
-            waiting.insert(0, address)
-        elif is_news:
-            waiting.extend(each for each in self._controllers.known() if each not in waiting)
+            candidates.insert(0, address)
+        elif is_newer_epoch:
+            candidates.extend(
+                candidate for candidate in self._controllers.known() if candidate not in candidates
+            )
 
-    def _leave(self, address: Address) -> None:
+    def _drop_address(self, address: Address) -> None:
         """Stop treating an address as the leader's."""
         if self.address == address:
             self.address = None
 
 
-def _says_nothing_of_it(failure: AdapterError) -> bool:
+def _is_unreachable_or_foreign(failure: AdapterError) -> bool:
     """Return whether a failure is a connection failure or a response from a different cluster."""
     is_foreign = isinstance(failure, RequestError) and failure.code == ErrorCode.INCONSISTENT_CLUSTER_ID
     return is_foreign or isinstance(failure, ConnectFailed)
 
 
-def _worst(failures: list[AdapterError]) -> AdapterError:
+def _summarise_failures(failures: list[AdapterError]) -> AdapterError:
     """Return the most informative error to raise when no controller responded as the leader."""
     reached = [failure for failure in failures if not isinstance(failure, ConnectFailed)]
     unreached = [failure for failure in failures if isinstance(failure, ConnectFailed)]

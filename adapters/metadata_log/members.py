@@ -49,13 +49,13 @@ class Members:
                     self._registered_at.pop(change.id, None)
                 else:
                     self._registered_at[change.id] = at
-                self._note_fencing(change, at)
+                self._update_fenced_at(change, at)
             case BrokerUnregistered():
                 self._registered_at.pop(change.id, None)
                 self._fenced_at.pop(change.id, None)
                 return self.brokers.pop(change.id, None) is not None
             case BrokerStateChanged():
-                return self._take_state(change, at)
+                return self._apply_state_change(change, at)
             case ControllerRegistered():
                 self.controllers[change.id] = change.listeners
                 return False
@@ -70,42 +70,42 @@ class Members:
 
     def told(self) -> list[Broker]:
         """Return the registered brokers in the cluster model's form, sorted by ID."""
-        return [self._told(self.brokers[broker]) for broker in sorted(self.brokers)]
+        return [self._to_broker(self.brokers[broker]) for broker in sorted(self.brokers)]
 
     def controller_endpoint(self, controller: int) -> str | None:
         """Return a controller's host:port, or None if it is not in the log (which has it from Kafka 3.7)."""
         listeners = self.controllers.get(controller)
         return f"{listeners[0].host}:{listeners[0].port}" if listeners else None
 
-    def _note_fencing(self, broker: BrokerRegistered, at: float | None) -> None:
+    def _update_fenced_at(self, broker: BrokerRegistered, at: float | None) -> None:
         """Record when a broker was first fenced, or clear the time if it is not fenced."""
         if broker.is_fenced:
             self._fenced_at.setdefault(broker.id, at)
         else:
             self._fenced_at.pop(broker.id, None)
 
-    def _take_state(self, change: BrokerStateChanged, at: float | None) -> bool:
+    def _apply_state_change(self, change: BrokerStateChanged, at: float | None) -> bool:
         """Apply a fencing or shutdown change to a registered broker, and return whether its state changed."""
-        held = self.brokers.get(change.id)
-        if held is None:
+        previous = self.brokers.get(change.id)
+        if previous is None:
             return False
-        now = replace(
-            held,
-            is_fenced=held.is_fenced if change.is_fenced is None else change.is_fenced,
-            is_shutting_down=held.is_shutting_down or bool(change.is_shutting_down),
+        updated = replace(
+            previous,
+            is_fenced=previous.is_fenced if change.is_fenced is None else change.is_fenced,
+            is_shutting_down=previous.is_shutting_down or bool(change.is_shutting_down),
         )
-        self.brokers[change.id] = now
-        self._note_fencing(now, at)
-        return now != held
+        self.brokers[change.id] = updated
+        self._update_fenced_at(updated, at)
+        return updated != previous
 
-    def _told(self, broker: BrokerRegistered) -> Broker:
+    def _to_broker(self, broker: BrokerRegistered) -> Broker:
         """Convert a broker registration to the cluster model's broker."""
         state = BrokerState.UP
         if broker.is_fenced:
             state = BrokerState.FENCED
         elif broker.is_shutting_down:
             state = BrokerState.SHUTTING_DOWN
-        listener = self._listener(broker.listeners)
+        listener = self._select_listener(broker.listeners)
         return Broker(
             broker.id,
             listener.host if listener else None,
@@ -117,7 +117,7 @@ class Members:
             epoch=broker.epoch,
         )
 
-    def _listener(self, listeners: Sequence[RegisteredListener]) -> RegisteredListener | None:
+    def _select_listener(self, listeners: Sequence[RegisteredListener]) -> RegisteredListener | None:
         """Return the listener that uses the configured security protocol, or else the first listener."""
         for listener in listeners:
             code = listener.security_protocol

@@ -38,7 +38,7 @@ FREEZE_S: Final = 1.0
 IN_ZOOKEEPER: Final = "the cluster stores its metadata in ZooKeeper"
 
 
-class _Unreadable(NotSupported):
+class _UnreadableLogError(NotSupported):
     """Raised when undecodable records may have made the topics or brokers wrong."""
 
 
@@ -55,81 +55,83 @@ class MetadataLogSource:
         self._controllers = Controllers(poll_state)
         self._follower = LogFollower(poll_state, Leading(poll_state.controllers, self._controllers))
         self._sink: Sink = lambda events: None
-        self._heard_at: float | None = None
+        self._last_response_at: float | None = None
         self._fault: str | None = None
-        self._doubt: str | None = None
-        self._pause_s = PAUSE_S
-        self._wakes = asyncio.Event()
-        self._must_tell_all = False
+        self._unreadable_warning: str | None = None
+        self._backoff_s = PAUSE_S
+        self._wakeup = asyncio.Event()
+        self._must_report_all = False
 
     async def run(self, sink: Sink) -> None:
         """Load and follow the log, passing its events to `sink` and retrying after failures, until cancelled."""
         self._sink = sink
         while True:
             try:
-                await self._round()
-            except _Unreadable as error:
-                self._give_up(str(error))
-                await self._rest_until_others_are_written()
+                await self._read_once()
+            except _UnreadableLogError as error:
+                self._fall_back_to_polling(str(error))
+                await self._wait_for_version_change()
             except (AuthorizationError, NotSupported) as error:
-                self._give_up(str(error))
-                await self._rest(REFUSED_PAUSE_S)
+                self._fall_back_to_polling(str(error))
+                await self._sleep(REFUSED_PAUSE_S)
             except AdapterError as error:
-                self._note_failure(error)
-                await self._rest(self._pause_s * random.uniform(0.8, 1.2))
-                self._pause_s = min(self._pause_s * 2, self._longest_pause())
+                self._handle_failure(error)
+                await self._sleep(self._backoff_s * random.uniform(0.8, 1.2))
+                self._backoff_s = min(self._backoff_s * 2, self._max_backoff_s())
 
     def look_at(self, topics: Collection[str]) -> None:
         """Do nothing, because the log reports changes to all topics immediately."""
 
     def refresh(self) -> None:
         """Retry immediately if the source is backing off."""
-        self._wakes.set()
+        self._wakeup.set()
 
     def tell_all(self) -> None:
         """Reload the log at the next opportunity, and report the complete state again."""
-        self._must_tell_all = True
+        self._must_report_all = True
 
     def heard_at(self) -> float | None:
         """Return the monotonic time of the last response from the log, or None if there has been none."""
-        return self._heard_at
+        return self._last_response_at
 
-    async def _round(self) -> None:
+    async def _read_once(self) -> None:
         """Load the log or fetch its next batches, then check the result and update the source's status."""
         if self._poll_state.mode is Mode.ZOOKEEPER:
             raise NotSupported(IN_ZOOKEEPER)
-        if self._must_tell_all:
-            self._must_tell_all = False
+        if self._must_report_all:
+            self._must_report_all = False
             self._follower.forget()
         if self._follower.must_load:
-            await self._follower.load(self._tell)
+            await self._follower.load(self._emit)
             asyncio.get_running_loop().call_later(FREEZE_S, keep_what_is_loaded)
         else:
-            await self._follower.follow(self._tell)
-        self._take_defaults()
+            await self._follower.follow(self._emit)
+        self._apply_defaults()
         assert self._follower.image is not None
-        self._check(self._follower.image.state)
-        self._note_success()
+        self._check_unreadable(self._follower.image.state)
+        self._mark_live()
 
-    def _tell(self, events: Sequence[ClusterEvent]) -> None:
+    def _emit(self, events: Sequence[ClusterEvent]) -> None:
         """Record the time of the response, and pass any events to the sink."""
-        self._heard_at = time.monotonic()
+        self._last_response_at = time.monotonic()
         if events:
             self._sink(events)
 
-    def _check(self, state: ClusterState) -> None:
+    def _check_unreadable(self, state: ClusterState) -> None:
         """Report undecodable records. Raises `_UnreadableLogError` if they may have made topics or brokers wrong."""
-        doubt = doubt_of(state)
-        if doubt != self._doubt:
-            self._doubt = doubt
-            self._sink([SourceState(self._stamp(), RECORDS, WHAT, doubt)])
+        warning = doubt_of(state)
+        if warning != self._unreadable_warning:
+            self._unreadable_warning = warning
+            self._sink([SourceState(self._stamp(), RECORDS, WHAT, warning)])
         if not state.is_exact:
             self._follower.must_load = True
-            raise _Unreadable(f"it contains records that this version of ktui cannot read ({doubt})")
+            raise _UnreadableLogError(
+                f"it contains records that this version of ktui cannot read ({warning})"
+            )
 
-    def _note_success(self) -> None:
+    def _mark_live(self) -> None:
         """Reset the backoff, clear any reported failure, and mark the log as live."""
-        self._pause_s = PAUSE_S
+        self._backoff_s = PAUSE_S
         if self._fault is not None:
             self._fault = None
             self._sink([SourceState(self._stamp(), WHAT, WHERE, None)])
@@ -137,50 +139,50 @@ class MetadataLogSource:
             self._sink([TopicsReplaced(self._stamp(), (), is_complete=True)])
             self._poll_state.log.put(LogState.LIVE)
 
-    def _note_failure(self, error: AdapterError) -> None:
+    def _handle_failure(self, error: AdapterError) -> None:
         """Log a failure, and fall back to polling if it persists or the controllers belong to another cluster."""
         log.info("metadata log: %s", error)
         if isinstance(error, RequestError) and error.code == ErrorCode.INCONSISTENT_CLUSTER_ID:
             self._follower.must_load = True
-            self._give_up("these controllers belong to another cluster")
+            self._fall_back_to_polling("these controllers belong to another cluster")
             return
-        silent_since = self._heard_at
+        silent_since = self._last_response_at
         if silent_since is None or time.monotonic() - silent_since > PATIENCE_S:
-            self._give_up(str(error))
+            self._fall_back_to_polling(str(error))
 
-    def _give_up(self, reason: str) -> None:
+    def _fall_back_to_polling(self, reason: str) -> None:
         """Report why the log is unavailable, and mark it as stale so that the brokers are polled instead."""
         if reason != self._fault:
             self._fault = reason
-            told = f"{reason}; polling the brokers instead"
-            self._sink([SourceState(self._stamp(), WHAT, WHERE, told, blocks=True)])
+            message = f"{reason}; polling the brokers instead"
+            self._sink([SourceState(self._stamp(), WHAT, WHERE, message, blocks=True)])
         self._poll_state.log.put(LogState.STALE)
 
-    def _longest_pause(self) -> float:
+    def _max_backoff_s(self) -> float:
         """Return the backoff limit, which stays short while waiting for a new leader before falling back."""
         return MOST_PAUSE_S if self._fault is not None else PAUSE_S
 
-    async def _rest(self, seconds: float) -> None:
+    async def _sleep(self, seconds: float) -> None:
         """Sleep for `seconds`, or until `refresh` is called."""
-        self._wakes.clear()
+        self._wakeup.clear()
         with suppress(TimeoutError):
             async with asyncio.timeout(seconds):
-                await self._wakes.wait()
+                await self._wakeup.wait()
 
-    async def _rest_until_others_are_written(self) -> None:
+    async def _wait_for_version_change(self) -> None:
         """Wait until metadata.version changes or `refresh` is called.
 
         Until then, a reload would only encounter the same undecodable records.
         """
         version = self._poll_state.metadata_version
         while True:
-            await self._rest(REFUSED_PAUSE_S)
-            now = self._poll_state.metadata_version
-            if self._wakes.is_set() or version not in (None, now):
+            await self._sleep(REFUSED_PAUSE_S)
+            current = self._poll_state.metadata_version
+            if self._wakeup.is_set() or version not in (None, current):
                 return
-            version = now
+            version = current
 
-    def _take_defaults(self) -> None:
+    def _apply_defaults(self) -> None:
         """Apply the topic defaults from the static broker configs, which are not in the log, and emit any changes."""
         image = self._follower.image
         if image is not None and (events := image.set_defaults(self._poll_state.log.defaults, self._stamp())):

@@ -44,7 +44,7 @@ from ktui.adapters.metadata_log.members import Members
 from ktui.adapters.metadata_log.topics_image import TopicsImage
 
 _MIGRATING: Final = (1, 2)
-_NEEDED: Final = frozenset(
+_ESSENTIAL_TYPES: Final = frozenset(
     (
         NO_TYPE, RecordType.REGISTER_BROKER, RecordType.UNREGISTER_BROKER, RecordType.TOPIC, RecordType.PARTITION,
         RecordType.PARTITION_CHANGE, RecordType.FENCE_BROKER, RecordType.UNFENCE_BROKER, RecordType.REMOVE_TOPIC,
@@ -100,17 +100,17 @@ class ClusterState:
                 self.members.take(change, at)
                 self.journal.has_new_leader |= self.leader is not None and change.id == self.leader[0]
             case ConfigSet():
-                self._put_config(change)
+                self._apply_config(change)
             case FeatureSet():
-                self._put_feature(change)
+                self._apply_feature(change)
             case AclAdded() | AclRemoved():
-                self._put_acl(change)
+                self._apply_acl(change)
             case MigrationStateSet(state=state):
                 self.migration_state, self.journal.has_new_mode = state, True
             case LeaderElected():
                 self.leader, self.journal.has_new_leader = (change.id, epoch), True
             case UnreadableRecord():
-                self._note_unreadable(change)
+                self._count_unreadable(change)
             case TransactionMark():
                 pass
             case _:
@@ -123,7 +123,7 @@ class ClusterState:
             self.settings.forget(name)
             self.configs.pop(("topic", name), None)
 
-    def _put_config(self, change: ConfigSet) -> None:
+    def _apply_config(self, change: ConfigSet) -> None:
         """Set or delete a config value, and record the change in the journal."""
         resource = change.resource_type, change.resource_name
         values = self.configs.setdefault(resource, {})
@@ -136,7 +136,7 @@ class ClusterState:
         self.journal.configs.setdefault(resource, {})[change.name] = change.value
         self.journal.has_new_defaults |= self.settings.take(change)
 
-    def _put_feature(self, change: FeatureSet) -> None:
+    def _apply_feature(self, change: FeatureSet) -> None:
         """Set a feature level, or remove the feature at level 0, and record the change in the journal."""
         self.journal.features[change.name] = change.level
         if change.level:
@@ -144,23 +144,23 @@ class ClusterState:
         else:
             self.features.pop(change.name, None)
 
-    def _put_acl(self, change: AclAdded | AclRemoved) -> None:
+    def _apply_acl(self, change: AclAdded | AclRemoved) -> None:
         """Add or remove an ACL, and record the change in the journal."""
         if isinstance(change, AclAdded):
             self.acls[change.id] = change.sentence
             self.journal.acls_added.append(change.sentence)
             return
-        sentence = self.acls.pop(change.id, None)
-        if sentence is not None:
-            self.journal.acls_removed.append(sentence)
+        description = self.acls.pop(change.id, None)
+        if description is not None:
+            self.journal.acls_removed.append(description)
 
-    def _note_unreadable(self, record: UnreadableRecord) -> None:
+    def _count_unreadable(self, record: UnreadableRecord) -> None:
         """Count an undecodable record, and mark the state as inexact if the record is essential."""
         if record.is_malformed:
             self.malformed += 1
         else:
             self.unreadable[record.type, record.version] += 1
-        if record.type in _NEEDED:
+        if record.type in _ESSENTIAL_TYPES:
             self.is_exact = False
 
 
@@ -181,19 +181,19 @@ class SettingsChain:
     """The settings that apply where the log has no value. None means unknown."""
     _topics: dict[str, dict[str, str]] = field(default_factory=dict)
     _brokers: dict[str, str] = field(default_factory=dict)
-    _for_all: TopicSettings | None = None
+    _cluster_settings: TopicSettings | None = None
     _shared: dict[TopicSettings, TopicSettings] = field(default_factory=dict)
 
     def take(self, change: ConfigSet) -> bool:
         """Store a topic or cluster-wide config change, and return whether it affects every topic."""
         if change.resource_type == "topic" and change.name in TOPIC_NAMES:
             values = self._topics.setdefault(change.resource_name, {})
-            _put(values, change.name, change.value)
+            _set_or_delete(values, change.name, change.value)
             if not values:
                 del self._topics[change.resource_name]
         elif change.resource_type == "broker" and not change.resource_name and change.name in BROKER_NAMES:
-            _put(self._brokers, change.name, change.value)
-            self._for_all = None
+            _set_or_delete(self._brokers, change.name, change.value)
+            self._cluster_settings = None
             return True
         return False
 
@@ -203,19 +203,19 @@ class SettingsChain:
 
     def set_defaults(self, defaults: TopicSettings) -> bool:
         """Set the defaults from the static broker configs, and return whether they changed."""
-        is_news = defaults != self.defaults
-        self.defaults, self._for_all = defaults, None
-        return is_news
+        has_changed = defaults != self.defaults
+        self.defaults, self._cluster_settings = defaults, None
+        return has_changed
 
     def of(self, topic: str) -> TopicSettings:
         """Return a topic's effective settings."""
-        for_all = self._for_all
-        if for_all is None:
-            for_all = self._for_all = broker_settings(self._brokers, self.defaults)
-        own = self._topics.get(topic)
-        if own is None:
-            return for_all
-        settings = topic_settings(own, for_all)
+        cluster_settings = self._cluster_settings
+        if cluster_settings is None:
+            cluster_settings = self._cluster_settings = broker_settings(self._brokers, self.defaults)
+        overrides = self._topics.get(topic)
+        if overrides is None:
+            return cluster_settings
+        settings = topic_settings(overrides, cluster_settings)
         return self._shared.setdefault(settings, settings)
 
     def of_all(self, topics: Iterable[str]) -> dict[str, TopicSettings]:
@@ -223,7 +223,7 @@ class SettingsChain:
         return {name: self.of(name) for name in topics}
 
 
-def _put(values: dict[str, str], name: str, value: str | None) -> None:
+def _set_or_delete(values: dict[str, str], name: str, value: str | None) -> None:
     """Set a key, or delete it if `value` is None."""
     if value is None:
         values.pop(name, None)

@@ -48,8 +48,8 @@ class GrowingTable:
             self.rows = count(self._table)
         else:
             values, rows = memoryview(table).cast("i"), count(table)
-            for place in range(rows):
-                self._put_row(first + place, values[place::rows].tolist())
+            for offset in range(rows):
+                self._put_row(first + offset, values[offset::rows].tolist())
 
     def put(self, partition: PartitionSet) -> None:
         """Set all fields of one partition."""

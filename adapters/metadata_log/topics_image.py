@@ -24,7 +24,7 @@ from ktui.adapters.metadata_log.topic_rows import GrowingTable
 
 INTERNAL: Final = frozenset({"__consumer_offsets", "__transaction_state", "__share_group_state"})
 """The topics that brokers mark as internal (`Topic.isInternal` in kafka-clients)."""
-_BETWEEN_LOOKS: Final = 64
+_CLOCK_CHECK_INTERVAL: Final = 64
 _INT: Final = array("i").itemsize
 _COLUMNS: Final = len(Column)
 _REPLICAS, _ISR, _VERSION = int(Column.REPLICAS), int(Column.ISR), int(Column.VERSION)
@@ -61,10 +61,10 @@ class TopicsImage:
         self.by_id: dict[bytes, TopicState] = {}
         self.strays = 0
         """The number of records that referred to an unknown topic or partition."""
-        self._rows: dict[bytes, GrowingTable] = {}
-        self._stepped: dict[bytes, Stepped] = {}
+        self._builders: dict[bytes, GrowingTable] = {}
+        self._bulk_updates: dict[bytes, Stepped] = {}
         """The topics in which only leaders and ISRs changed. They have no table builder."""
-        self._moves: dict[bytes, dict[int, tuple[bool, bool]]] = {}
+        self._reassignments: dict[bytes, dict[int, tuple[bool, bool]]] = {}
         """The partitions that are being reassigned, as (is removing replicas, is adding replicas)."""
         self._recovering: set[tuple[bytes, int]] = set()
         self._created: dict[bytes, str] = {}
@@ -75,7 +75,7 @@ class TopicsImage:
         """Add an empty topic with the ID `topic`."""
         self._created[topic] = name
         self.by_id[topic] = TopicState(name, topic, name in INTERNAL, b"", ())
-        self._rows[topic] = GrowingTable(b"")
+        self._builders[topic] = GrowingTable(b"")
 
     def remove(self, topic: bytes) -> str | None:
         """Remove a topic by ID and return its name, or return None if it is unknown."""
@@ -83,9 +83,9 @@ class TopicsImage:
         if state is None:
             self.strays += 1
             return None
-        self._rows.pop(topic, None)
-        self._stepped.pop(topic, None)
-        self._moves.pop(topic, None)
+        self._builders.pop(topic, None)
+        self._bulk_updates.pop(topic, None)
+        self._reassignments.pop(topic, None)
         self._recovering = {key for key in self._recovering if key[0] != topic}
         if self._created.pop(topic, None) is None:
             self._removed.append(state.name)
@@ -93,125 +93,131 @@ class TopicsImage:
 
     def put_run(self, run: PartitionRun) -> None:
         """Set a run of consecutive partitions of one topic, none of which is being reassigned."""
-        rows = self._rows_of(run.topic)
+        rows = self._builder_for_record(run.topic)
         if rows is None:
             return
         rows.put_run(run.first, run.table)
-        if run.topic in self._moves:
+        if run.topic in self._reassignments:
             for index in range(run.first, run.first + count(run.table)):
-                self._note_move(run.topic, index, removing=False, adding=False)
+                self._update_reassignment(run.topic, index, removing=False, adding=False)
 
     def put(self, partition: PartitionSet) -> None:
         """Set all fields of one partition, including its reassignment and recovery state."""
-        rows = self._rows_of(partition.topic)
+        rows = self._builder_for_record(partition.topic)
         if rows is not None:
             rows.put(partition)
-            self._note_move(partition.topic, partition.partition, partition.removing, partition.adding)
-            self._note_recovery(partition.topic, partition.partition, partition.is_recovering)
+            self._update_reassignment(
+                partition.topic, partition.partition, partition.removing, partition.adding
+            )
+            self._update_recovery(partition.topic, partition.partition, partition.is_recovering)
 
     def change_run(self, run: PartitionChangeRun) -> None:
         """Apply many leader and ISR changes, in bulk if possible and otherwise one by one."""
         topics = dict.fromkeys(run.topics)
-        has_holes = any(self._rows[topic].has_holes for topic in self._rows.keys() & topics.keys())
+        has_holes = any(self._builders[topic].has_holes for topic in self._builders.keys() & topics.keys())
         if topics.keys() <= self.by_id.keys() and not has_holes:
             numbers = dict(zip(topics, range(len(topics)), strict=True))
             changes = zip(map(numbers.__getitem__, run.topics), run.partitions, run.told, strict=True)
-            steps = stepped([self._table_of(topic) for topic in topics], list(changes))
+            steps = stepped([self._current_table(topic) for topic in topics], list(changes))
             if steps is not None:
-                self._put_steps(dict(zip(topics, steps, strict=True)))
+                self._store_bulk_updates(dict(zip(topics, steps, strict=True)))
                 return
         for topic, index, (leader, isr) in zip(*run, strict=True):
-            self.change(_single(topic, index, leader, isr))
+            self.change(_to_partition_change(topic, index, leader, isr))
 
     def change(self, change: PartitionChanged) -> None:
         """Apply a change to one partition, or count it as a stray if the partition is unknown."""
-        rows = self._rows_of(change.topic)
+        rows = self._builder_for_record(change.topic)
         if rows is None:
             return
         if not rows.change(change):
             self.strays += 1
             return
         if change.removing is not None or change.adding is not None:
-            self._note_move(change.topic, change.partition, change.removing, change.adding)
+            self._update_reassignment(change.topic, change.partition, change.removing, change.adding)
         if change.is_recovering is not None:
-            self._note_recovery(change.topic, change.partition, change.is_recovering)
+            self._update_recovery(change.topic, change.partition, change.is_recovering)
 
     def finish(self) -> Steps[TopicsChange]:
         """End the batch: build new tables for the changed topics and return the changes, yielding to the event loop."""
         pace, change = (
             StepPace(),
-            TopicsChange(removed=self._names_gone(), created=list(self._created.values())),
+            TopicsChange(removed=self._deleted_names(), created=list(self._created.values())),
         )
-        by_id, moves = self.by_id, self._moves
-        for number, (topic, table, rows) in enumerate(self._fresh_tables()):
-            held, moving = by_id[topic], moves.get(topic)
+        by_id, moves = self.by_id, self._reassignments
+        for number, (topic, table, rows) in enumerate(self._updated_tables()):
+            previous, moving = by_id[topic], moves.get(topic)
             moved = tuple(sorted(moving)) if moving else ()
-            state = by_id[topic] = TopicState(held.name, topic, held.is_internal, table, moved)
+            state = by_id[topic] = TopicState(previous.name, topic, previous.is_internal, table, moved)
             change.changed.append(state)
-            change.steps.append(None if rows is None else TableStep(held.table, rows))
-            if number % _BETWEEN_LOOKS == 0 and pace.is_over():
+            change.steps.append(None if rows is None else TableStep(previous.table, rows))
+            if number % _CLOCK_CHECK_INTERVAL == 0 and pace.is_over():
                 yield
                 pace.restart()
         names = ((self.by_id.get(topic), index) for topic, index in self._unclean)
         change.unclean = [(state.name, index) for state, index in names if state is not None]
-        self._rows, self._stepped = {}, {}
+        self._builders, self._bulk_updates = {}, {}
         self._created, self._removed, self._unclean = {}, [], []
         return change
 
-    def _fresh_tables(self) -> Iterator[tuple[bytes, bytes, bytes | None]]:
+    def _updated_tables(self) -> Iterator[tuple[bytes, bytes, bytes | None]]:
         """Yield (topic ID, new table, changed rows) for each changed topic.
 
         The changed rows are None unless only leaders and ISRs changed.
         """
-        for topic, rows in self._rows.items():
+        for topic, rows in self._builders.items():
             yield topic, rows.joined(), None
-        for topic, step in self._stepped.items():
+        for topic, step in self._bulk_updates.items():
             yield topic, step.table, step.rows
 
-    def _table_of(self, topic: bytes) -> bytes:
+    def _current_table(self, topic: bytes) -> bytes:
         """Return a topic's partition table, including the current batch's changes."""
-        rows = self._rows.get(topic)
-        return rows.joined() if rows is not None else (self._stepped.get(topic) or self.by_id[topic]).table
+        rows = self._builders.get(topic)
+        return (
+            rows.joined() if rows is not None else (self._bulk_updates.get(topic) or self.by_id[topic]).table
+        )
 
-    def _put_steps(self, steps: dict[bytes, Stepped]) -> None:
+    def _store_bulk_updates(self, updates: dict[bytes, Stepped]) -> None:
         """Store tables that were updated in bulk, merging them with earlier changes in the same batch."""
-        for topic in self._rows.keys() & steps.keys():
-            self._rows[topic] = GrowingTable(steps.pop(topic).table)
-        again = self._stepped.keys() & steps.keys()
-        self._stepped.update(steps)
-        for topic in again:
-            table = steps[topic].table
-            self._stepped[topic] = Stepped(table, differing_rows(self.by_id[topic].table, table))
+        for topic in self._builders.keys() & updates.keys():
+            self._builders[topic] = GrowingTable(updates.pop(topic).table)
+        updated_twice = self._bulk_updates.keys() & updates.keys()
+        self._bulk_updates.update(updates)
+        for topic in updated_twice:
+            table = updates[topic].table
+            self._bulk_updates[topic] = Stepped(table, differing_rows(self.by_id[topic].table, table))
 
-    def _rows_of(self, topic: bytes) -> GrowingTable | None:
+    def _builder_for_record(self, topic: bytes) -> GrowingTable | None:
         """Return a topic's table builder, or count the record as a stray and return None if the topic is unknown."""
-        rows = self._held_rows(topic)
+        rows = self._get_or_create_builder(topic)
         if rows is None:
             self.strays += 1
         return rows
 
-    def _held_rows(self, topic: bytes) -> GrowingTable | None:
+    def _get_or_create_builder(self, topic: bytes) -> GrowingTable | None:
         """Return a topic's table builder, creating it if necessary, or None if the topic is unknown."""
-        rows = self._rows.get(topic)
+        rows = self._builders.get(topic)
         if rows is None:
-            state = self._stepped.pop(topic, None) or self.by_id.get(topic)
+            state = self._bulk_updates.pop(topic, None) or self.by_id.get(topic)
             if state is not None:
-                rows = self._rows[topic] = GrowingTable(state.table)
+                rows = self._builders[topic] = GrowingTable(state.table)
         return rows
 
-    def _note_move(self, topic: bytes, index: int, removing: bool | None, adding: bool | None) -> None:
+    def _update_reassignment(
+        self, topic: bytes, index: int, removing: bool | None, adding: bool | None
+    ) -> None:
         """Update whether a partition is removing or adding replicas. None leaves a flag unchanged."""
-        moves = self._moves.get(topic, _NO_MOVES)
-        was = moves.get(index, (False, False))
-        now = was[0] if removing is None else removing, was[1] if adding is None else adding
-        if any(now):
-            self._moves.setdefault(topic, {})[index] = now
-        elif any(was):
-            del self._moves[topic][index]
-            if not self._moves[topic]:
-                del self._moves[topic]
+        reassignments = self._reassignments.get(topic, _NO_REASSIGNMENTS)
+        previous = reassignments.get(index, (False, False))
+        current = previous[0] if removing is None else removing, previous[1] if adding is None else adding
+        if any(current):
+            self._reassignments.setdefault(topic, {})[index] = current
+        elif any(previous):
+            del self._reassignments[topic][index]
+            if not self._reassignments[topic]:
+                del self._reassignments[topic]
 
-    def _note_recovery(self, topic: bytes, index: int, is_recovering: bool) -> None:
+    def _update_recovery(self, topic: bytes, index: int, is_recovering: bool) -> None:
         """Update a partition's leader recovery state, and record an unclean election when recovery starts."""
         key = topic, index
         if not is_recovering:
@@ -220,20 +226,20 @@ class TopicsImage:
             self._recovering.add(key)
             self._unclean.append(key)
 
-    def _names_gone(self) -> list[str]:
+    def _deleted_names(self) -> list[str]:
         """Return the names of the topics that this batch deleted and did not recreate."""
-        back = set(self._created.values())
-        return [name for name in self._removed if name not in back]
+        recreated = set(self._created.values())
+        return [name for name in self._removed if name not in recreated]
 
 
-def _single(topic: bytes, index: int, leader: int, isr: int) -> PartitionChanged:
+def _to_partition_change(topic: bytes, index: int, leader: int, isr: int) -> PartitionChanged:
     """Convert one (leader, ISR) entry of a run to an individual partition change."""
     new_leader = None if leader == LEADER_UNCHANGED else leader
     new_isr = None if isr == ISR_UNCHANGED else isr
     return PartitionChanged(topic, index, new_leader, None, new_isr, None, None, None)
 
 
-_NO_MOVES: Final[Mapping[int, tuple[bool, bool]]] = {}
+_NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, bool]]] = {}
 
 
 # Changes of leaders and in-sync sets, written into the tables of many topics at once.
@@ -274,14 +280,16 @@ def stepped(tables: Sequence[bytes], changes: Collection[Change]) -> list[Steppe
             values[isr_at] = isr_now
         values[at + _VERSION * size] += 1
         rows += (index, leader, epoch, isr, leader_now, epoch_now, isr_now, values[at + _REPLICAS * size])
-    return _cut(values.tobytes(), ends, array("i", rows).tobytes(), Counter(each[0] for each in changes))
+    return _split_tables(
+        values.tobytes(), ends, array("i", rows).tobytes(), Counter(change[0] for change in changes)
+    )
 
 
-def _cut(tables: bytes, ends: list[int], rows: bytes, rows_of: Counter[int]) -> list[Stepped]:
+def _split_tables(tables: bytes, ends: list[int], rows: bytes, row_counts: Counter[int]) -> list[Stepped]:
     """Split the concatenated tables and changed rows back into one result per topic."""
-    cut, start, first = [], 0, 0
+    results, start, first = [], 0, 0
     for number, end in enumerate(ends):
-        after = first + ROW_BYTES * rows_of[number]
-        cut.append(Stepped(tables[_INT * start : _INT * end], rows[first:after]))
+        after = first + ROW_BYTES * row_counts[number]
+        results.append(Stepped(tables[_INT * start : _INT * end], rows[first:after]))
         start, first = end, after
-    return cut
+    return results

@@ -35,9 +35,9 @@ from ktui.adapters.metadata_log.decoding.records import (
 from ktui.adapters.metadata_log.decoding.runs import Runs
 
 _FRAME_VERSION: Final = 1
-_BETWEEN_LOOKS: Final = 64
+_CLOCK_CHECK_INTERVAL: Final = 64
 """The number of records decoded between checks of the time slice."""
-_LEAST_FOR_RUNS: Final = 32
+_MIN_RECORDS_FOR_RUNS: Final = 32
 """The smallest batch in which looking for runs of changes pays off."""
 _TOPIC: Final = int(RecordType.TOPIC)
 _PARTITION: Final = int(RecordType.PARTITION)
@@ -47,8 +47,8 @@ _LEADER_CHANGE: Final = 2
 _MALFORMED: Final = (IndexError, struct.error, ValueError, OverflowError)
 NO_TYPE: Final = -1
 """The placeholder type of a record whose frame cannot be read."""
-_NO_RECORD: Final = UnreadableRecord(NO_TYPE, 0, is_malformed=True)
-_FLUSHED_AT: Final = 2048
+_MALFORMED_RECORD: Final = UnreadableRecord(NO_TYPE, 0, is_malformed=True)
+_FLUSH_ROWS: Final = 2048
 """The number of rows converted to columns at once, which takes a few hundred microseconds."""
 
 
@@ -56,115 +56,115 @@ def decode(batch: LogBatch) -> Steps[list[MetadataChange]]:
     """Decode all records of a batch into changes, yielding to the event loop."""
     changes: list[MetadataChange] = []
     if batch.is_control:
-        _control(batch, changes)
+        _decode_control_batch(batch, changes)
         return changes
-    yield from _Decoder(batch, changes).run()
+    yield from _BatchDecoder(batch, changes).run()
     return changes
 
 
-class _Decoder:
+class _BatchDecoder:
     """A decoder for the records of one batch, with fast paths for runs of similar records."""
 
     def __init__(self, batch: LogBatch, changes: list[MetadataChange]) -> None:
         self._data = batch.records
-        self._left = batch.count
+        self._remaining = batch.count
         self._changes = changes
         self._runs = Runs(batch.records)
         self._topics = TopicRecords(batch.records)
-        self._change_runs = ChangeRuns() if batch.count >= _LEAST_FOR_RUNS else None
-        self._worked = 0
+        self._change_runs = ChangeRuns() if batch.count >= _MIN_RECORDS_FOR_RUNS else None
+        self._since_clock_check = 0
         """The number of records read since the last check of the time slice."""
 
     def run(self) -> Steps[None]:
         """Decode all records and append their changes, yielding to the event loop."""
         pace, position, runs, topics = StepPace(), 0, self._runs, self._topics
-        while self._left > 0:
-            if (taken := runs.take(position, self._left)) is not None:
+        while self._remaining > 0:
+            if (taken := runs.take(position, self._remaining)) is not None:
                 count, position = taken
-                self._left -= count
+                self._remaining -= count
             elif (found := topics.known(position)) is not None:
                 topic, position = found
                 self._changes.append(topic)
-                self._left -= 1
+                self._remaining -= 1
             else:
                 try:
-                    after_length, end = _bounds(self._data, position)
+                    after_length, end = _record_bounds(self._data, position)
                 except _MALFORMED:
-                    self._end_runs()
-                    self._changes.extend([_NO_RECORD] * self._left)
+                    self._flush_runs()
+                    self._changes.extend([_MALFORMED_RECORD] * self._remaining)
                     return
-                position = self._take(position, after_length, end)
-            self._worked += 1
-            if self._worked >= _BETWEEN_LOOKS or runs.rows >= _FLUSHED_AT:
-                self._worked = 0
-                if runs.rows >= _FLUSHED_AT:
-                    self._end_runs()
+                position = self._decode_next(position, after_length, end)
+            self._since_clock_check += 1
+            if self._since_clock_check >= _CLOCK_CHECK_INTERVAL or runs.rows >= _FLUSH_ROWS:
+                self._since_clock_check = 0
+                if runs.rows >= _FLUSH_ROWS:
+                    self._flush_runs()
                 if pace.is_over():
                     yield
                     pace.restart()
-        self._end_runs()
+        self._flush_runs()
 
-    def _take(self, position: int, after_length: int, end: int) -> int:
+    def _decode_next(self, position: int, after_length: int, end: int) -> int:
         """Decode one record or a run of partition changes, and return the position at which to continue.
 
         Returns the same position if it has just learned the record's shape, so that the fast path reads it.
         """
         try:
-            frame, kind, version = _frame(self._data, position, after_length, end)
+            frame, kind, version = _parse_frame(self._data, position, after_length, end)
         except _MALFORMED:
-            self._end_runs()
-            self._left -= 1
-            self._changes.append(_NO_RECORD)
+            self._flush_runs()
+            self._remaining -= 1
+            self._changes.append(_MALFORMED_RECORD)
             return end
         if kind == _PARTITION and version <= NEWEST_PARTITION and self._runs.learn(frame):
             return position
         if kind != _TOPIC:
-            self._end_runs()
+            self._flush_runs()
         if kind == _CHANGE and version <= NEWEST_CHANGE and self._change_runs is not None:
-            taken = self._change_runs.take(self._data, frame, self._left)
+            taken = self._change_runs.take(self._data, frame, self._remaining)
             if taken is not None:
-                self._left -= taken.size
-                self._worked += taken.size
-                self._add(taken.parts)
+                self._remaining -= taken.size
+                self._since_clock_check += taken.size
+                self._append_changes(taken.parts)
                 return taken.after
-        self._left -= 1
-        change = _read(self._data, frame, kind, version)
+        self._remaining -= 1
+        change = _decode_record(self._data, frame, kind, version)
         if isinstance(change, TopicCreated):
             self._topics.learn(frame, change)
         if change is not None:
             self._changes.append(change)
         return frame.end
 
-    def _end_runs(self) -> None:
+    def _flush_runs(self) -> None:
         """Convert the collected Partition records to changes, and append them."""
-        self._add(self._runs.cut())
+        self._append_changes(self._runs.cut())
 
-    def _add(self, parts: Iterable[MetadataChange | bytes]) -> None:
+    def _append_changes(self, parts: Iterable[MetadataChange | bytes]) -> None:
         """Append decoded changes, first decoding any raw records among them one by one."""
         for part in parts:
             if isinstance(part, bytes):
-                self._changes.extend(_one_by_one(part))
+                self._changes.extend(_decode_individually(part))
             else:
                 self._changes.append(part)
 
 
-def _one_by_one(piece: bytes) -> list[MetadataChange]:
+def _decode_individually(piece: bytes) -> list[MetadataChange]:
     """Decode consecutive records one by one. Their lengths must already have been verified."""
     changes: list[MetadataChange] = []
     position = 0
     while position < len(piece):
-        after_length, end = _bounds(piece, position)
+        after_length, end = _record_bounds(piece, position)
         try:
-            change = _read(piece, *_frame(piece, position, after_length, end))
+            change = _decode_record(piece, *_parse_frame(piece, position, after_length, end))
         except _MALFORMED:
-            change = _NO_RECORD
+            change = _MALFORMED_RECORD
         if change is not None:
             changes.append(change)
         position = end
     return changes
 
 
-def _read(data: bytes, frame: RecordParts, kind: int, version: int) -> MetadataChange | None:
+def _decode_record(data: bytes, frame: RecordParts, kind: int, version: int) -> MetadataChange | None:
     """Decode one record's body into a change, or return None if the record is irrelevant.
 
     An unknown or malformed record is returned as an `UnreadableRecord`.
@@ -190,16 +190,16 @@ def _read(data: bytes, frame: RecordParts, kind: int, version: int) -> MetadataC
     return change
 
 
-def _bounds(data: bytes, position: int) -> tuple[int, int]:
+def _record_bounds(data: bytes, position: int) -> tuple[int, int]:
     """Return the positions after a record's length prefix and after the record. Raises if the bytes are malformed."""
-    length, after_length = _zigzag(data, position)
+    length, after_length = _read_zigzag(data, position)
     end = after_length + length
     if length <= 0 or end > len(data):
         raise ValueError("a record is truncated")
     return after_length, end
 
 
-def _frame(data: bytes, position: int, after_length: int, end: int) -> tuple[RecordParts, int, int]:
+def _parse_frame(data: bytes, position: int, after_length: int, end: int) -> tuple[RecordParts, int, int]:
     """Return the positions of a record's parts, its type and its version. Raises if the bytes are malformed."""
     delta = after_length + 1
     while data[delta] > 0x7F:
@@ -209,26 +209,26 @@ def _frame(data: bytes, position: int, after_length: int, end: int) -> tuple[Rec
     while data[after_delta] > 0x7F:
         after_delta += 1
     after_delta += 1
-    place = after_delta
-    if data[place] == 1:
-        place += 1
+    cursor = after_delta
+    if data[cursor] == 1:
+        cursor += 1
     else:
-        size, place = _zigzag(data, place)
-        place += max(0, size)
-    size, place = _zigzag(data, place)
-    if size < 0 or place + size + 1 != end or data[end - 1]:
+        size, cursor = _read_zigzag(data, cursor)
+        cursor += max(0, size)
+    size, cursor = _read_zigzag(data, cursor)
+    if size < 0 or cursor + size + 1 != end or data[end - 1]:
         raise ValueError("a record's length does not match its value")
-    kind, version = data[place + 1], data[place + 2]
-    body = place + 3
-    if data[place] != _FRAME_VERSION or body > end - 1:
+    kind, version = data[cursor + 1], data[cursor + 2]
+    body = cursor + 3
+    if data[cursor] != _FRAME_VERSION or body > end - 1:
         raise ValueError("a record has an unknown frame version")
     if kind > 0x7F or version > 0x7F:
-        kind, body = uvarint(data, place + 1)
+        kind, body = uvarint(data, cursor + 1)
         version, body = uvarint(data, body)
     return RecordParts(position, after_length - position, delta, after_delta, body, end), kind, version
 
 
-def _zigzag(data: bytes, position: int) -> tuple[int, int]:
+def _read_zigzag(data: bytes, position: int) -> tuple[int, int]:
     """Read a zigzag varint, and return its value and the position after it."""
     value = data[position]
     position += 1
@@ -241,7 +241,7 @@ def _zigzag(data: bytes, position: int) -> tuple[int, int]:
     return (value >> 1) ^ -(value & 1), position
 
 
-def _control(batch: LogBatch, changes: list[MetadataChange]) -> None:
+def _decode_control_batch(batch: LogBatch, changes: list[MetadataChange]) -> None:
     """Append the leader elections in a control batch to `changes`, ignoring other control records.
 
     The key is version i16 and type i16. The value starts with version i16 and leader i32.
@@ -249,24 +249,24 @@ def _control(batch: LogBatch, changes: list[MetadataChange]) -> None:
     position = 0
     for _ in range(batch.count):
         try:
-            start, end = _bounds(batch.records, position)
-            key, value = _key_and_value(batch.records, start, end)
+            start, end = _record_bounds(batch.records, position)
+            key, value = _read_key_and_value(batch.records, start, end)
             _, kind = struct.unpack_from(">hh", key)
             if kind == _LEADER_CHANGE:
                 changes.append(LeaderElected(*struct.unpack_from(">2xi", value)))
         except _MALFORMED:
-            changes.append(_NO_RECORD)
+            changes.append(_MALFORMED_RECORD)
             return
         position = end
 
 
-def _key_and_value(data: bytes, start: int, end: int) -> tuple[bytes, bytes]:
+def _read_key_and_value(data: bytes, start: int, end: int) -> tuple[bytes, bytes]:
     """Return a record's key and value. Raises ValueError if the record is truncated."""
-    _, place = _zigzag(data, start + 1)
-    _, place = _zigzag(data, place)
-    size, place = _zigzag(data, place)
-    key = data[place : place + max(0, size)]
-    size, place = _zigzag(data, place + max(0, size))
-    if place + max(0, size) > end:
+    _, cursor = _read_zigzag(data, start + 1)
+    _, cursor = _read_zigzag(data, cursor)
+    size, cursor = _read_zigzag(data, cursor)
+    key = data[cursor : cursor + max(0, size)]
+    size, cursor = _read_zigzag(data, cursor + max(0, size))
+    if cursor + max(0, size) > end:
         raise ValueError("a record is truncated")
-    return key, data[place : place + max(0, size)]
+    return key, data[cursor : cursor + max(0, size)]

@@ -151,13 +151,13 @@ async def test_a_log_that_cannot_be_read_is_not_loaded_again_for_the_same_record
     quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 3), 1)
     async with running(quorum) as made:
         rests: list[float] = []
-        rest = made.source._rest
+        rest = made.source._sleep
 
         async def counted(seconds: float) -> None:
             rests.append(seconds)
             await rest(seconds)
 
-        monkeypatch.setattr(made.source, "_rest", counted)
+        monkeypatch.setattr(made.source, "_sleep", counted)
         await until(lambda: made.standing.state is LogState.STALE)
         asked = len(quorum.sent)
         await until(lambda: len(rests) > 20)
