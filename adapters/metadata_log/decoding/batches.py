@@ -1,8 +1,8 @@
-"""Record batches (magic 2) of the metadata log: found, checked, unpacked; their records are left as bytes.
+"""Locate, verify and decompress the record batches (magic 2) of the metadata log. Records are left as bytes.
 
-Layout: base offset i64, length i32, leader epoch i32, magic i8, crc32c u32, attributes i16, last offset delta i32,
-base and max timestamp i64, producer id i64, epoch i16, sequence i32, record count i32, records.
-Source: `DefaultRecordBatch` of kafka-clients. Kafka writes this log uncompressed; compressed batches are read too.
+The layout is: base offset i64, length i32, leader epoch i32, magic i8, crc32c u32, attributes i16, last offset
+delta i32, base and max timestamp i64, producer id i64, epoch i16, sequence i32, record count i32, records. See
+`DefaultRecordBatch` in kafka-clients. Kafka writes this log uncompressed, but compressed batches are read too.
 """
 
 from __future__ import annotations
@@ -20,53 +20,56 @@ from ktui.frozen import frozen
 _HEADER: Final = struct.Struct(">qiibIhiqqqhii")
 _LENGTH: Final = struct.Struct(">qi")
 SIZE_TOLD: Final = _LENGTH.size
-"""Bytes of a batch that tell how long it is; they do not count."""
+"""The size of a batch's offset and length fields, which the length excludes."""
 _CHECKED_FROM: Final = 21
 """The checksum covers everything from the attributes on."""
 LARGEST: Final = 64 << 20
-"""Bytes of a batch; Kafka's controllers write none above 8 MiB."""
+"""The largest accepted batch. Kafka's controllers write none above 8 MiB."""
 _MAGIC: Final = 2
 _CODEC: Final = 0x07
 _CONTROL: Final = 0x20
 _LEAST_RECORD: Final = 7
-"""Bytes of a record without key and value."""
+"""The size of a record without a key and value."""
 
 
 class Damaged(ValueError):
-    """Bytes that are not a batch; `position` is where it would start, `next_position` where another one may."""
+    """Raised for bytes that are not a valid batch.
+
+    `position` is where the batch starts, and `next_position` is where the next batch may start.
+    """
 
     def __init__(self, position: int, reason: str, next_position: int | None = None) -> None:
         super().__init__(reason)
         self.position = position
         self.next_position = next_position
-        """None: its length cannot be believed either."""
+        """The position of the next batch, or None if this batch's length is unreliable too."""
 
 
 @frozen
 class LogBatch:
-    """One batch, its checksum verified."""
+    """A record batch of the metadata log, with a verified checksum."""
 
     base_offset: int
     last_offset: int
     epoch: int
-    """The leader epoch in which it was appended; in a snapshot that of the snapshot."""
+    """The leader epoch in which the batch was appended, or the snapshot's epoch."""
     timestamp_ms: int
-    """When the leader appended it; in a snapshot when that was made."""
+    """The time at which the leader appended the batch, or at which the snapshot was taken."""
     is_control: bool
     count: int
     records: bytes
-    """Unpacked."""
+    """The decompressed records."""
 
 
 def size_of(start: bytes) -> int:
-    """Bytes of the batch that begins so."""
+    """Return the total size of the batch that begins with these bytes, or the prefix size if they are too few."""
     return SIZE_TOLD + max(0, _LENGTH.unpack_from(start)[1]) if len(start) >= SIZE_TOLD else SIZE_TOLD
 
 
 def batch_at(data: bytes | memoryview, position: int) -> tuple[LogBatch | None, int]:
-    """The batch that starts here, and where the next one starts; None and the same position: it is cut off.
+    """Return the batch at a position and the position after it, or None and the same position if it is incomplete.
 
-    Raises Damaged for what is not a batch, has a wrong checksum or cannot be unpacked.
+    Raises `Damaged` if the batch is invalid, has a wrong checksum or cannot be decompressed.
     """
     left = len(data) - position
     if left < SIZE_TOLD:
@@ -81,7 +84,9 @@ def batch_at(data: bytes | memoryview, position: int) -> tuple[LogBatch | None, 
 
 
 def batches(data: bytes | memoryview, position: int = 0) -> Iterator[LogBatch]:
-    """All whole batches from here on; one that is cut off at the end is left out. Raises Damaged."""
+    """Yield all complete batches from a position, ignoring an incomplete last batch. Raises `Damaged` for a
+    corrupt batch.
+    """
     while True:
         batch, position = batch_at(data, position)
         if batch is None:
@@ -90,6 +95,7 @@ def batches(data: bytes | memoryview, position: int = 0) -> Iterator[LogBatch]:
 
 
 def _checked(data: bytes | memoryview, position: int, end: int) -> LogBatch:
+    """Verify and decompress the batch between two positions. Raises `Damaged` if it is corrupt."""
     head = _HEADER.unpack_from(data, position)
     base, _, epoch, magic, checksum, attributes, last_delta, _, newest, _, _, _, count = head
     if magic != _MAGIC:

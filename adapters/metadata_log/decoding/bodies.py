@@ -1,4 +1,7 @@
-"""Bodies of the records that are few: everything but partitions. Fields in wire order, every struct ends with tags."""
+"""Decode the bodies of the infrequent metadata records, which are all except the topic and partition records.
+
+Fields are read in wire order, and every struct ends with tagged fields.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,7 @@ _SCRAM: Final[Mapping[int, str]] = {1: "SCRAM-SHA-256", 2: "SCRAM-SHA-512"}
 _CONFIG_TYPES: Final[Mapping[int, str]] = {2: "topic", 4: "broker", 16: "client-metrics", 32: "group"}
 
 Body = Callable[[WireReader, int], MetadataChange | None]
-"""Reads the fields of a record of this version and leaves the reader after them; None: nothing that is shown."""
+"""A function that consumes the fields of a record of a given version. It returns None if the record is irrelevant."""
 _RESOURCES: Final[Mapping[int, str]] = {
     1: "ANY", 2: "TOPIC", 3: "GROUP", 4: "CLUSTER", 5: "TRANSACTIONAL_ID", 6: "DELEGATION_TOKEN", 7: "USER",
 }  # fmt: skip
@@ -50,7 +53,7 @@ _PERMISSIONS: Final[Mapping[int, str]] = {1: "ANY", 2: "DENY", 3: "ALLOW"}
 
 
 def _tags(wire: WireReader) -> dict[int, bytes]:
-    """The tagged fields that end a struct, by number."""
+    """Read the tagged fields that end a struct, by tag number. Raises ValueError if they are out of order."""
     found: dict[int, bytes] = {}
     last = -1
     count, wire.position = uvarint(wire.data, wire.position)
@@ -69,6 +72,7 @@ def _int8(wire: WireReader) -> int:
 
 
 def _listeners(wire: WireReader) -> tuple[RegisteredListener, ...]:
+    """Read the array of endpoints in a broker or controller registration."""
     found = []
     for _ in range(wire.array_length(item_bytes=7)):
         name, host, port, protocol = wire.string(), wire.string(), wire.int16() & 0xFFFF, wire.int16()
@@ -78,6 +82,7 @@ def _listeners(wire: WireReader) -> tuple[RegisteredListener, ...]:
 
 
 def _skip_features(wire: WireReader) -> None:
+    """Skip the array of supported features in a broker or controller registration."""
     for _ in range(wire.array_length(item_bytes=6)):
         wire.string()
         wire.take(4)
@@ -85,6 +90,7 @@ def _skip_features(wire: WireReader) -> None:
 
 
 def _register_broker(wire: WireReader, version: int) -> MetadataChange:
+    """Decode a RegisterBrokerRecord."""
     broker = wire.int32()
     if version >= 2:
         wire.boolean()
@@ -98,13 +104,17 @@ def _register_broker(wire: WireReader, version: int) -> MetadataChange:
 
 
 def _unregister_broker(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode an UnregisterBrokerRecord."""
     broker, _ = wire.int32(), wire.int64()
     _tags(wire)
     return BrokerUnregistered(broker)
 
 
 def _fence(is_fenced: bool) -> Body:
+    """Return a decoder for FenceBrokerRecord, or for UnfenceBrokerRecord if `is_fenced` is false."""
+
     def read(wire: WireReader, _version: int) -> MetadataChange:
+        """Decode a FenceBrokerRecord or UnfenceBrokerRecord into a broker state change."""
         broker, _ = wire.int32(), wire.int64()
         _tags(wire)
         return BrokerStateChanged(broker, is_fenced, None)
@@ -113,6 +123,7 @@ def _fence(is_fenced: bool) -> Body:
 
 
 def _registration_change(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode the fencing and controlled shutdown flags of a BrokerRegistrationChangeRecord."""
     broker, _ = wire.int32(), wire.int64()
     tags = _tags(wire)
     fenced = int.from_bytes(tags.get(0, b"\0"), "big", signed=True)
@@ -123,12 +134,14 @@ def _registration_change(wire: WireReader, _version: int) -> MetadataChange:
 
 
 def _remove_topic(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a RemoveTopicRecord."""
     topic_id = wire.take(_UUID)
     _tags(wire)
     return TopicRemoved(topic_id)
 
 
 def _config(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a ConfigRecord, masking sensitive values."""
     code = _int8(wire)
     resource_type = _CONFIG_TYPES.get(code, f"type {code}")
     resource_name, name, value = wire.string(), wire.string(), wire.nullable_string()
@@ -137,18 +150,21 @@ def _config(wire: WireReader, _version: int) -> MetadataChange:
 
 
 def _feature_level(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a FeatureLevelRecord."""
     name, level = wire.string(), wire.int16()
     _tags(wire)
     return FeatureSet(name, level)
 
 
 def _remove_feature_level(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a RemoveFeatureLevelRecord as a change to level 0."""
     name = wire.string()
     _tags(wire)
     return FeatureSet(name, 0)
 
 
 def _client_quota(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a ClientQuotaRecord as a config change of a user, client ID or IP address."""
     entity: dict[str, str | None] = {}
     for _ in range(wire.array_length(item_bytes=3)):
         kind, name = wire.string(), wire.nullable_string()
@@ -164,7 +180,7 @@ def _client_quota(wire: WireReader, _version: int) -> MetadataChange:
 
 
 def _scram(wire: WireReader, _version: int) -> MetadataChange:
-    """Salt, keys and iterations are passed over."""
+    """Decode a UserScramCredentialRecord as a masked config change, skipping the salt, keys and iterations."""
     user, mechanism = wire.string(), _int8(wire)
     for _ in range(3):
         length, wire.position = uvarint(wire.data, wire.position)
@@ -175,12 +191,14 @@ def _scram(wire: WireReader, _version: int) -> MetadataChange:
 
 
 def _remove_scram(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a RemoveUserScramCredentialRecord as the removal of a user's config."""
     user, mechanism = wire.string(), _int8(wire)
     _tags(wire)
     return ConfigSet("user", user, _SCRAM.get(mechanism, f"SCRAM #{mechanism}"), None)
 
 
 def _acl(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode an AccessControlEntryRecord into the ACL's ID and description."""
     rule, resource, name, pattern = wire.take(_UUID), _int8(wire), wire.string(), _int8(wire)
     principal, host, operation, permission = wire.string(), wire.string(), _int8(wire), _int8(wire)
     _tags(wire)
@@ -197,18 +215,21 @@ def _acl(wire: WireReader, _version: int) -> MetadataChange:
 
 
 def _remove_acl(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a RemoveAccessControlEntryRecord."""
     rule = wire.take(_UUID)
     _tags(wire)
     return AclRemoved(rule)
 
 
 def _migration_state(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode a ZkMigrationStateRecord."""
     state = _int8(wire)
     _tags(wire)
     return MigrationStateSet(state)
 
 
 def _register_controller(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode the ID and listeners of a RegisterControllerRecord."""
     controller = wire.int32()
     wire.take(_UUID)
     wire.boolean()
@@ -219,13 +240,14 @@ def _register_controller(wire: WireReader, _version: int) -> MetadataChange:
 
 
 def _unregister_controller(wire: WireReader, _version: int) -> MetadataChange:
+    """Decode an UnregisterControllerRecord."""
     controller = wire.int32()
     _tags(wire)
     return ControllerUnregistered(controller)
 
 
 def _passed_over(wire: WireReader, _version: int) -> None:
-    """Nothing that is shown, or a secret: not looked at."""
+    """Skip the body of a record that is irrelevant or contains a secret."""
     wire.position = len(wire.data)
 
 
@@ -258,18 +280,23 @@ BODIES: Final[Mapping[int, tuple[int, Body]]] = {
     RecordType.CLEAR_ELR: (0, _passed_over),
     RecordType.UNREGISTER_CONTROLLER: (0, _unregister_controller),
 }
-"""By type: the newest version that is read, and how."""
+"""The newest supported version and the decoder of each record type."""
 
 
 # Access rules in words. Codes: `ResourceType`, `PatternType`, `AclOperation`, `AclPermissionType` of kafka-clients.
 def acl_sentence(
     principal: str, host: str, *, permission: int, operation: int, resource: int, pattern: int, name: str
 ) -> str:
-    """As `events.AclsChanged` has it: "User:a ALLOW READ on TOPIC LITERAL orders from *"."""
+    """Format an ACL from its wire codes, for example "User:a ALLOW READ on TOPIC LITERAL orders from *".
+
+    This is the format of `events.AclsChanged`. The codes are those of `ResourceType`, `PatternType`,
+    `AclOperation` and `AclPermissionType` in kafka-clients.
+    """
     what = f"{_word(_PERMISSIONS, permission)} {_word(_OPERATIONS, operation)}"
     on = f"{_word(_RESOURCES, resource)} {_word(_PATTERNS, pattern)} {name}"
     return f"{principal} {what} on {on} from {host}"
 
 
 def _word(words: Mapping[int, str], code: int) -> str:
+    """Return the name of a wire code, or "#code" if it is unknown."""
     return words.get(code, f"#{code}")

@@ -1,7 +1,8 @@
-"""Many PartitionChange records at once: when a broker dies, a hundred thousand of a few lengths follow each other.
+"""Decode many PartitionChange records at once.
 
-What such a record tells stands behind its partition and topic, and few different things are told: each is read once.
-Where records begin and end one regular expression finds, in which everything before the partition is spelled out.
+When a broker fails, a hundred thousand such records of a few distinct lengths follow each other. The changed
+fields come after the partition and topic ID and have few distinct values, so each value is decoded once. Record
+boundaries are found by one regular expression, which matches everything before the partition literally.
 """
 
 from __future__ import annotations
@@ -18,44 +19,44 @@ from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts
 from ktui.adapters.metadata_log.decoding.records import ISR_UNCHANGED, LEADER_UNCHANGED, PartitionChangeRun
 
 _HEAD: Final = 20
-"""Bytes of partition and topic id."""
+"""The size of the partition index and the topic ID."""
 _KEY: Final = rb"\x00[\x00-\x0e].{18}"
-"""Both, of a partition below 983,040; one that is too high to be one is not told from others here."""
+"""The pattern for a partition index below 983,040 and a topic ID. Higher indexes are left to the general decoder."""
 _MOST_SHAPES: Final = 12
 _MOST_AT_ONCE: Final = 2_048
-"""Records: about a millisecond."""
+"""The number of records matched at once, which takes about a millisecond."""
 _REMEMBERED: Final = 65_536
 _MORE: Final = (LEADER_UNCHANGED - 1, ISR_UNCHANGED - 1)
-"""Stands for more than a leader and an in-sync set, and for what is malformed."""
+"""The marker for a record that changes more than the leader and ISR, or is malformed."""
 
 
 class ChangeShape(NamedTuple):
-    """Records of one length."""
+    """The byte layout of PartitionChange records of one length: a regular expression and an unpacking function."""
 
     pattern: bytes
     unpack: Callable[[bytes], tuple[int, bytes, bytes]]
-    """Partition, topic id, and the bytes of what is told."""
+    """A function that returns a record's partition index, topic ID and tagged field bytes."""
 
 
 class Taken(NamedTuple):
-    """The records from one place on."""
+    """The result of decoding consecutive PartitionChange records."""
 
     parts: list[PartitionChangeRun | bytes]
-    """Runs, and between them records that have to be read by themselves."""
+    """The decoded runs, interleaved with raw records that must be decoded individually."""
     size: int
-    """Records."""
+    """The number of records consumed."""
     after: int
-    """Where the next record starts."""
+    """The position of the next record."""
 
 
 class ChangeRuns:
-    """Knows the shapes that came lately, by their lengths."""
+    """A bulk decoder for PartitionChange records, which caches recently seen layouts by record length."""
 
     def __init__(self) -> None:
         self._shapes: dict[int, ChangeShape] = {}
 
     def take(self, data: bytes, frame: RecordParts, most: int) -> Taken | None:
-        """The records of known shapes from here on, at most this many; None: the one here is not like any other."""
+        """Decode up to `most` consecutive records with known layouts, or return None if the first record fits none."""
         records = self._records(data, frame.start)
         if not records:
             self._learn(data, frame)
@@ -66,6 +67,7 @@ class ChangeRuns:
         return Taken(list(self._parts(records)), len(records), frame.start + sum(map(len, records)))
 
     def _records(self, data: bytes, start: int) -> list[bytes]:
+        """Return the consecutive raw records from `start` that match a known layout."""
         if not self._shapes:
             return []
         many, one = _matchers(tuple(shape.pattern for shape in self._shapes.values()))
@@ -73,6 +75,7 @@ class ChangeRuns:
         return [] if run is None else one.findall(data, start, run.end())
 
     def _learn(self, data: bytes, frame: RecordParts) -> None:
+        """Cache a record's layout, evicting the oldest layout if the cache is full."""
         length = frame.end - frame.start
         if frame.end - 1 - frame.body <= _HEAD:
             return
@@ -82,6 +85,7 @@ class ChangeRuns:
         self._shapes[length] = _shape(data, frame)
 
     def _parts(self, records: list[bytes]) -> Iterator[PartitionChangeRun | bytes]:
+        """Yield runs of leader and ISR changes, and the raw bytes of records that change anything else."""
         unpack = {length: shape.unpack for length, shape in self._shapes.items()}
         partitions, topics, fields = zip(*[unpack[len(record)](record) for record in records], strict=True)
         told = [_told[each] for each in fields]
@@ -99,6 +103,7 @@ class ChangeRuns:
 
 
 def _shape(data: bytes, frame: RecordParts) -> ChangeShape:
+    """Build the pattern and unpacking function for records that are laid out like this one."""
     before_delta = re.escape(data[frame.start : frame.delta])
     delta = rb"[\x80-\xff]{%d}[\x00-\x7f]" % (frame.after_delta - frame.delta - 1)
     after_delta = re.escape(data[frame.after_delta : frame.body])
@@ -108,9 +113,10 @@ def _shape(data: bytes, frame: RecordParts) -> ChangeShape:
 
 
 class _ToldByFields(dict[bytes, tuple[int, int]]):
-    """What the bytes behind the topic id tell: leader and in-sync set, or _MORE."""
+    """A bounded cache from a record's tagged field bytes to its (leader, ISR) pair or `_NEEDS_FULL_DECODE`."""
 
     def __missing__(self, fields: bytes) -> tuple[int, int]:
+        """Decode and cache the fields, first clearing the cache if it is full."""
         if len(self) >= _REMEMBERED:
             self.clear()
         told = self[fields] = _leader_and_isr(fields)
@@ -118,6 +124,9 @@ class _ToldByFields(dict[bytes, tuple[int, int]]):
 
 
 def _leader_and_isr(fields: bytes) -> tuple[int, int]:
+    """Return the leader and ISR in a record's tagged fields, or `_NEEDS_FULL_DECODE` if there is more or they
+    are malformed.
+    """
     try:
         leader, replicas, isr, *more = read_told(fields, 0, len(fields))
     except (IndexError, struct.error, ValueError):
@@ -132,6 +141,6 @@ _told: Final = _ToldByFields()
 
 @lru_cache(maxsize=64)
 def _matchers(shapes: tuple[bytes, ...]) -> tuple[re.Pattern[bytes], re.Pattern[bytes]]:
-    """One for a run of records, which gives back nothing once it has matched, and one for each record in it."""
+    """Compile one possessive pattern for a run of records with these layouts, and one pattern for a single record."""
     record = b"|".join(shapes)
     return re.compile(rb"(?s)(?:%b){1,%d}+" % (record, _MOST_AT_ONCE)), re.compile(b"(?s)" + record)

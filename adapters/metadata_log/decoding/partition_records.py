@@ -1,4 +1,4 @@
-"""Topic, Partition and PartitionChange: the records that a log mostly consists of, read without a reader object."""
+"""Decode Topic, Partition and PartitionChange records, which make up most of a log, directly from bytes."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ NEWEST_PARTITION: Final = 2
 NEWEST_CHANGE: Final = 2
 _WITH_DIRECTORIES: Final = 1
 MOST_PARTITIONS: Final = 1_000_000
-"""No topic has more; a higher index is not an index."""
+"""The upper bound for a partition index. A higher index means that the record is malformed."""
 
 Told: TypeAlias = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None]
-"""The fields of `PartitionChanged` behind topic and partition."""
+"""The fields of `PartitionChanged` that follow the topic and partition."""
 
 _REMEMBERED: Final = 65_536
 _sets: Final[dict[bytes, int]] = {}
-"""Arrays of int32 as they are on the wire, to numbers of replica sets."""
+"""A cache from int32 arrays in wire format to replica set numbers."""
 
 
 def set_number(raw: bytes) -> int:
-    """The number of a replica set from its ids as big-endian int32."""
+    """Return the replica set number for broker IDs encoded as big-endian int32."""
     number = _sets.get(raw)
     if number is None:
         if len(_sets) >= _REMEMBERED:
@@ -47,7 +47,7 @@ def set_number(raw: bytes) -> int:
 
 
 def read_topic(data: bytes, position: int, end: int) -> TopicCreated:
-    """The body of a Topic record, version 0, which must fill the bytes up to `end`."""
+    """Decode the body of a Topic record (version 0), which must end exactly at `end`."""
     size, position = uvarint(data, position)
     if not size:
         raise ValueError("a topic has no name")
@@ -57,7 +57,7 @@ def read_topic(data: bytes, position: int, end: int) -> TopicCreated:
 
 
 def read_partition(data: bytes, position: int, end: int, version: int) -> PartitionSet:
-    """The body of a Partition record, versions 0 to 2, which must fill the bytes up to `end`."""
+    """Decode the body of a Partition record (versions 0 to 2), which must end exactly at `end`."""
     index, topic = _HEAD.unpack_from(data, position)
     replicas, position = _ids(data, position + _HEAD.size)
     isr, position = _ids(data, position)
@@ -84,7 +84,7 @@ def read_partition(data: bytes, position: int, end: int, version: int) -> Partit
 
 
 def read_partition_change(data: bytes, position: int, end: int) -> PartitionChanged:
-    """The body of a PartitionChange record, versions 0 to 2; all that changes is in tagged fields."""
+    """Decode the body of a PartitionChange record (versions 0 to 2), whose changes are all in tagged fields."""
     index, topic = _HEAD.unpack_from(data, position)
     told = read_told(data, position + _HEAD.size, end)
     _check_index(index)
@@ -92,7 +92,7 @@ def read_partition_change(data: bytes, position: int, end: int) -> PartitionChan
 
 
 def read_told(data: bytes, position: int, end: int) -> Told:
-    """Those fields, which must fill the bytes up to `end`."""
+    """Decode the tagged fields of a PartitionChange record, which must end exactly at `end`."""
     leader = replicas = isr = None
     removing = adding = is_recovering = None
     tags, position = uvarint(data, position)
@@ -119,17 +119,19 @@ def read_told(data: bytes, position: int, end: int) -> Told:
 
 
 def _check_end(position: int, end: int) -> None:
+    """Raise ValueError unless decoding stopped exactly at the end of the record."""
     if position != end:
         raise ValueError("a record's length does not match its fields")
 
 
 def _check_index(index: int) -> None:
+    """Raise ValueError if a partition index is out of range."""
     if not 0 <= index < MOST_PARTITIONS:
         raise ValueError(f"partition {index}")
 
 
 def _ids(data: bytes, position: int) -> tuple[bytes | None, int]:
-    """An array of int32 as it is on the wire (None for null), and the position after it."""
+    """Return the raw bytes of a compact int32 array, or None for null, and the position after it."""
     count = data[position]
     position += 1
     if count > 0x7F:
@@ -143,12 +145,16 @@ def _ids(data: bytes, position: int) -> tuple[bytes | None, int]:
 
 
 def _after_array(data: bytes, position: int, item: int) -> int:
+    """Return the position after a compact array whose items are `item_bytes` long."""
     count, position = uvarint(data, position)
     return position + item * max(0, count - 1)
 
 
 def _tag(data: bytes, position: int, end: int, last: int) -> tuple[int, bytes, int]:
-    """A tagged field: its number, which is higher than the last one's, its bytes, and the position after it."""
+    """Return a tagged field's number, its bytes and the position after it.
+
+    Raises ValueError if the field is truncated or its number is not higher than `last`.
+    """
     tag, size = data[position], data[position + 1]
     position += 2
     if tag > 0x7F or size > 0x7F:
@@ -161,7 +167,7 @@ def _tag(data: bytes, position: int, end: int, last: int) -> tuple[int, bytes, i
 
 
 def _number_in(value: bytes) -> int | None:
-    """The replica set in a tagged field; None where it is null, which stands for unchanged."""
+    """Return the replica set number in a tagged field, or None if it is null, which means unchanged."""
     raw, position = _ids(value, 0)
     if position != len(value):
         raise ValueError("an array's length does not match its field")
@@ -169,5 +175,6 @@ def _number_in(value: bytes) -> int | None:
 
 
 def _has_any(value: bytes) -> bool | None:
+    """Return whether the ID array in a tagged field is non-empty, or None if it is null."""
     raw, _ = _ids(value, 0)
     return None if raw is None else bool(raw)

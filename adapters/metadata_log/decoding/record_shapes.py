@@ -1,4 +1,4 @@
-"""Where the parts of a Partition record lie, and how records of several lengths become equal rows."""
+"""Describe the byte layout of Partition and Topic records, and pad Partition records into fixed-width rows."""
 
 from __future__ import annotations
 
@@ -18,38 +18,38 @@ from ktui.adapters.metadata_log.decoding.records import RecordType, TopicCreated
 _INT: Final = 4
 _UUID: Final = 16
 _NUMBERS: Final = 12
-"""Bytes of leader, leader epoch and partition epoch."""
+"""The size of the leader, leader epoch and partition epoch fields."""
 _MOST: Final = 0x7E
-"""Entries of an array whose count takes one byte."""
+"""The longest array whose count fits in one byte."""
 _WIDE: Final = 2
-"""Bytes that a row has for a length, and at least for the offset; records with shorter ones are filled up."""
+"""The width of a length in a row, and the minimum width of the offset delta. Shorter varints are padded."""
 _FRAME: Final = 3
-"""Bytes of frame version, type and version."""
+"""The size of the frame version, type and version."""
 _HIGH_BIT: Final = bytes(byte & 0x80 for byte in range(256))
 _REMEMBERED: Final = 65_536
 _TOGETHER: Final = 64
-"""Rows that are taken apart by one call."""
+"""The number of rows unpacked by one struct call."""
 _WITH_DIRECTORIES: Final = 1
 _NUMBER: Final = struct.Struct("=i")
 _NOT_TOLD: Final = struct.pack("=i", NOT_TOLD)
 
 
 class RecordParts(NamedTuple):
-    """Where the parts of a record lie."""
+    """The byte positions of the parts of one record."""
 
     start: int
     length: int
-    """Bytes of the varint with which it starts."""
+    """The size of the length varint that starts the record."""
     delta: int
-    """The varint of its offset."""
+    """The position of the offset delta varint."""
     after_delta: int
     body: int
-    """Behind the frame version, the type and the version, a byte each."""
+    """The position after the frame version, type and version, which take one byte each."""
     end: int
 
 
 class RowForm:
-    """Rows of Partition records with this many replicas and directories, and no tagged field."""
+    """The fixed-width row layout of Partition records with given replica and directory counts and no tagged fields."""
 
     def __init__(
         self, attributes: bytes, delta_width: int, frame: bytes, replicas: int, directories: int
@@ -76,9 +76,10 @@ class RowForm:
         self._replicas: Final = replicas
 
     def columns(self, block: bytes, runs: Sequence[ShapedRows], topics: bytes) -> tuple[bytes, ...] | None:
-        """The indexes, and the columns of a table; None: a row has other bytes than it should have.
+        """Extract the partition indexes and table columns from a block of rows, or return None if any byte is
+        unexpected.
 
-        `topics`: the ids of the topics, row by row.
+        `topics` holds the expected topic ID of each row.
         """
         stride, rows = self.stride, len(block) // self.stride
         if not (
@@ -95,7 +96,7 @@ class RowForm:
         return index, leader, epoch, replicas, isr, _NOT_TOLD * rows, version
 
     def _are_as_long(self, block: bytes, runs: Sequence[ShapedRows], rows: int) -> bool:
-        """Whether the lengths in each row are those of its shape."""
+        """Return whether the length fields of every row match the row's record shape."""
         shapes = {shape for shape, _ in runs}
         columns = [block[place :: self.stride] for place in self._lengths]
         columns += [block[place :: self.stride].translate(_HIGH_BIT) for place in self._deltas]
@@ -109,7 +110,7 @@ class RowForm:
         return True
 
     def _in_sync(self, block: bytes, runs: Sequence[ShapedRows]) -> bytes:
-        """The numbers of the in-sync sets: those of one size are made together."""
+        """Return the column of ISR set numbers, converting the rows with the same ISR size together."""
         sizes = {shape.in_sync for shape, _ in runs}
         if len(sizes) == 1:
             return self._sets(block, self._arrays[1], *sizes)
@@ -125,7 +126,7 @@ class RowForm:
         return b"".join([numbers[shape.in_sync].read(_INT * rows) for shape, rows in runs])
 
     def _sets(self, block: bytes, place: int, size: int) -> bytes:
-        """The numbers of the sets in an array of this many brokers."""
+        """Return the replica set number of each row's array of `size` broker IDs at `offset`."""
         numbers = numbers_in(block, place + 1, self.stride, size)
         if numbers is None:
             arrays = struct.Struct(f"{_INT * size}s{self.stride - _INT * size}x").iter_unpack(
@@ -136,9 +137,10 @@ class RowForm:
 
 
 class _Sets(dict[bytes, bytes]):
-    """An array of int32 to the number of its set as native int32."""
+    """A bounded cache from an int32 array in wire format to its replica set number, packed as a native int32."""
 
     def __missing__(self, array: bytes) -> bytes:
+        """Compute and cache an array's set number, first clearing the cache if it is full."""
         if len(self) >= _REMEMBERED:
             self.clear()
         number = self[array] = _NUMBER.pack(set_number(array))
@@ -149,7 +151,7 @@ _sets: Final = _Sets()
 
 
 class RecordShape:
-    """Partition records of one length, and how they become rows."""
+    """The layout of Partition records of one length, and the padding that turns them into fixed-width rows."""
 
     def __init__(
         self, head: bytes, length_width: int, delta_width: int, middle: bytes, counts: _Counts
@@ -163,7 +165,7 @@ class RecordShape:
         lengths = head[:length_width].ljust(_WIDE, b"\0") + value_length.ljust(_WIDE, b"\0")
         bits = b"\x80" * (delta_width - 1) + bytes(1 + delta_more)
         self.lengths: Final = [bytes((byte,)) for byte in (*lengths, self.in_sync + 1, *bits)]
-        """What a row has at the places that `RowForm` asks for."""
+        """The expected bytes at the length positions that `RowForm` checks."""
         body = len(head) + delta_width + len(middle)
         self.topic: Final = body + _INT
         region = self.topic + _UUID
@@ -173,7 +175,7 @@ class RecordShape:
             (region, replicas + 1),
             (isr, self.in_sync + 1),
         )
-        """Places and bytes by which a record of this shape is known among others of its length."""
+        """The (offset, byte) pairs that distinguish this shape from other records of the same length."""
         filled = (
             (length_width, _WIDE - length_width),
             (len(head) + delta_width, delta_more),
@@ -188,7 +190,7 @@ class RecordShape:
         self._wide: Final = "".join(f"{size}s{zeros}x" for size, zeros in parts)
 
     def filled(self, data: memoryview, start: int, rows: int) -> bytes:
-        """Records from a place on as rows."""
+        """Return `rows` records from position `start`, padded with zeros into fixed-width rows."""
         if rows > _TOGETHER:
             after = start + _TOGETHER * self.stride
             return self.filled(data, start, _TOGETHER) + self.filled(data, after, rows - _TOGETHER)
@@ -198,19 +200,21 @@ class RecordShape:
 
 @lru_cache(maxsize=1024)
 def _filling(narrow: str, wide: str, rows: int) -> tuple[struct.Struct, struct.Struct]:
+    """Return cached structs that unpack `rows` records and repack them with padding."""
     return struct.Struct(narrow * rows), struct.Struct(wide * rows)
 
 
 ShapedRows: TypeAlias = tuple[RecordShape, int]
-"""This many records of a shape."""
+"""A record shape and the number of consecutive records that have it."""
 _Counts: TypeAlias = tuple[int, int, int]
-"""Replicas, in-sync replicas, and directories; -1: its version has none."""
+"""The numbers of replicas, in-sync replicas and directories. The last is -1 if the record version has no directories.
+"""
 _form: Final = lru_cache(maxsize=256)(RowForm)
 _shape: Final = lru_cache(maxsize=1024)(RecordShape)
 
 
 def shape_of(data: bytes, frame: RecordParts) -> RecordShape | None:
-    """The shape of the Partition record here; None: it has to be read by itself."""
+    """Return the shape of a Partition record, or None if it is unusual and must be decoded individually."""
     region = frame.body + _INT + _UUID
     try:
         replicas = data[region] - 1
@@ -230,15 +234,17 @@ def shape_of(data: bytes, frame: RecordParts) -> RecordShape | None:
 
 
 class TopicRecords:
-    """Reads Topic records of a batch: in those that are equally long everything lies at the same places."""
+    """A fast decoder for the Topic records of a batch, which reuses field positions among records of equal length."""
 
     def __init__(self, data: bytes) -> None:
         self._data = data
         self._places: dict[bytes, tuple[int, int, bytes, int]] = {}
-        """By the bytes with which they begin: where the offset ends, the name begins, what is between, the end."""
+        """By a record's first bytes: the end of the offset delta, the start of the name, the bytes between
+        them, and the end.
+        """
 
     def known(self, position: int) -> tuple[TopicCreated, int] | None:
-        """The topic, and where the next record starts; None: there was none like the one here."""
+        """Return the topic at a position and the position of the next record, or None if no learned layout matches."""
         data = self._data
         places = self._places.get(data[position : position + _WIDE])
         if places is None:
@@ -254,7 +260,7 @@ class TopicRecords:
             return None
 
     def learn(self, frame: RecordParts, topic: TopicCreated) -> None:
-        """Others like this one may follow."""
+        """Remember the layout of a decoded Topic record, for later records of the same length."""
         start, name = frame.start, frame.end - 2 - _UUID - len(topic.name.encode())
         between = self._data[frame.after_delta : name]
         self._places[self._data[start : start + _WIDE]] = (

@@ -1,7 +1,8 @@
-"""What the records of the metadata log say, as far as a console shows it. Brokers and topics by their ids.
+"""Define the decoded metadata records, limited to the fields that ktui shows. Brokers and topics are identified
+by ID.
 
-Source: the schemas in `metadata/src/main/resources/common/metadata` of Kafka 3.3 to 4.4. Values that are secret
-(SCRAM credentials, tokens, passwords) are not in here: the decoder drops them.
+They follow the schemas in `metadata/src/main/resources/common/metadata` of Kafka 3.3 to 4.4. The decoder
+discards secrets (SCRAM credentials, tokens and passwords), so they never appear here.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from ktui.frozen import frozen
 
 
 class RecordType(IntEnum):
-    """Api keys of the records."""
+    """The API keys of the metadata record types."""
 
     REGISTER_BROKER = 0
     UNREGISTER_BROKER = 1
@@ -53,12 +54,14 @@ class RegisteredListener(NamedTuple):
     host: str
     port: int
     security_protocol: int
-    """`SecurityProtocol` of kafka-clients: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL; -1: not told."""
+    """The `SecurityProtocol` code of kafka-clients: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL, or -1 if
+    unreported.
+    """
 
 
 @frozen
 class BrokerRegistered:
-    """A broker began (or began again: another incarnation, another epoch)."""
+    """A record of a broker registering, or registering again with a new incarnation and epoch."""
 
     id: int
     epoch: int
@@ -71,12 +74,14 @@ class BrokerRegistered:
 
 @frozen
 class BrokerUnregistered:
+    """A record of a broker's registration being removed."""
+
     id: int
 
 
 @frozen
 class BrokerStateChanged:
-    """Fenced, unfenced, in controlled shutdown; None: as it was."""
+    """A record of a broker being fenced or unfenced, or entering controlled shutdown. None means unchanged."""
 
     id: int
     is_fenced: bool | None
@@ -85,28 +90,36 @@ class BrokerStateChanged:
 
 @frozen
 class ControllerRegistered:
+    """A record of a controller registering with its listeners."""
+
     id: int
     listeners: tuple[RegisteredListener, ...]
 
 
 @frozen
 class ControllerUnregistered:
+    """A record of a controller's registration being removed."""
+
     id: int
 
 
 @frozen
 class TopicCreated:
+    """A record of a topic's creation, with its name and ID."""
+
     name: str
     id: bytes
 
 
 @frozen
 class TopicRemoved:
+    """A record of a topic's deletion."""
+
     id: bytes
 
 
 class PartitionSet(NamedTuple):
-    """A partition, whole. Replica sets as numbers of `replica_sets`."""
+    """A record of one partition's complete state. `replicas` and `isr` are replica set numbers."""
 
     topic: bytes
     partition: int
@@ -123,31 +136,31 @@ class PartitionSet(NamedTuple):
 
 
 class PartitionRun(NamedTuple):
-    """Neighbouring partitions of one topic, none of them moving or recovering."""
+    """The states of consecutive partitions of one topic, none of which is being reassigned or recovering."""
 
     topic: bytes
     first: int
-    """The index of the first one; the others follow without a hole."""
+    """The index of the first partition. The others follow without gaps."""
     table: bytes
-    """As in `ktui.adapters.cluster.partitions`; offline replicas are not told."""
+    """The partitions in the format of `ktui.adapters.cluster.partitions`, without offline replicas."""
 
 
 LEADER_UNCHANGED: Final = -2
-"""As on the wire."""
+"""The wire value for an unchanged leader."""
 ISR_UNCHANGED: Final = -1
 
 
 class PartitionChangeRun(NamedTuple):
-    """Changes of leaders and in-sync sets, in their order, column by column."""
+    """A sequence of leader and ISR changes in log order, stored as columns."""
 
     topics: Sequence[bytes]
     partitions: Sequence[int]
     told: Sequence[tuple[int, int]]
-    """Leader or LEADER_UNCHANGED, and number of the in-sync set or ISR_UNCHANGED."""
+    """For each change, the leader or `LEADER_UNCHANGED`, and the ISR's set number or `ISR_UNCHANGED`."""
 
 
 class PartitionChanged(NamedTuple):
-    """What is new about a partition; None: as it was. Replica sets as numbers of `replica_sets`."""
+    """A record of changes to one partition. None means unchanged, and `replicas` and `isr` are replica set numbers."""
 
     topic: bytes
     partition: int
@@ -162,19 +175,19 @@ class PartitionChanged(NamedTuple):
 
 @frozen
 class ConfigSet:
-    """One value set on a resource, or taken off (None)."""
+    """A record that sets one config of a resource, or removes it if the value is None."""
 
     resource_type: str
-    """As in `events.ConfigsChanged`."""
+    """The resource type, as in `events.ConfigsChanged`."""
     resource_name: str
     name: str
     value: str | None
-    """`events.SENSITIVE` for what must not be shown."""
+    """The new value, or `events.SENSITIVE` if it must not be shown."""
 
 
 @frozen
 class FeatureSet:
-    """A finalized feature level; 0: taken off."""
+    """A record of a finalized feature level. Level 0 removes the feature."""
 
     name: str
     level: int
@@ -182,31 +195,35 @@ class FeatureSet:
 
 @frozen
 class AclAdded:
+    """A record of a new ACL, with its ID and a readable description in `sentence`."""
+
     id: bytes
     sentence: str
 
 
 @frozen
 class AclRemoved:
+    """A record of an ACL's deletion."""
+
     id: bytes
 
 
 @frozen
 class MigrationStateSet:
-    """0 none, 1 migration (both are written), 2 before it, 3 after it."""
+    """A record of the ZooKeeper migration state: 0 none, 1 migration (dual write), 2 pre-migration, 3 post-migration."""
 
     state: int
 
 
 @frozen
 class LeaderElected:
-    """Control record LeaderChange: who leads the quorum; the epoch is the batch's."""
+    """A LeaderChange control record, which names the new quorum leader. Its epoch is that of the batch."""
 
     id: int
 
 
 class TransactionMark(IntEnum):
-    """What comes between BEGIN and END counts at END only, or never (ABORT)."""
+    """A metadata transaction marker. The records after BEGIN take effect at END, or are discarded at ABORT."""
 
     BEGIN = 23
     END = 24
@@ -215,7 +232,7 @@ class TransactionMark(IntEnum):
 
 @frozen
 class UnreadableRecord:
-    """A record that could not be read: of a type or version that is not known, or malformed."""
+    """A record that could not be decoded, because it is malformed or has an unknown type or version."""
 
     type: int
     version: int

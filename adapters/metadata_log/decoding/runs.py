@@ -1,8 +1,8 @@
-"""Many Partition records at once: where they are as long as each other, columns can be cut out of them.
+"""Decode many Partition records at once, by slicing columns out of records of equal length.
 
-Records differ in length by their in-sync replicas and by the numbers in front of them. Those with fewer are filled up
-with zeros, so that the partitions of many topics make one block of equal rows, also while a broker is down. Every byte
-that a row takes for granted is checked; where one differs, the records around it are read one by one.
+Record lengths vary with the ISR size and the leading varints. Shorter records are padded with zeros, so that
+the partitions of many topics form one block of equal rows, even while a broker is down. Every assumed byte is
+verified. If one differs, the surrounding records are decoded individually.
 """
 
 from __future__ import annotations
@@ -20,34 +20,34 @@ from ktui.adapters.metadata_log.decoding.records import PartitionRun
 _INT: Final = 4
 _UUID: Final = 16
 _FEW: Final = 8
-"""Rows that are not worth to be halved once more to find the odd one."""
+"""The number of rows at which bisecting to find an irregular record no longer pays off."""
 _LEAST_LOOK: Final = 16
-"""Records among which the end of a run is looked for: twice as many as the last one had."""
+"""The minimum number of records scanned for the end of a run. The lookahead is twice the previous run's length."""
 _MOST_LOOK: Final = 2_048
 _KEY: Final = 2
-"""Bytes by which the shape of a record is looked up: its length."""
+"""The number of leading bytes, which hold a record's length, by which its shape is looked up."""
 
 
 Run: TypeAlias = tuple[RecordShape, int, int, int]
-"""Records of one shape that follow each other: where they start and end, and how many they are."""
+"""Consecutive records of one shape: the shape, the start and end positions, and the record count."""
 
 Cut: TypeAlias = tuple[int, PartitionRun | bytes]
-"""What was cut, behind a place in its first record."""
+"""A position in a run's first record, used for sorting, and the decoded run or its raw bytes."""
 
 
 class Runs:
-    """Collects the runs in the records of a batch, and cuts them into columns together."""
+    """A bulk decoder that collects runs of Partition records in a batch, and converts them to columns together."""
 
     def __init__(self, data: bytes) -> None:
         self.rows = 0
         self._data = data
         self._shapes: dict[bytes, RecordShape] = {}
         self._runs: dict[RowForm, list[Run]] = {}
-        """By what is cut together."""
+        """The collected runs by row layout. Runs with the same layout are converted together."""
         self._look = _LEAST_LOOK
 
     def learn(self, frame: RecordParts) -> bool:
-        """Whether the Partition record here can be taken; if not, it has to be read by itself."""
+        """Remember a Partition record's shape. Return False if the record must be decoded individually."""
         shape = shape_of(self._data, frame)
         if shape is None:
             return False
@@ -55,7 +55,10 @@ class Runs:
         return True
 
     def take(self, start: int, most: int) -> tuple[int, int] | None:
-        """The records from here on that are as others before them: how many, at most this many, and where they end."""
+        """Collect up to `most` consecutive records of one known shape, and return their count and end position.
+
+        Returns None if the record at `start` has no known shape.
+        """
         data = self._data
         shape = self._shapes.get(data[start : start + _KEY])
         if shape is None or start + shape.stride > len(data):
@@ -74,7 +77,7 @@ class Runs:
         return rows, end
 
     def cut(self) -> list[PartitionRun | bytes]:
-        """What was collected, as columns; records that have to be read one by one are given as they came."""
+        """Decode and clear the collected runs. Records that must be decoded individually are returned as raw bytes."""
         runs, self._runs, self.rows = self._runs, {}, 0
         cut = [part for some in runs.values() for part in self._cut(some)]
         if len(runs) > 1:
@@ -82,7 +85,10 @@ class Runs:
         return [part for _, part in cut]
 
     def _cut(self, runs: Sequence[Run]) -> list[Cut]:
-        """Records between which nothing else stands are taken for partitions of one topic; columns tell whether so."""
+        """Convert runs with the same layout into partition tables, bisecting them if verification fails.
+
+        Adjacent records are assumed to be consecutive partitions of one topic, and the columns confirm this.
+        """
         places, sizes = _neighbours(runs)
         ids = [self._data[place : place + _UUID] for place in places]
         view = memoryview(self._data)
@@ -108,7 +114,7 @@ class Runs:
         return list(zip(places, map(PartitionRun, ids, lowest, tables), strict=True))
 
     def _halved(self, runs: Sequence[Run]) -> list[Cut]:
-        """The same in two parts: in one of them nothing may be odd."""
+        """Decode each half of the runs separately to isolate an irregular record, or return a few rows as raw bytes."""
         if sum([rows for _, _, _, rows in runs]) <= _FEW:
             return [(start, self._data[start:end]) for _, start, end, _ in runs]
         if len(runs) == 1:
@@ -120,7 +126,7 @@ class Runs:
 
 
 def _neighbours(runs: Sequence[Run]) -> tuple[list[int], list[int]]:
-    """Of runs between which nothing else stands: where the first tells its topic, and how many records they have."""
+    """Merge adjacent runs, and return the position of each group's topic ID and each group's record count."""
     places: list[int] = []
     sizes: list[int] = []
     before = None
