@@ -21,14 +21,14 @@ _HEADER: Final = struct.Struct(">qiibIhiqqqhii")
 _LENGTH: Final = struct.Struct(">qi")
 SIZE_TOLD: Final = _LENGTH.size
 """The size of a batch's offset and length fields, which the length excludes."""
-_CHECKED_FROM: Final = 21
+_CRC_START: Final = 21
 """The checksum covers everything from the attributes on."""
 LARGEST: Final = 64 << 20
 """The largest accepted batch. Kafka's controllers write none above 8 MiB."""
 _MAGIC: Final = 2
 _CODEC: Final = 0x07
 _CONTROL: Final = 0x20
-_LEAST_RECORD: Final = 7
+_MIN_RECORD_BYTES: Final = 7
 """The size of a record without a key and value."""
 
 
@@ -71,16 +71,16 @@ def batch_at(data: bytes | memoryview, position: int) -> tuple[LogBatch | None, 
 
     Raises `Damaged` if the batch is invalid, has a wrong checksum or cannot be decompressed.
     """
-    left = len(data) - position
-    if left < SIZE_TOLD:
+    remaining = len(data) - position
+    if remaining < SIZE_TOLD:
         return None, position
     base, length = _LENGTH.unpack_from(data, position)
     if base < 0 or not _HEADER.size - SIZE_TOLD <= length <= LARGEST:
         raise Damaged(position, f"invalid batch (offset {base}, length {length})")
-    if left < SIZE_TOLD + length:
+    if remaining < SIZE_TOLD + length:
         return None, position
     end = position + SIZE_TOLD + length
-    return _checked(data, position, end), end
+    return _parse_batch(data, position, end), end
 
 
 def batches(data: bytes | memoryview, position: int = 0) -> Iterator[LogBatch]:
@@ -94,19 +94,19 @@ def batches(data: bytes | memoryview, position: int = 0) -> Iterator[LogBatch]:
         yield batch
 
 
-def _checked(data: bytes | memoryview, position: int, end: int) -> LogBatch:
+def _parse_batch(data: bytes | memoryview, position: int, end: int) -> LogBatch:
     """Verify and decompress the batch between two positions. Raises `Damaged` if it is corrupt."""
     head = _HEADER.unpack_from(data, position)
     base, _, epoch, magic, checksum, attributes, last_delta, _, newest, _, _, _, count = head
     if magic != _MAGIC:
         raise Damaged(position, f"batch {base}: unknown format {magic}", end)
-    if crc32c(memoryview(data)[position + _CHECKED_FROM : end]) != checksum:
+    if crc32c(memoryview(data)[position + _CRC_START : end]) != checksum:
         raise Damaged(position, f"batch {base}: checksum mismatch", end)
     codec, packed = attributes & _CODEC, memoryview(data)[position + _HEADER.size : end]
     try:
         records = decompress(codec, packed) if codec else bytes(packed)
     except AdapterError as error:
         raise Damaged(position, f"batch {base}: {error}", end) from error
-    if last_delta < 0 or count < 0 or count * _LEAST_RECORD > len(records):
+    if last_delta < 0 or count < 0 or count * _MIN_RECORD_BYTES > len(records):
         raise Damaged(position, f"batch {base}: invalid record count", end)
     return LogBatch(base, base + last_delta, epoch, newest, bool(attributes & _CONTROL), count, records)

@@ -52,9 +52,9 @@ _OPERATIONS: Final[Mapping[int, str]] = dict(
 _PERMISSIONS: Final[Mapping[int, str]] = {1: "ANY", 2: "DENY", 3: "ALLOW"}
 
 
-def _tags(wire: WireReader) -> dict[int, bytes]:
+def _read_tagged_fields(wire: WireReader) -> dict[int, bytes]:
     """Read the tagged fields that end a struct, by tag number. Raises ValueError if they are out of order."""
-    found: dict[int, bytes] = {}
+    fields: dict[int, bytes] = {}
     last = -1
     count, wire.position = uvarint(wire.data, wire.position)
     for _ in range(count):
@@ -62,23 +62,23 @@ def _tags(wire: WireReader) -> dict[int, bytes]:
         size, wire.position = uvarint(wire.data, wire.position)
         if tag <= last:
             raise ValueError("tagged fields are out of order")
-        found[tag] = wire.take(size)
+        fields[tag] = wire.take(size)
         last = tag
-    return found
+    return fields
 
 
-def _int8(wire: WireReader) -> int:
+def _read_int8(wire: WireReader) -> int:
     return int.from_bytes(wire.take(1), "big", signed=True)
 
 
-def _listeners(wire: WireReader) -> tuple[RegisteredListener, ...]:
+def _read_listeners(wire: WireReader) -> tuple[RegisteredListener, ...]:
     """Read the array of endpoints in a broker or controller registration."""
-    found = []
+    listeners = []
     for _ in range(wire.array_length(item_bytes=7)):
         name, host, port, protocol = wire.string(), wire.string(), wire.int16() & 0xFFFF, wire.int16()
         wire.tags()
-        found.append(RegisteredListener(name, host, port, protocol))
-    return tuple(found)
+        listeners.append(RegisteredListener(name, host, port, protocol))
+    return tuple(listeners)
 
 
 def _skip_features(wire: WireReader) -> None:
@@ -89,43 +89,43 @@ def _skip_features(wire: WireReader) -> None:
         wire.tags()
 
 
-def _register_broker(wire: WireReader, version: int) -> MetadataChange:
+def _read_register_broker(wire: WireReader, version: int) -> MetadataChange:
     """Decode a RegisterBrokerRecord."""
     broker = wire.int32()
     if version >= 2:
         wire.boolean()
     incarnation, epoch = wire.take(_UUID), wire.int64()
-    listeners = _listeners(wire)
+    listeners = _read_listeners(wire)
     _skip_features(wire)
     rack, is_fenced = wire.nullable_string(), wire.boolean()
     is_shutting_down = wire.boolean() if version >= 1 else False
-    _tags(wire)
+    _read_tagged_fields(wire)
     return BrokerRegistered(broker, epoch, incarnation, listeners, rack, is_fenced, is_shutting_down)
 
 
-def _unregister_broker(wire: WireReader, _version: int) -> MetadataChange:
+def _read_unregister_broker(wire: WireReader, _version: int) -> MetadataChange:
     """Decode an UnregisterBrokerRecord."""
     broker, _ = wire.int32(), wire.int64()
-    _tags(wire)
+    _read_tagged_fields(wire)
     return BrokerUnregistered(broker)
 
 
-def _fence(is_fenced: bool) -> Body:
+def _make_fencing_reader(is_fenced: bool) -> Body:
     """Return a decoder for FenceBrokerRecord, or for UnfenceBrokerRecord if `is_fenced` is false."""
 
     def read(wire: WireReader, _version: int) -> MetadataChange:
         """Decode a FenceBrokerRecord or UnfenceBrokerRecord into a broker state change."""
         broker, _ = wire.int32(), wire.int64()
-        _tags(wire)
+        _read_tagged_fields(wire)
         return BrokerStateChanged(broker, is_fenced, None)
 
     return read
 
 
-def _registration_change(wire: WireReader, _version: int) -> MetadataChange:
+def _read_registration_change(wire: WireReader, _version: int) -> MetadataChange:
     """Decode the fencing and controlled shutdown flags of a BrokerRegistrationChangeRecord."""
     broker, _ = wire.int32(), wire.int64()
-    tags = _tags(wire)
+    tags = _read_tagged_fields(wire)
     fenced = int.from_bytes(tags.get(0, b"\0"), "big", signed=True)
     shutting_down = int.from_bytes(tags.get(1, b"\0"), "big", signed=True)
     return BrokerStateChanged(
@@ -133,37 +133,37 @@ def _registration_change(wire: WireReader, _version: int) -> MetadataChange:
     )
 
 
-def _remove_topic(wire: WireReader, _version: int) -> MetadataChange:
+def _read_remove_topic(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a RemoveTopicRecord."""
     topic_id = wire.take(_UUID)
-    _tags(wire)
+    _read_tagged_fields(wire)
     return TopicRemoved(topic_id)
 
 
-def _config(wire: WireReader, _version: int) -> MetadataChange:
+def _read_config(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a ConfigRecord, masking sensitive values."""
-    code = _int8(wire)
+    code = _read_int8(wire)
     resource_type = _CONFIG_TYPES.get(code, f"type {code}")
     resource_name, name, value = wire.string(), wire.string(), wire.nullable_string()
-    _tags(wire)
+    _read_tagged_fields(wire)
     return ConfigSet(resource_type, resource_name, name, shown_value(resource_type, name, value))
 
 
-def _feature_level(wire: WireReader, _version: int) -> MetadataChange:
+def _read_feature_level(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a FeatureLevelRecord."""
     name, level = wire.string(), wire.int16()
-    _tags(wire)
+    _read_tagged_fields(wire)
     return FeatureSet(name, level)
 
 
-def _remove_feature_level(wire: WireReader, _version: int) -> MetadataChange:
+def _read_remove_feature_level(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a RemoveFeatureLevelRecord as a change to level 0."""
     name = wire.string()
-    _tags(wire)
+    _read_tagged_fields(wire)
     return FeatureSet(name, 0)
 
 
-def _client_quota(wire: WireReader, _version: int) -> MetadataChange:
+def _read_client_quota(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a ClientQuotaRecord as a config change of a user, client ID or IP address."""
     entity: dict[str, str | None] = {}
     for _ in range(wire.array_length(item_bytes=3)):
@@ -171,38 +171,38 @@ def _client_quota(wire: WireReader, _version: int) -> MetadataChange:
         wire.tags()
         entity[kind] = name
     key, raw, is_removed = wire.string(), wire.take(8), wire.boolean()
-    _tags(wire)
-    value = None if is_removed else f"{_float64(raw):.15g}"
+    _read_tagged_fields(wire)
+    value = None if is_removed else f"{_unpack_float64(raw):.15g}"
     resource_type = next((kind for kind in ("user", "client-id", "ip") if kind in entity), "user")
     names = [entity.pop(resource_type, None) or ""]
     names += [f"{kind} {name or '<default>'}" for kind, name in sorted(entity.items())]
     return ConfigSet(resource_type, ", ".join(names), key, value)
 
 
-def _scram(wire: WireReader, _version: int) -> MetadataChange:
+def _read_scram_credential(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a UserScramCredentialRecord as a masked config change, skipping the salt, keys and iterations."""
-    user, mechanism = wire.string(), _int8(wire)
+    user, mechanism = wire.string(), _read_int8(wire)
     for _ in range(3):
         length, wire.position = uvarint(wire.data, wire.position)
         wire.position += max(0, length - 1)
     wire.int32()
-    _tags(wire)
+    _read_tagged_fields(wire)
     return ConfigSet("user", user, _SCRAM.get(mechanism, f"SCRAM #{mechanism}"), SENSITIVE)
 
 
-def _remove_scram(wire: WireReader, _version: int) -> MetadataChange:
+def _read_remove_scram_credential(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a RemoveUserScramCredentialRecord as the removal of a user's config."""
-    user, mechanism = wire.string(), _int8(wire)
-    _tags(wire)
+    user, mechanism = wire.string(), _read_int8(wire)
+    _read_tagged_fields(wire)
     return ConfigSet("user", user, _SCRAM.get(mechanism, f"SCRAM #{mechanism}"), None)
 
 
-def _acl(wire: WireReader, _version: int) -> MetadataChange:
+def _read_acl(wire: WireReader, _version: int) -> MetadataChange:
     """Decode an AccessControlEntryRecord into the ACL's ID and description."""
-    rule, resource, name, pattern = wire.take(_UUID), _int8(wire), wire.string(), _int8(wire)
-    principal, host, operation, permission = wire.string(), wire.string(), _int8(wire), _int8(wire)
-    _tags(wire)
-    sentence = acl_sentence(
+    acl_id, resource, name, pattern = wire.take(_UUID), _read_int8(wire), wire.string(), _read_int8(wire)
+    principal, host, operation, permission = wire.string(), wire.string(), _read_int8(wire), _read_int8(wire)
+    _read_tagged_fields(wire)
+    description = acl_sentence(
         principal,
         host,
         permission=permission,
@@ -211,74 +211,74 @@ def _acl(wire: WireReader, _version: int) -> MetadataChange:
         pattern=pattern,
         name=name,
     )
-    return AclAdded(rule, sentence)
+    return AclAdded(acl_id, description)
 
 
-def _remove_acl(wire: WireReader, _version: int) -> MetadataChange:
+def _read_remove_acl(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a RemoveAccessControlEntryRecord."""
-    rule = wire.take(_UUID)
-    _tags(wire)
-    return AclRemoved(rule)
+    acl_id = wire.take(_UUID)
+    _read_tagged_fields(wire)
+    return AclRemoved(acl_id)
 
 
-def _migration_state(wire: WireReader, _version: int) -> MetadataChange:
+def _read_migration_state(wire: WireReader, _version: int) -> MetadataChange:
     """Decode a ZkMigrationStateRecord."""
-    state = _int8(wire)
-    _tags(wire)
+    state = _read_int8(wire)
+    _read_tagged_fields(wire)
     return MigrationStateSet(state)
 
 
-def _register_controller(wire: WireReader, _version: int) -> MetadataChange:
+def _read_register_controller(wire: WireReader, _version: int) -> MetadataChange:
     """Decode the ID and listeners of a RegisterControllerRecord."""
     controller = wire.int32()
     wire.take(_UUID)
     wire.boolean()
-    listeners = _listeners(wire)
+    listeners = _read_listeners(wire)
     _skip_features(wire)
-    _tags(wire)
+    _read_tagged_fields(wire)
     return ControllerRegistered(controller, listeners)
 
 
-def _unregister_controller(wire: WireReader, _version: int) -> MetadataChange:
+def _read_unregister_controller(wire: WireReader, _version: int) -> MetadataChange:
     """Decode an UnregisterControllerRecord."""
     controller = wire.int32()
-    _tags(wire)
+    _read_tagged_fields(wire)
     return ControllerUnregistered(controller)
 
 
-def _passed_over(wire: WireReader, _version: int) -> None:
+def _skip_record(wire: WireReader, _version: int) -> None:
     """Skip the body of a record that is irrelevant or contains a secret."""
     wire.position = len(wire.data)
 
 
-def _float64(raw: bytes) -> float:
+def _unpack_float64(raw: bytes) -> float:
     value: float = struct.unpack(">d", raw)[0]
     return value
 
 
 BODIES: Final[Mapping[int, tuple[int, Body]]] = {
-    RecordType.REGISTER_BROKER: (4, _register_broker),
-    RecordType.UNREGISTER_BROKER: (0, _unregister_broker),
-    RecordType.CONFIG: (0, _config),
-    RecordType.FENCE_BROKER: (0, _fence(is_fenced=True)),
-    RecordType.UNFENCE_BROKER: (0, _fence(is_fenced=False)),
-    RecordType.REMOVE_TOPIC: (0, _remove_topic),
-    RecordType.DELEGATION_TOKEN: (0, _passed_over),
-    RecordType.USER_SCRAM_CREDENTIAL: (0, _scram),
-    RecordType.FEATURE_LEVEL: (0, _feature_level),
-    RecordType.CLIENT_QUOTA: (0, _client_quota),
-    RecordType.PRODUCER_IDS: (0, _passed_over),
-    RecordType.REMOVE_FEATURE_LEVEL: (0, _remove_feature_level),
-    RecordType.BROKER_REGISTRATION_CHANGE: (3, _registration_change),
-    RecordType.ACCESS_CONTROL_ENTRY: (0, _acl),
-    RecordType.REMOVE_ACCESS_CONTROL_ENTRY: (0, _remove_acl),
-    RecordType.NO_OP: (0, _passed_over),
-    RecordType.ZK_MIGRATION_STATE: (0, _migration_state),
-    RecordType.REMOVE_USER_SCRAM_CREDENTIAL: (0, _remove_scram),
-    RecordType.REMOVE_DELEGATION_TOKEN: (0, _passed_over),
-    RecordType.REGISTER_CONTROLLER: (0, _register_controller),
-    RecordType.CLEAR_ELR: (0, _passed_over),
-    RecordType.UNREGISTER_CONTROLLER: (0, _unregister_controller),
+    RecordType.REGISTER_BROKER: (4, _read_register_broker),
+    RecordType.UNREGISTER_BROKER: (0, _read_unregister_broker),
+    RecordType.CONFIG: (0, _read_config),
+    RecordType.FENCE_BROKER: (0, _make_fencing_reader(is_fenced=True)),
+    RecordType.UNFENCE_BROKER: (0, _make_fencing_reader(is_fenced=False)),
+    RecordType.REMOVE_TOPIC: (0, _read_remove_topic),
+    RecordType.DELEGATION_TOKEN: (0, _skip_record),
+    RecordType.USER_SCRAM_CREDENTIAL: (0, _read_scram_credential),
+    RecordType.FEATURE_LEVEL: (0, _read_feature_level),
+    RecordType.CLIENT_QUOTA: (0, _read_client_quota),
+    RecordType.PRODUCER_IDS: (0, _skip_record),
+    RecordType.REMOVE_FEATURE_LEVEL: (0, _read_remove_feature_level),
+    RecordType.BROKER_REGISTRATION_CHANGE: (3, _read_registration_change),
+    RecordType.ACCESS_CONTROL_ENTRY: (0, _read_acl),
+    RecordType.REMOVE_ACCESS_CONTROL_ENTRY: (0, _read_remove_acl),
+    RecordType.NO_OP: (0, _skip_record),
+    RecordType.ZK_MIGRATION_STATE: (0, _read_migration_state),
+    RecordType.REMOVE_USER_SCRAM_CREDENTIAL: (0, _read_remove_scram_credential),
+    RecordType.REMOVE_DELEGATION_TOKEN: (0, _skip_record),
+    RecordType.REGISTER_CONTROLLER: (0, _read_register_controller),
+    RecordType.CLEAR_ELR: (0, _skip_record),
+    RecordType.UNREGISTER_CONTROLLER: (0, _read_unregister_controller),
 }
 """The newest supported version and the decoder of each record type."""
 
@@ -292,11 +292,11 @@ def acl_sentence(
     This is the format of `events.AclsChanged`. The codes are those of `ResourceType`, `PatternType`,
     `AclOperation` and `AclPermissionType` in kafka-clients.
     """
-    what = f"{_word(_PERMISSIONS, permission)} {_word(_OPERATIONS, operation)}"
-    on = f"{_word(_RESOURCES, resource)} {_word(_PATTERNS, pattern)} {name}"
-    return f"{principal} {what} on {on} from {host}"
+    access = f"{_code_name(_PERMISSIONS, permission)} {_code_name(_OPERATIONS, operation)}"
+    target = f"{_code_name(_RESOURCES, resource)} {_code_name(_PATTERNS, pattern)} {name}"
+    return f"{principal} {access} on {target} from {host}"
 
 
-def _word(words: Mapping[int, str], code: int) -> str:
+def _code_name(names: Mapping[int, str], code: int) -> str:
     """Return the name of a wire code, or "#code" if it is unknown."""
-    return words.get(code, f"#{code}")
+    return names.get(code, f"#{code}")

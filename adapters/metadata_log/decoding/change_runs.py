@@ -22,11 +22,11 @@ _HEAD: Final = 20
 """The size of the partition index and the topic ID."""
 _KEY: Final = rb"\x00[\x00-\x0e].{18}"
 """The pattern for a partition index below 983,040 and a topic ID. Higher indexes are left to the general decoder."""
-_MOST_SHAPES: Final = 12
-_MOST_AT_ONCE: Final = 2_048
+_MAX_SHAPES: Final = 12
+_MAX_RUN_RECORDS: Final = 2_048
 """The number of records matched at once, which takes about a millisecond."""
-_REMEMBERED: Final = 65_536
-_MORE: Final = (LEADER_UNCHANGED - 1, ISR_UNCHANGED - 1)
+_MAX_CACHE_ENTRIES: Final = 65_536
+_NEEDS_FULL_DECODE: Final = (LEADER_UNCHANGED - 1, ISR_UNCHANGED - 1)
 """The marker for a record that changes more than the leader and ISR, or is malformed."""
 
 
@@ -57,52 +57,54 @@ class ChangeRuns:
 
     def take(self, data: bytes, frame: RecordParts, most: int) -> Taken | None:
         """Decode up to `most` consecutive records with known layouts, or return None if the first record fits none."""
-        records = self._records(data, frame.start)
+        records = self._match_records(data, frame.start)
         if not records:
-            self._learn(data, frame)
-            records = self._records(data, frame.start)
+            self._learn_shape(data, frame)
+            records = self._match_records(data, frame.start)
             if not records:
                 return None
         records = records[:most]
-        return Taken(list(self._parts(records)), len(records), frame.start + sum(map(len, records)))
+        return Taken(list(self._split_into_runs(records)), len(records), frame.start + sum(map(len, records)))
 
-    def _records(self, data: bytes, start: int) -> list[bytes]:
+    def _match_records(self, data: bytes, start: int) -> list[bytes]:
         """Return the consecutive raw records from `start` that match a known layout."""
         if not self._shapes:
             return []
-        many, one = _matchers(tuple(shape.pattern for shape in self._shapes.values()))
-        run = many.match(data, start)
-        return [] if run is None else one.findall(data, start, run.end())
+        run_pattern, record_pattern = _compile_patterns(
+            tuple(shape.pattern for shape in self._shapes.values())
+        )
+        run = run_pattern.match(data, start)
+        return [] if run is None else record_pattern.findall(data, start, run.end())
 
-    def _learn(self, data: bytes, frame: RecordParts) -> None:
+    def _learn_shape(self, data: bytes, frame: RecordParts) -> None:
         """Cache a record's layout, evicting the oldest layout if the cache is full."""
         length = frame.end - frame.start
         if frame.end - 1 - frame.body <= _HEAD:
             return
         self._shapes.pop(length, None)
-        if len(self._shapes) >= _MOST_SHAPES:
+        if len(self._shapes) >= _MAX_SHAPES:
             del self._shapes[next(iter(self._shapes))]
-        self._shapes[length] = _shape(data, frame)
+        self._shapes[length] = _build_shape(data, frame)
 
-    def _parts(self, records: list[bytes]) -> Iterator[PartitionChangeRun | bytes]:
+    def _split_into_runs(self, records: list[bytes]) -> Iterator[PartitionChangeRun | bytes]:
         """Yield runs of leader and ISR changes, and the raw bytes of records that change anything else."""
         unpack = {length: shape.unpack for length, shape in self._shapes.items()}
         partitions, topics, fields = zip(*[unpack[len(record)](record) for record in records], strict=True)
-        told = [_told[each] for each in fields]
-        if _MORE not in told:
-            yield PartitionChangeRun(topics, partitions, told)
+        changes = [_leader_isr_cache[raw] for raw in fields]
+        if _NEEDS_FULL_DECODE not in changes:
+            yield PartitionChangeRun(topics, partitions, changes)
             return
         first = 0
-        for is_more, some in groupby(told, _MORE.__eq__):
-            after = first + len(list(some))
-            if is_more:
+        for needs_full_decode, group in groupby(changes, _NEEDS_FULL_DECODE.__eq__):
+            after = first + len(list(group))
+            if needs_full_decode:
                 yield b"".join(records[first:after])
             else:
-                yield PartitionChangeRun(topics[first:after], partitions[first:after], told[first:after])
+                yield PartitionChangeRun(topics[first:after], partitions[first:after], changes[first:after])
             first = after
 
 
-def _shape(data: bytes, frame: RecordParts) -> ChangeShape:
+def _build_shape(data: bytes, frame: RecordParts) -> ChangeShape:
     """Build the pattern and unpacking function for records that are laid out like this one."""
     before_delta = re.escape(data[frame.start : frame.delta])
     delta = rb"[\x80-\xff]{%d}[\x00-\x7f]" % (frame.after_delta - frame.delta - 1)
@@ -112,35 +114,35 @@ def _shape(data: bytes, frame: RecordParts) -> ChangeShape:
     return ChangeShape(pattern, struct.Struct(f">{frame.body - frame.start}xi16s{fields}sx").unpack)
 
 
-class _ToldByFields(dict[bytes, tuple[int, int]]):
+class _LeaderIsrCache(dict[bytes, tuple[int, int]]):
     """A bounded cache from a record's tagged field bytes to its (leader, ISR) pair or `_NEEDS_FULL_DECODE`."""
 
     def __missing__(self, fields: bytes) -> tuple[int, int]:
         """Decode and cache the fields, first clearing the cache if it is full."""
-        if len(self) >= _REMEMBERED:
+        if len(self) >= _MAX_CACHE_ENTRIES:
             self.clear()
-        told = self[fields] = _leader_and_isr(fields)
-        return told
+        change = self[fields] = _decode_leader_and_isr(fields)
+        return change
 
 
-def _leader_and_isr(fields: bytes) -> tuple[int, int]:
+def _decode_leader_and_isr(fields: bytes) -> tuple[int, int]:
     """Return the leader and ISR in a record's tagged fields, or `_NEEDS_FULL_DECODE` if there is more or they
     are malformed.
     """
     try:
         leader, replicas, isr, *more = read_told(fields, 0, len(fields))
     except (IndexError, struct.error, ValueError):
-        return _MORE
+        return _NEEDS_FULL_DECODE
     if replicas is not None or more != [None, None, None]:
-        return _MORE
+        return _NEEDS_FULL_DECODE
     return LEADER_UNCHANGED if leader is None else leader, ISR_UNCHANGED if isr is None else isr
 
 
-_told: Final = _ToldByFields()
+_leader_isr_cache: Final = _LeaderIsrCache()
 
 
 @lru_cache(maxsize=64)
-def _matchers(shapes: tuple[bytes, ...]) -> tuple[re.Pattern[bytes], re.Pattern[bytes]]:
+def _compile_patterns(shapes: tuple[bytes, ...]) -> tuple[re.Pattern[bytes], re.Pattern[bytes]]:
     """Compile one possessive pattern for a run of records with these layouts, and one pattern for a single record."""
     record = b"|".join(shapes)
-    return re.compile(rb"(?s)(?:%b){1,%d}+" % (record, _MOST_AT_ONCE)), re.compile(b"(?s)" + record)
+    return re.compile(rb"(?s)(?:%b){1,%d}+" % (record, _MAX_RUN_RECORDS)), re.compile(b"(?s)" + record)

@@ -31,7 +31,7 @@ MOST_PARTITIONS: Final = 1_000_000
 Told: TypeAlias = tuple[int | None, int | None, int | None, bool | None, bool | None, bool | None]
 """The fields of `PartitionChanged` that follow the topic and partition."""
 
-_REMEMBERED: Final = 65_536
+_MAX_CACHE_ENTRIES: Final = 65_536
 _sets: Final[dict[bytes, int]] = {}
 """A cache from int32 arrays in wire format to replica set numbers."""
 
@@ -40,7 +40,7 @@ def set_number(raw: bytes) -> int:
     """Return the replica set number for broker IDs encoded as big-endian int32."""
     number = _sets.get(raw)
     if number is None:
-        if len(_sets) >= _REMEMBERED:
+        if len(_sets) >= _MAX_CACHE_ENTRIES:
             _sets.clear()
         number = _sets[raw] = number_of(struct.unpack(f">{len(raw) // _INT}i", raw))
     return number
@@ -59,19 +59,19 @@ def read_topic(data: bytes, position: int, end: int) -> TopicCreated:
 def read_partition(data: bytes, position: int, end: int, version: int) -> PartitionSet:
     """Decode the body of a Partition record (versions 0 to 2), which must end exactly at `end`."""
     index, topic = _HEAD.unpack_from(data, position)
-    replicas, position = _ids(data, position + _HEAD.size)
-    isr, position = _ids(data, position)
-    removing, position = _ids(data, position)
-    adding, position = _ids(data, position)
+    replicas, position = _read_id_array(data, position + _HEAD.size)
+    isr, position = _read_id_array(data, position)
+    removing, position = _read_id_array(data, position)
+    adding, position = _read_id_array(data, position)
     leader, leader_epoch, epoch = _LEADER.unpack_from(data, position)
     position += _LEADER.size
     if version >= _WITH_DIRECTORIES:
-        position = _after_array(data, position, _UUID)
+        position = _skip_array(data, position, _UUID)
     is_recovering = False
     tags, position = uvarint(data, position)
     last = _NO_TAG
     for _ in range(tags):
-        tag, value, position = _tag(data, position, end, last)
+        tag, value, position = _read_tagged_field(data, position, end, last)
         last = tag
         if tag == 0:
             is_recovering = value[0] == _RECOVERING
@@ -86,9 +86,9 @@ def read_partition(data: bytes, position: int, end: int, version: int) -> Partit
 def read_partition_change(data: bytes, position: int, end: int) -> PartitionChanged:
     """Decode the body of a PartitionChange record (versions 0 to 2), whose changes are all in tagged fields."""
     index, topic = _HEAD.unpack_from(data, position)
-    told = read_told(data, position + _HEAD.size, end)
+    fields = read_told(data, position + _HEAD.size, end)
     _check_index(index)
-    return PartitionChanged(topic, index, *told)
+    return PartitionChanged(topic, index, *fields)
 
 
 def read_told(data: bytes, position: int, end: int) -> Told:
@@ -98,19 +98,19 @@ def read_told(data: bytes, position: int, end: int) -> Told:
     tags, position = uvarint(data, position)
     last = _NO_TAG
     for _ in range(tags):
-        tag, value, position = _tag(data, position, end, last)
+        tag, value, position = _read_tagged_field(data, position, end, last)
         last = tag
         if tag == 1:
-            (told,) = _INT32.unpack(value)
-            leader = None if told == LEADER_UNCHANGED else told
+            (leader_id,) = _INT32.unpack(value)
+            leader = None if leader_id == LEADER_UNCHANGED else leader_id
         elif tag == 0:
-            isr = _number_in(value)
+            isr = _decode_replica_set(value)
         elif tag == 2:
-            replicas = _number_in(value)
+            replicas = _decode_replica_set(value)
         elif tag == 3:
-            removing = _has_any(value)
+            removing = _has_ids(value)
         elif tag == 4:
-            adding = _has_any(value)
+            adding = _has_ids(value)
         elif tag == 5:
             (state,) = struct.unpack(">b", value)
             is_recovering = None if state == _STATE_UNCHANGED else state == _RECOVERING
@@ -130,7 +130,7 @@ def _check_index(index: int) -> None:
         raise ValueError(f"partition {index}")
 
 
-def _ids(data: bytes, position: int) -> tuple[bytes | None, int]:
+def _read_id_array(data: bytes, position: int) -> tuple[bytes | None, int]:
     """Return the raw bytes of a compact int32 array, or None for null, and the position after it."""
     count = data[position]
     position += 1
@@ -144,13 +144,13 @@ def _ids(data: bytes, position: int) -> tuple[bytes | None, int]:
     return data[position:end], end
 
 
-def _after_array(data: bytes, position: int, item: int) -> int:
+def _skip_array(data: bytes, position: int, item_bytes: int) -> int:
     """Return the position after a compact array whose items are `item_bytes` long."""
     count, position = uvarint(data, position)
-    return position + item * max(0, count - 1)
+    return position + item_bytes * max(0, count - 1)
 
 
-def _tag(data: bytes, position: int, end: int, last: int) -> tuple[int, bytes, int]:
+def _read_tagged_field(data: bytes, position: int, end: int, last: int) -> tuple[int, bytes, int]:
     """Return a tagged field's number, its bytes and the position after it.
 
     Raises ValueError if the field is truncated or its number is not higher than `last`.
@@ -166,15 +166,15 @@ def _tag(data: bytes, position: int, end: int, last: int) -> tuple[int, bytes, i
     return tag, data[position:after], after
 
 
-def _number_in(value: bytes) -> int | None:
+def _decode_replica_set(value: bytes) -> int | None:
     """Return the replica set number in a tagged field, or None if it is null, which means unchanged."""
-    raw, position = _ids(value, 0)
+    raw, position = _read_id_array(value, 0)
     if position != len(value):
         raise ValueError("an array's length does not match its field")
     return None if raw is None else set_number(raw)
 
 
-def _has_any(value: bytes) -> bool | None:
+def _has_ids(value: bytes) -> bool | None:
     """Return whether the ID array in a tagged field is non-empty, or None if it is null."""
-    raw, _ = _ids(value, 0)
+    raw, _ = _read_id_array(value, 0)
     return None if raw is None else bool(raw)

@@ -19,11 +19,11 @@ from ktui.adapters.metadata_log.decoding.records import PartitionRun
 
 _INT: Final = 4
 _UUID: Final = 16
-_FEW: Final = 8
+_MIN_BISECT_ROWS: Final = 8
 """The number of rows at which bisecting to find an irregular record no longer pays off."""
-_LEAST_LOOK: Final = 16
+_MIN_LOOKAHEAD: Final = 16
 """The minimum number of records scanned for the end of a run. The lookahead is twice the previous run's length."""
-_MOST_LOOK: Final = 2_048
+_MAX_LOOKAHEAD: Final = 2_048
 _KEY: Final = 2
 """The number of leading bytes, which hold a record's length, by which its shape is looked up."""
 
@@ -44,7 +44,7 @@ class Runs:
         self._shapes: dict[bytes, RecordShape] = {}
         self._runs: dict[RowForm, list[Run]] = {}
         """The collected runs by row layout. Runs with the same layout are converted together."""
-        self._look = _LEAST_LOOK
+        self._lookahead = _MIN_LOOKAHEAD
 
     def learn(self, frame: RecordParts) -> bool:
         """Remember a Partition record's shape. Return False if the record must be decoded individually."""
@@ -66,11 +66,11 @@ class Runs:
         (kind_at, kind), (second_at, second), (third_at, third) = shape.marks
         if (data[start + kind_at], data[start + second_at], data[start + third_at]) != (kind, second, third):
             return None
-        stride, look = shape.stride, self._look
-        until = min(start + stride * (look if look < most else most), len(data) - stride + 1)
+        stride, lookahead = shape.stride, self._lookahead
+        until = min(start + stride * (lookahead if lookahead < most else most), len(data) - stride + 1)
         lengths, kinds = data[start:until:stride], data[start + kind_at : until + kind_at : stride]
         rows = len(lengths) - max(len(lengths.lstrip(lengths[:1])), len(kinds.lstrip(kinds[:1])))
-        self._look = min(max(_LEAST_LOOK, 2 * rows), _MOST_LOOK)
+        self._lookahead = min(max(_MIN_LOOKAHEAD, 2 * rows), _MAX_LOOKAHEAD)
         end = start + rows * stride
         self._runs.setdefault(shape.form, []).append((shape, start, end, rows))
         self.rows += rows
@@ -79,18 +79,18 @@ class Runs:
     def cut(self) -> list[PartitionRun | bytes]:
         """Decode and clear the collected runs. Records that must be decoded individually are returned as raw bytes."""
         runs, self._runs, self.rows = self._runs, {}, 0
-        cut = [part for some in runs.values() for part in self._cut(some)]
+        decoded = [part for same_layout in runs.values() for part in self._decode_runs(same_layout)]
         if len(runs) > 1:
-            cut.sort(key=itemgetter(0))
-        return [part for _, part in cut]
+            decoded.sort(key=itemgetter(0))
+        return [part for _, part in decoded]
 
-    def _cut(self, runs: Sequence[Run]) -> list[Cut]:
+    def _decode_runs(self, runs: Sequence[Run]) -> list[Cut]:
         """Convert runs with the same layout into partition tables, bisecting them if verification fails.
 
         Adjacent records are assumed to be consecutive partitions of one topic, and the columns confirm this.
         """
-        places, sizes = _neighbours(runs)
-        ids = [self._data[place : place + _UUID] for place in places]
+        positions, sizes = _merge_adjacent(runs)
+        ids = [self._data[position : position + _UUID] for position in positions]
         view = memoryview(self._data)
         block = b"".join([
             view[start:end] if shape.is_row else shape.filled(view, start, rows)
@@ -100,41 +100,41 @@ class Runs:
         shaped = [(shape, rows) for shape, _, _, rows in runs]
         columns = shaped[0][0].form.columns(block, shaped, topics)
         if columns is None:
-            return self._halved(runs)
+            return self._bisect(runs)
         indexes, *table = columns
         numbers, starts = memoryview(indexes).cast("i"), [0, *accumulate(sizes)]
         lowest = [numbers[start] for start in starts[:-1]]
         is_possible = min(lowest) >= 0 and max(map(add, lowest, sizes)) <= MOST_PARTITIONS
         if not (is_possible and indexes == b"".join(map(ascending, sizes, lowest))):
-            return self._halved(runs)
+            return self._bisect(runs)
         tables = [
             b"".join([column[_INT * start : _INT * (start + size)] for column in table])
             for start, size in zip(starts, sizes, strict=False)
         ]
-        return list(zip(places, map(PartitionRun, ids, lowest, tables), strict=True))
+        return list(zip(positions, map(PartitionRun, ids, lowest, tables), strict=True))
 
-    def _halved(self, runs: Sequence[Run]) -> list[Cut]:
+    def _bisect(self, runs: Sequence[Run]) -> list[Cut]:
         """Decode each half of the runs separately to isolate an irregular record, or return a few rows as raw bytes."""
-        if sum([rows for _, _, _, rows in runs]) <= _FEW:
+        if sum([rows for _, _, _, rows in runs]) <= _MIN_BISECT_ROWS:
             return [(start, self._data[start:end]) for _, start, end, _ in runs]
         if len(runs) == 1:
             ((shape, start, end, rows),) = runs
             middle = start + rows // 2 * shape.stride
             runs = (shape, start, middle, rows // 2), (shape, middle, end, rows - rows // 2)
         half = len(runs) // 2
-        return self._cut(runs[:half]) + self._cut(runs[half:])
+        return self._decode_runs(runs[:half]) + self._decode_runs(runs[half:])
 
 
-def _neighbours(runs: Sequence[Run]) -> tuple[list[int], list[int]]:
+def _merge_adjacent(runs: Sequence[Run]) -> tuple[list[int], list[int]]:
     """Merge adjacent runs, and return the position of each group's topic ID and each group's record count."""
-    places: list[int] = []
+    positions: list[int] = []
     sizes: list[int] = []
     before = None
     for shape, start, end, rows in runs:
         if start == before:
             sizes[-1] += rows
         else:
-            places.append(start + shape.topic)
+            positions.append(start + shape.topic)
             sizes.append(rows)
         before = end
-    return places, sizes
+    return positions, sizes
