@@ -52,7 +52,7 @@ def events_of(
 
 
 def identity_of(stamp: Stamp, state: ClusterState) -> ClusterIdentified:
-    """Return the event that reports the cluster's mode and metadata version. The log does not contain the cluster ID."""
+    """Return the event that reports the cluster's mode and metadata version. The log has no cluster ID."""
     level = state.features.get(METADATA_VERSION)
     return ClusterIdentified(stamp, None, state.mode, metadata_version_text(level) if level else None)
 

@@ -85,7 +85,7 @@ class LogFollower:
         sink([*events, *self._leader_change_events(stamp)])
 
     async def follow(self, sink: Sink) -> None:
-        """Fetch once, and emit the events of each newly committed batch. Reload if the log was truncated or replaced."""
+        """Fetch once and emit the events of each newly committed batch. Reload if the log was truncated or replaced."""
         assert self.image is not None
         fetched = await self._fetch(self._tail, WAIT_S)
         if fetched.snapshot is not None:
@@ -239,7 +239,6 @@ class LogFollower:
         return Stamp(SourceName.METADATA_LOG, time.time(), position=self._tail.applied - 1)
 
 
-# The end of the log as one leader after the other has told it: what is committed is given out, the rest is held.
 class Tail:
     """A buffer for the end of the metadata log that holds batches until they are committed, across leader changes.
 
@@ -292,7 +291,6 @@ class Tail:
         return self.next_offset <= end_offset and self.last_epoch <= epoch
 
 
-# Reading a snapshot: the next slice is on its way while the one before is decoded.
 async def load_snapshot(
     fetch: FetchSlice, image: MetadataImage, on_received: Callable[[], None] = lambda: None
 ) -> int:

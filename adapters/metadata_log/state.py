@@ -164,10 +164,6 @@ class ClusterState:
             self.is_exact = False
 
 
-# What applies to a topic: its own value, else the cluster's for all brokers, else what the brokers' files say.
-#
-# The log holds the first two. The third (`defaults`) is told from outside, or not known. A value that one broker got
-# for itself while it runs applies to what that broker leads; it is not looked at, as nobody can say it of a topic.
 @dataclass(slots=True)
 class SettingsChain:
     """A resolver of effective topic settings: topic overrides, then cluster-wide defaults, then static broker

@@ -43,7 +43,7 @@ class GrowingTable:
         if is_untouched and first == 0 and len(table) >= len(self._table):
             self._table, self.rows = table, count(table)
         elif is_untouched and first == self.rows:
-            parts = (part for which in Column for part in (column(self._table, which), column(table, which)))
+            parts = (part for col in Column for part in (column(self._table, col), column(table, col)))
             self._table = b"".join(parts)
             self.rows = count(self._table)
         else:
@@ -86,9 +86,9 @@ class GrowingTable:
             return self._table if self._values is None else self._values.tobytes()
         before, rows = self.rows, max(self._added) + 1
         values = array("i")
-        for which in Column:
-            values.extend(self.values[which * before : (which + 1) * before])
-            values.extend([_UNKNOWN[which]] * (rows - before))
+        for col in Column:
+            values.extend(self.values[col * before : (col + 1) * before])
+            values.extend([_UNKNOWN[col]] * (rows - before))
         for index, row in self._added.items():
             values[index::rows] = array("i", row)
         return values.tobytes()

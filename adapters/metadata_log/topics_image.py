@@ -242,7 +242,6 @@ def _to_partition_change(topic: bytes, index: int, leader: int, isr: int) -> Par
 _NO_REASSIGNMENTS: Final[Mapping[int, tuple[bool, bool]]] = {}
 
 
-# Changes of leaders and in-sync sets, written into the tables of many topics at once.
 class Stepped(NamedTuple):
     """A partition table after a bulk update of leaders and ISRs, with its changed rows."""
 

@@ -45,7 +45,7 @@ class ExactRates:
 
     def __init__(self) -> None:
         self._before: dict[int, tuple[float, Counters]] = {}
-        self._topic_rates: dict[int, BrokerRates] = {}
+        self._rates: dict[int, BrokerRates] = {}
         self._sleep = SleepWatch()
 
     def take(self, broker: int, counters: Counters, clock: float) -> None:
@@ -63,7 +63,7 @@ class ExactRates:
         seconds = clock - previous_clock
         if seconds <= 0:
             return
-        self._topic_rates[broker] = BrokerRates(
+        self._rates[broker] = BrokerRates(
             clock,
             _counter_rate(previous.bytes_in, counters.bytes_in, seconds),
             _counter_rate(previous.bytes_out, counters.bytes_out, seconds),
@@ -74,9 +74,7 @@ class ExactRates:
 
     def picture(self, clock: float) -> Mapping[int, BrokerRates]:
         """Return the rates that are recent enough to use, by broker ID."""
-        return {
-            broker: rates for broker, rates in self._topic_rates.items() if clock - rates.clock <= FRESH_S
-        }
+        return {broker: rates for broker, rates in self._rates.items() if clock - rates.clock <= FRESH_S}
 
 
 def _handler_idle_ratio(before: Counters, now: Counters, seconds: float) -> float | None:

@@ -67,19 +67,19 @@ class _CountersBuilder:
             self.idle_ns,
         )
 
-    def put_idle(self, what: str, plain: str, value: float) -> None:
+    def put_idle(self, full_name: str, normalised: str, value: float) -> None:
         """Store a handler idle metric, preferring the broker's pool over the combined broker and controller pools.
 
-        `plain` is the normalised metric name, and `what` is that name followed by its `name` label.
+        `normalised` is the normalised metric name, and `full_name` is that name followed by its `name` label.
         """
-        is_of_broker = _BROKER_IDLE in what
-        if _CONTROLLER_IDLE in what or (self.is_of_broker and not is_of_broker):
+        is_of_broker = _BROKER_IDLE in full_name
+        if _CONTROLLER_IDLE in full_name or (self.is_of_broker and not is_of_broker):
             return
         if is_of_broker and not self.is_of_broker:
             self.is_of_broker, self.idle, self.idle_ns = True, None, None
-        if plain.endswith(_COUNTER_SUFFIXES):
+        if normalised.endswith(_COUNTER_SUFFIXES):
             self.idle_ns = value
-        elif plain.endswith(_IDLE_SUFFIXES) and 0 <= value <= _MAX_IDLE_RATIO:
+        elif normalised.endswith(_IDLE_SUFFIXES) and 0 <= value <= _MAX_IDLE_RATIO:
             self.idle = min(value, 1.0)
 
 

@@ -109,7 +109,7 @@ class RatesView:
         return tuple(points)
 
     def bytes_per_s(self, key: str | int | Whole) -> BytesRate | None:
-        """Return the incoming byte rate of a topic, broker or the cluster, excluding replication, or None if unknown."""
+        """Return the incoming byte rate of a topic, broker or the cluster, without replication, or None if unknown."""
         exact = self._exact_bytes_in(key)
         if exact is not None:
             return BytesRate(exact, Method.METRICS)

@@ -36,21 +36,21 @@ class ConnectorStep(NamedTuple):
 class ConnectorsTold:
     """A detector that compares the failed connectors and tasks with those of the previous poll.
 
-    `_new_failures` is None before the first poll.
+    `_failed` is None before the first poll.
     """
 
-    _new_failures: Mapping[str, Causes] | None = None
+    _failed: Mapping[str, Causes] | None = None
     _clusters: frozenset[str] = frozenset()
     """The Connect clusters seen so far. The first response from a new cluster only sets its baseline."""
 
     def follow(self, connectors: Iterable[Connector]) -> Iterator[ConnectorStep]:
         """Yield the failures and recoveries since the previous poll. The first poll yields none."""
-        previous, seen = self._new_failures, {connector.key: connector for connector in connectors}
+        previous, seen = self._failed, {connector.key: connector for connector in connectors}
         current = {
             name: _failure_causes(connector, (previous or {}).get(name, {}))
             for name, connector in seen.items()
         }
-        self._new_failures = {name: failed for name, failed in current.items() if failed}
+        self._failed = {name: failed for name, failed in current.items() if failed}
         for name, before in (previous or {}).items():
             if name not in seen:
                 yield ConnectorStep(name, (), None, is_over=True)

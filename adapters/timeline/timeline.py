@@ -189,7 +189,7 @@ class Timeline:
     def settings_changed(
         self, stamp: Stamp, topic: str, before: TopicSettings | None, after: TopicSettings
     ) -> None:
-        """Record the differences between two polls of a topic's settings. A value that becomes known is not a change."""
+        """Record the changes between two polls of a topic's settings. A value that becomes known is not a change."""
         if before is None or before == after or topic in self._new_topics:
             self._new_topics.discard(topic)
             return
@@ -272,10 +272,6 @@ def _format_topic_id(topic_id: bytes | None) -> str | None:
     return None if topic_id is None else urlsafe_b64encode(topic_id).rstrip(b"=").decode("ascii")
 
 
-# The topics as they were told of last, and what is different now, whichever source owns them.
-#
-# While one source owns them, the pairs that it changed are all there is. When another one takes over, the two are
-# compared once: what a lagging or differing source says is not a storm of changes.
 @dataclass(slots=True)
 class TopicsTold:
     """A detector of topic changes that handles a change of the source that owns topics.

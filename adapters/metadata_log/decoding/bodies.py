@@ -283,7 +283,6 @@ BODIES: Final[Mapping[int, tuple[int, Body]]] = {
 """The newest supported version and the decoder of each record type."""
 
 
-# Access rules in words. Codes: `ResourceType`, `PatternType`, `AclOperation`, `AclPermissionType` of kafka-clients.
 def acl_sentence(
     principal: str, host: str, *, permission: int, operation: int, resource: int, pattern: int, name: str
 ) -> str:

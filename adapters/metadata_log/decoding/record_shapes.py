@@ -140,7 +140,7 @@ class RowForm:
             arrays = struct.Struct(f"{_INT * size}s{self.stride - _INT * size}x").iter_unpack(
                 block[offset + 1 :] + bytes(offset + 1)
             )
-            numbers = b"".join([_replica_set_column[array] for (array,) in arrays])
+            numbers = b"".join([_sets[array] for (array,) in arrays])
         return numbers
 
 

@@ -210,7 +210,7 @@ class AclRemoved:
 
 @frozen
 class MigrationStateSet:
-    """A record of the ZooKeeper migration state: 0 none, 1 migration (dual write), 2 pre-migration, 3 post-migration."""
+    """The ZooKeeper migration state: 0 none, 1 migration (dual write), 2 pre-migration, 3 post-migration."""
 
     state: int
 

@@ -40,11 +40,11 @@ MOST_REMEMBERED: Final = 1_000
 
 
 class _Exchange(NamedTuple):
-    """A ListOffsets request, its undecoded response (`told`), and the channel that carried them."""
+    """A ListOffsets request, its undecoded response, and the channel that carried them."""
 
-    line: OffsetsLine
+    channel: OffsetsLine
     request: Request
-    told: OffsetsAnswer
+    response: OffsetsAnswer
 
 
 class _TopicBatch(NamedTuple):
@@ -154,9 +154,9 @@ class IdleTopicsPoller(Poller):
         exchanges = [exchange for leader_exchanges in by_leader for exchange in leader_exchanges]
         if self._sleep.is_over():
             self._known = IdleTopics()
-        asked, data = _digests(exchanges)
-        if exchanges and self._idle_digests.get(asked) == data:
-            still = self._known.confirm([topic.name for topic in topics], exchanges[-1].told.at)
+        request_digest, response_digest = _digests(exchanges)
+        if exchanges and self._idle_digests.get(request_digest) == response_digest:
+            still = self._known.confirm([topic.name for topic in topics], exchanges[-1].response.at)
             if still is not None:
                 self._apply_result(IdleLook((), still, ()))
                 return

@@ -185,14 +185,14 @@ async def test_what_brokers_files_say_is_put_below_what_the_log_says() -> None:
 async def test_what_brokers_files_say_is_not_lost_when_it_comes_while_the_log_is_loaded() -> None:
     quorum = a_log()
     made = Running(quorum)
-    fresh, defaults = made.source._follower._fresh, TopicSettings(min_isr=2, cleanup_policy="delete")
+    fresh, defaults = made.source._follower._create_image, TopicSettings(min_isr=2, cleanup_policy="delete")
 
     def then_told() -> MetadataImage:
         image = fresh()
         made.standing.defaults = defaults
         return image
 
-    made.source._follower._fresh = then_told  # type: ignore[method-assign]
+    made.source._follower._create_image = then_told  # type: ignore[method-assign]
     task = asyncio.create_task(made.source.run(made.told))
     await until(lambda: made.standing.is_live)
     task.cancel()
