@@ -126,7 +126,7 @@ class MetadataLogSource:
         if not state.is_exact:
             self._follower.must_load = True
             raise _UnreadableLogError(
-                f"it contains records that this version of ktui cannot read ({warning})"
+                f"the log contains records that this version of ktui cannot read ({warning})"
             )
 
     def _mark_live(self) -> None:

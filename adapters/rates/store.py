@@ -215,7 +215,7 @@ class RateStore:
             for limit, tier in zip(self._limits, self._tiers, strict=True)
         )
         limit_mb = self._memory_bytes // 1_000_000
-        return f"{len(self.topics)} active topics do not fit in {limit_mb} MB of history; keeping {retained}"
+        return f"The history of {len(self.topics)} active topics exceeds {limit_mb} MB and is limited to {retained}"
 
     def view(self, at: float, clock: float, *, own: OwnTraffic | None, active_period_s: float) -> RatesView:
         """Return a new snapshot of all rates that is safe to read from any thread."""

@@ -84,8 +84,8 @@ def _warn_if_imprecise(first: _ClusterSample, second: _ClusterSample, seconds: f
         error = (first.margins[broker] + second.margins[broker]) / seconds
         if error > TOLD:
             reason = (
-                f"accurate only to within {100 * error:.0f} % because the broker responds slowly; measure for "
-                "longer"
+                f"rates are accurate only to within {100 * error:.0f} % because the broker responds slowly. "
+                "Measure over a longer interval"
             )
             second.fail("throughput", f"broker {broker}", reason)
 

@@ -144,5 +144,5 @@ async def test_how_wrong_a_rate_can_be_is_said(monkeypatch: pytest.MonkeyPatch) 
     (fault,) = found.faults
     assert (fault.where, fault.reason.split(" because ")[0]) == (
         "broker 1",
-        "accurate only to within 8 %",
+        "rates are accurate only to within 8 %",
     )
