@@ -1,7 +1,10 @@
-"""The command line. Nothing is imported before it is known to be needed: `--version` answers at once.
+"""The command-line interface, with one subpackage per noun.
 
-What a command prints goes through `printing.py`: an answer that nobody reads to its end keeps its exit code, and what
-became of a change is told on standard error where standard output takes nothing.
+Start with `root.py`, which lists the commands, and `options.py`, which defines the connection options. Modules
+are imported only when they are needed, so that `--version` responds immediately.
+
+Commands print through `printing.py`. A command keeps its exit code if the reader closes the pipe early, and the
+outcome of a change goes to standard error if standard output is not writable.
 """
 
 from __future__ import annotations
@@ -13,25 +16,27 @@ import sys
 
 
 def main() -> None:
-    """The entry point of `ktui`; ends the process with the codes that the documentation lists."""
+    """Run `ktui`, and exit the process with one of the documented exit codes."""
     _have_streams()
     if sys.argv[1:] in (["--version"], ["-V"]):
         from ktui import __version__
 
-        with contextlib.suppress(OSError):  # what comes then says it again, and what is wrong
+        with contextlib.suppress(OSError):  # the regular code path tries again and reports the error
             sys.stdout.write(f"ktui {__version__}\n")
             sys.stdout.flush()
             return
-    gc.disable()  # Until it is known what to do: what is imported stays.
+    # Re-enabled once the command is known. Until then, only imports allocate, and they create no garbage.
+    gc.disable()
     from ktui.tui.cli.root import run
 
     run()
 
 
 def _have_streams() -> None:
-    """Of a stream that was closed (`>&-`) the next connection would get the number, and what is printed with it.
+    """Reopen any closed standard stream (`>&-`) on the null device.
 
-    What is written to it then goes nowhere, as was asked for; reading from it fails.
+    Otherwise the next connection would get the stream's file descriptor and receive the printed output. Writes
+    to a reopened stream are discarded, and reads from it fail.
     """
     for number, name in enumerate(("stdin", "stdout", "stderr")):
         try:

@@ -1,4 +1,6 @@
-"""Between two consoles: the list of all clusters, and what is done on the bare terminal in between."""
+"""Switches between clusters: shows the cluster list between consoles, and runs the actions that need the plain
+terminal.
+"""
 
 from __future__ import annotations
 
@@ -30,10 +32,13 @@ _CHANGES_A_PROFILE: Final = (
 
 
 class AllClusters:
-    """Nothing is loaded and no other cluster is asked until the list is wanted."""
+    """A coordinator that shows the cluster list between consoles and hands feeds over to them.
+
+    Nothing is loaded and no other cluster is queried until the list is needed.
+    """
 
     def __init__(self, given: dict[str, Any], ask: Ask) -> None:
-        """`given`: the options of the console. `ask`: the choice by name alone, which needs no list."""
+        """Store the console's options (`given`) and `ask`, the simple cluster picker that needs no cluster list."""
         self._given = given
         self._ask = ask
         self._known: KnownClusters | None = None
@@ -41,34 +46,36 @@ class AllClusters:
         self._open: WatchedCluster | None = None
         self._left: WatchedCluster | None = None
         self._has_options = any(given.get(name) not in (None, False, "") for name in _CHANGES_A_PROFILE)
+        """True if command-line options apply to the first cluster only, and no cluster has been opened yet."""
         self._has_options |= given["live_log"] is False or is_typed("timeout_s")
         """Whether some were typed that count for the first cluster only, and no other was opened yet."""
 
     def first(self) -> ConnectionConfig:
-        """Where none was named.
+        """Prompt for the first cluster when the command line specifies none.
 
-        With `--via` the list would go past the route. With `--allow-writes` it could put another cluster under the
-        cursor just before the key. Both get the choice by name.
+        The simple picker replaces the cluster list for `--via`, because the list would bypass the tunnel. It
+        also does for `--allow-writes`, because the list could move another cluster under the cursor just before
+        the key press.
         """
         config = read_config()
         is_for_one = self._given["via"] or self._given["allow_writes"]
         return self._choose(config, None) if len(_listed(config)) > 1 and not is_for_one else self._ask(None)
 
     def feed_of(self, target: ConnectionConfig) -> Feed | None:
-        """The one that asks it already."""
+        """Return the feed that already polls the target, or None if there is none."""
         return None if self._known is None else self._known.feed_of(target)
 
     def opened(self, feed: Feed, address: str) -> None:
-        """A console is about to show it."""
+        """Record that a console is about to show the cluster of this feed."""
         if self._known is not None:
             self._lend(self._known, feed, address)
 
     def after(self, feed: Feed, address: str) -> ConnectionConfig:
-        """The next one, when its console was left for another."""
+        """Prompt for the next cluster after the user has left a console to switch clusters."""
         current, sentence = feed.cluster.target, ""
         try:
             config = _usable_config()
-        except ConfigError as error:  # Somebody is editing it: the clusters go on as they were.
+        except ConfigError as error:  # The file is being edited, so keep the previous clusters.
             config, sentence = Config() if self._known is None else self._known.config, str(error)
         if self._known is None and not sentence and not _listed(config):
             feed.stop()
@@ -80,15 +87,17 @@ class AllClusters:
         return self._choose(config, current, sentence)
 
     def running(self, feed: Feed) -> terminal.Stoppable:
-        """What is to be stopped when the console of this feed ends the program."""
+        """Return the object to stop when this feed's console exits the program: all known clusters, or only the feed."""
         return self._known or feed
 
     def _lend(self, known: KnownClusters, feed: Feed, address: str) -> WatchedCluster:
+        """Mark the feed's cluster as the one that is open in a console, and return it."""
         self._open = known.lend(feed, address, has_options=self._has_options)
         self._has_options = False
         return self._open
 
     def _clusters(self, config: Config) -> KnownClusters:
+        """Return the known clusters, creating them on first use."""
         if self._known is None:
             from ktui.tui.clusters.known import KnownClusters
 
@@ -98,7 +107,7 @@ class AllClusters:
     def _choose(
         self, config: Config, current: ConnectionConfig | None, sentence: str = ""
     ) -> ConnectionConfig:
-        """Ends the process when none is chosen."""
+        """Show the cluster list until the user picks a cluster. Exits the process if the user quits."""
         terminal.prepare()
         terminal.favour_the_screen()
         known = self._clusters(config)
@@ -108,13 +117,15 @@ class AllClusters:
             try:
                 if (target := self._do(wanted, known, current)) is not None:
                     if current is None:
-                        _usable_config()  # The first console reads it, and would end the program.
+                        # Validate it now, because an error in the first console would exit the program.
+                        _usable_config()
                     return target
                 known.follow(_usable_config())
             except ConfigError as error:
                 sentence = str(error)
 
     def _show(self, known: KnownClusters, *, has_way_back: bool, sentence: str) -> Next:
+        """Run the cluster list and return the action that the user chose. Exits the process on quit or crash."""
         from ktui.tui.clusters.app import ClustersApp, ListPlace
         from ktui.tui.look.themes import look_of
         from ktui.tui.text.times import Times
@@ -132,7 +143,7 @@ class AllClusters:
     def _do(
         self, wanted: Next, known: KnownClusters, current: ConnectionConfig | None
     ) -> ConnectionConfig | None:
-        """None: the list is shown again."""
+        """Perform an action from the cluster list. Return the cluster to open, or None to show the list again."""
         from ktui.tui.cli.choose_cluster import choose_besides
         from ktui.tui.clusters.app import ChooseOther, EditProfile, OpenCluster
         from ktui.tui.connect.choices import UseTarget
@@ -156,7 +167,7 @@ class AllClusters:
         return None
 
     def _way_back(self, known: KnownClusters, current: ConnectionConfig | None) -> ConnectionConfig | None:
-        """To the console that was left, with what its profile says by now."""
+        """Return the target of the console that the user left, updated if its profile has changed."""
         left = self._left
         if left is None or left.profile is None:
             return current
@@ -166,23 +177,28 @@ class AllClusters:
         return self._of_profile(left.name) if cluster is None else self._target(cluster)
 
     def _options(self) -> dict[str, Any]:
+        """Return the command-line options, without those for the first cluster once they no longer apply."""
         return self._given if self._has_options else {**self._given, **OF_ONE_CLUSTER}
 
     def _target(self, cluster: WatchedCluster) -> ConnectionConfig:
-        """What the list asks with; else the profile is read again, and may ask for its password."""
+        """Return the target that the list uses for the cluster, or else reload its profile, which may prompt
+        for a password.
+        """
         asked = None if self._has_options and cluster.profile is not None else cluster.target
         return asked or self._of_profile(cluster.name)
 
     def _of_profile(self, name: str) -> ConnectionConfig:
+        """Build and validate the target of the named profile. Raises ConfigError if it is invalid."""
         from ktui.adapters.live.connect import make_cluster
 
         target = target_of({**self._options(), **NO_ADDRESS, "profile": name})
-        make_cluster(target)  # A file that cannot be used is told in the list, and ends nothing.
+        # Fail here on an unusable file, so that the list shows the error instead of exiting.
+        make_cluster(target)
         return target
 
 
 def _usable_config() -> Config:
-    """ConfigError, also for its theme."""
+    """Read `config.toml`. Raises ConfigError if the file or its theme is invalid."""
     from ktui.tui.look.themes import look_of
 
     config = read_config()
@@ -191,4 +207,5 @@ def _usable_config() -> Config:
 
 
 def _listed(config: Config) -> list[str]:
+    """Return the names of the profiles that appear in the cluster list."""
     return [name for name, profile in config.profiles.items() if profile.is_in_all_clusters]

@@ -1,4 +1,4 @@
-"""Options that take a duration or a size, as a number or with a unit."""
+"""Click parameter types for durations, sizes and replay speeds, given as a plain number or with a unit."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import click
 
 
 class Seconds(click.FloatRange):
-    """`20`, `20s` or `2h`, within bounds in seconds."""
+    """A click parameter type for a duration such as `20`, `20s` or `2h`. The value and its bounds are in seconds."""
 
     name = "duration"
 
@@ -25,7 +25,7 @@ class Seconds(click.FloatRange):
 
 
 class Bytes(click.IntRange):
-    """`1000000`, `20M` or `1 GiB`, within bounds in bytes."""
+    """A click parameter type for a size such as `1000000`, `20M` or `1 GiB`. The value and its bounds are in bytes."""
 
     name = "size"
 
@@ -42,7 +42,7 @@ class Bytes(click.IntRange):
 
 
 class Speed(click.FloatRange):
-    """`8`, or `8x` as it is shown."""
+    """A click parameter type for a replay speed, such as `8` or `8x`."""
 
     name = "speed"
 

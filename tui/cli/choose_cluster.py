@@ -1,4 +1,4 @@
-"""Ask which cluster, when none was named or another one is wanted."""
+"""Prompts for a cluster when none was specified or the user wants to switch."""
 
 from __future__ import annotations
 
@@ -26,17 +26,21 @@ _COMMANDS: Final = {"sandbox": ("Start a sandbox", _SANDBOX), "demo": ("Play the
 
 
 def choose(given: Options, *, current: ConnectionConfig | None = None) -> ConnectionConfig:
-    """The target that was chosen; ends the process when none was, or when it was another command."""
+    """Show the cluster picker and return the chosen target.
+
+    Exits the process if the user quits, and replaces the process if the user chooses the sandbox or the demo.
+    """
     return _target(_asked(given, current), given, current)
 
 
 def choose_besides(given: Options) -> ConnectionConfig | None:
-    """The same from the list of all clusters; None: back to it."""
+    """Show the cluster picker from the cluster list. Return the chosen target, or None to go back to the list."""
     choice = _asked(given, None, first=(ChoiceLine("Back", "to all clusters", KeepCluster()),))
     return None if isinstance(choice, KeepCluster) else _target(choice, given, None)
 
 
 def _asked(given: Options, current: ConnectionConfig | None, first: tuple[ChoiceLine, ...] = ()) -> Choice:
+    """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
     from ktui.tui.connect.app import ConnectApp
     from ktui.tui.look.themes import look_of
@@ -61,7 +65,7 @@ def _asked(given: Options, current: ConnectionConfig | None, first: tuple[Choice
 
 
 def entries(config: Config, current: ConnectionConfig | None) -> Iterator[ChoiceLine]:
-    """The cluster of before first, then those with names, then the ways to others."""
+    """Yield the picker's entries: the current cluster, the profiles, a new connection, the sandbox and the demo."""
     if current is not None:
         yield ChoiceLine("Back", f"to {safe(_name_of(current))}", KeepCluster())
     for profile in config.profiles.values():
@@ -72,11 +76,13 @@ def entries(config: Config, current: ConnectionConfig | None) -> Iterator[Choice
 
 
 def _name_of(target: ConnectionConfig) -> str:
+    """Return the target's profile name, or else its first address."""
     addresses = target.bootstrap_servers or target.bootstrap_controllers
     return target.name or str(addresses[0] if addresses else target.zookeeper)
 
 
 def _told(profile: Profile) -> str:
+    """Return a one-line summary of the profile's environment, read-only flag and addresses."""
     addresses = profile.bootstrap_servers or profile.bootstrap_controllers
     where = ", ".join(map(str, addresses)) or f"ZooKeeper {profile.zookeeper}"
     words = [profile.environment or "", "read-only" if profile.is_read_only else ""]
@@ -84,6 +90,7 @@ def _told(profile: Profile) -> str:
 
 
 def _target(choice: Choice, given: Options, current: ConnectionConfig | None) -> ConnectionConfig:
+    """Return the target for a choice from the picker, or replace the process if the choice is another command."""
     if current is not None:
         given = {**given, **OF_ONE_CLUSTER}
     match choice:
@@ -105,4 +112,4 @@ def _target(choice: Choice, given: Options, current: ConnectionConfig | None) ->
 
 
 Ask = Callable[[ConnectionConfig | None], ConnectionConfig]
-"""From the cluster of before, if any, to the one that was chosen."""
+"""A function that takes the current cluster, if any, and returns the cluster that the user chose."""

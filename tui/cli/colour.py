@@ -1,4 +1,4 @@
-"""Colour for people at a terminal; none in a pipe, with NO_COLOR, or on a dumb terminal."""
+"""Colours terminal output. Colour is disabled in a pipe, with NO_COLOR, and on a dumb terminal."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ _COLOURS: Final = {Tone.BAD: "red", Tone.WARN: "yellow", Tone.GOOD: "green", Ton
 
 
 def takes_colour(stream: TextIO | None = None) -> bool:
-    """Whether colour is wanted where this goes; default: standard output."""
+    """Return whether to use colour on the stream, which defaults to standard output."""
     where = stream or sys.stdout
     return where.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 
 def toned(text: str, tone: Tone, *, is_coloured: bool) -> str:
-    """The text with its colour around it."""
+    """Return the text with the ANSI style for the tone, or unchanged if `is_coloured` is false."""
     if not is_coloured:
         return text
     if tone is Tone.TITLE:

@@ -1,4 +1,4 @@
-"""`ktui completion`: what a shell needs to complete commands, options and names of profiles."""
+"""The `ktui completion` command, and shell completion for profile names."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ def completion(shell: str) -> None:
     made = get_completion_class(shell)
     if made is None:
         raise ConfigError(f"completion is not supported for {shell}")
-    # `source` would start bash to look at its version; the script needs 4.4, which is ten years old.
+    # `source` would start bash to check its version. The script needs 4.4, which is ten years old.
     script = made.source_template % made(click.Command("ktui"), {}, "ktui", VARIABLE).source_vars()
     print_lines((script.rstrip("\n"),))
 
 
 def complete_profile(_context: click.Context, _option: click.Parameter, begun: str) -> list[CompletionItem]:
-    """Names of profiles; none while the file cannot be read."""
+    """Return the profile names that start with `begun`, or an empty list if `config.toml` cannot be read."""
     from ktui.tui.profiles.config import read_config
 
     try:

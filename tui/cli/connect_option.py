@@ -1,4 +1,4 @@
-"""`--kafka-connect`, for the console and for the commands about connectors."""
+"""The `--kafka-connect` option, shared by the console and the connector commands."""
 
 from __future__ import annotations
 
@@ -19,9 +19,10 @@ connect_option: Final = click.option(
 
 
 def with_connect(target: ConnectionConfig, typed: str | None) -> ConnectionConfig:
-    """The target with the workers that were typed. ConfigError.
+    """Return the target with the Connect worker URLs from `--kafka-connect` (`typed`).
 
-    One that the profile names too keeps the login that it has there.
+    A worker that is also in the profile keeps the profile's credentials. Raises ConfigError if a URL is
+    invalid.
     """
     if not typed:
         return target

@@ -1,4 +1,4 @@
-"""Open the console: the checks before the first paint, the application, and the way out."""
+"""Starts the interactive console: runs the checks before the first frame, runs the application and exits."""
 
 from __future__ import annotations
 
@@ -29,11 +29,12 @@ if TYPE_CHECKING:
 
 
 def console(given: dict[str, Any]) -> int:
-    """From the options of the command line; without an address somebody is asked for one."""
+    """Run the console with the command-line options, prompting for a cluster if they specify no address."""
     taken = take_connection(given)
     target = target_from(taken)
 
     def ask(current: ConnectionConfig | None) -> ConnectionConfig:
+        """Show the cluster picker and return the chosen target."""
         from ktui.tui.cli.choose_cluster import choose
 
         return choose(taken, current=current)
@@ -64,7 +65,7 @@ def open_console(
     zookeeper: str | None,
     kafka_connect: str | None = None,
 ) -> int:
-    """From addresses alone; returns the exit code when the console was left."""
+    """Run the console on a sandbox, given only its addresses, and return the exit code."""
     target = target_of(bootstrap_servers, bootstrap_controllers, zookeeper)
     return run_console(with_connect(target, kafka_connect), name="sandbox")
 
@@ -72,7 +73,7 @@ def open_console(
 def target_of(
     bootstrap_servers: str | None, bootstrap_controllers: str | None, zookeeper: str | None
 ) -> ConnectionConfig:
-    """A target without credentials."""
+    """Build a connection config from addresses alone, without credentials."""
     return ConnectionConfig(
         bootstrap_servers=parse_addresses(bootstrap_servers, "brokers") if bootstrap_servers else (),
         bootstrap_controllers=(
@@ -92,9 +93,10 @@ def run_console(
     ask: Ask | None = None,
     others: AllClusters | None = None,
 ) -> int:
-    """Run until it is left; `ask` is how another cluster is chosen from inside, unless `others` lists them.
+    """Run the console until the user quits.
 
-    Textual is imported here, after everything that can be refused was refused.
+    To switch clusters, the console shows the cluster list of `others`, or else calls `ask`. Textual is imported
+    only here, after all validation has passed.
     """
     if (refusal := terminal.refusal()) is not None:
         complain(refusal)
@@ -104,7 +106,7 @@ def run_console(
     terminal.favour_the_screen()
     while True:
         called = name or target.name or address_of(target)
-        if target.via is not None and not terminal.is_served():  # who looks at the page cannot be asked
+        if target.via is not None and not terminal.is_served():  # a browser visitor cannot be prompted
             target.via.log_in()
         is_list = screen == "topics" and topic is None
         with first_frame(called, "connecting…", charset_for(config.wants_ascii)), kept(MANY):
@@ -122,7 +124,7 @@ def run_console(
                 can_switch=ask is not None,
             )
             app = KtuiApp(feed, settings)
-        app.state.take(feed.picture)  # What the cluster has said by now is in the first frame.
+        app.state.take(feed.picture)  # Include the state received so far in the first frame.
         app = run_with_its_past(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
             leave_console(app, feed if others is None else others.running(feed))
@@ -132,7 +134,7 @@ def run_console(
 
 
 def _asking(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:
-    """A feed that asks the cluster while the console is loaded; what it says first is drawn at once."""
+    """Start a feed that polls the cluster while the console loads, and draw its first results immediately."""
     from ktui.adapters.live.feed import Feed
 
     feed = Feed(target)
@@ -148,7 +150,7 @@ def _asking(target: ConnectionConfig, name: str, config: Config, *, has_topics: 
 
 
 def _settings_of(target: ConnectionConfig, called: str, config: Config, lock: Lock) -> ConsoleSettings:
-    """What the target and the configuration say, wherever the console begins."""
+    """Build the console settings that come from the target and the config, regardless of the first screen."""
     from ktui.tui.actions import paths
     from ktui.tui.console.settings import ConsoleSettings
     from ktui.tui.look.themes import look_of
@@ -172,21 +174,21 @@ def _settings_of(target: ConnectionConfig, called: str, config: Config, lock: Lo
 
 
 def leave_console(app: OwnApp[None], feed: Stoppable) -> NoReturn:
-    """End the process; an error of the console's own is reported."""
-    if isinstance(app.failure, BrokenPipeError) and terminal.is_served():  # `ktui serve` has ended
+    """Stop the feed and exit the process, reporting a crash of the console if there was one."""
+    if isinstance(app.failure, BrokenPipeError) and terminal.is_served():  # `ktui serve` has exited
         terminal.leave(terminal.HANGUP_CODE, feed)
     code = app.return_code or 0
     terminal.leave(code if app.failure is None else failed_unexpectedly(app.failure), feed)
 
 
 def address_of(target: ConnectionConfig) -> str:
-    """What a cluster is called that has no name."""
+    """Return the target's first address, which serves as the name of a cluster without a profile."""
     addresses = target.bootstrap_servers or target.bootstrap_controllers
     return str(addresses[0]) if addresses else str(target.zookeeper)
 
 
 def _words_of(target: ConnectionConfig) -> tuple[str, ...]:
-    """The options that reach the same cluster from a shell."""
+    """Return the command-line arguments that connect to the same cluster."""
     if target.name is not None:
         return ("-p", target.name, *target.typed_words)
     words = [*target.typed_words]

@@ -3,4 +3,4 @@
 from typing import Final
 
 TARGET: Final = "ktui.target"
-"""The cluster that the command runs against."""
+"""The key for the connection config of the cluster that the command runs against."""

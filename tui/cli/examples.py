@@ -239,7 +239,10 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
         "ktui completion fish | source",
     ),
 }
-"""Shell lines by command. Examples that change a cluster use the profile `dev`, in case they are pasted as is."""
+"""The example shell lines for each command.
+
+Examples that change a cluster use the profile `dev`, in case they are pasted as is.
+"""
 
 
 def example_lines(path: str) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""From errors and signals to one sentence and an exit code."""
+"""Turns errors and signals into a message and an exit code."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _SIGNALLED: Final = 128
 
 
 class Exit(IntEnum):
-    """The codes that scripts rely on; a signal ends with 128 and its number."""
+    """The exit codes that scripts rely on. After a signal, the code is 128 plus the signal number."""
 
     DONE = 0
     UNHEALTHY = 1
@@ -38,7 +38,7 @@ class Exit(IntEnum):
 
 
 class Interrupted(Exception):
-    """A signal asked the command to end."""
+    """Raised when a signal interrupts the command."""
 
     def __init__(self, number: int) -> None:
         super().__init__(signal.Signals(number).name)
@@ -46,7 +46,7 @@ class Interrupted(Exception):
 
 
 def exit_code_of(error: BaseException) -> int:
-    """The code for an error that ends a command."""
+    """Return the exit code for an error that ends a command."""
     match error:
         case Interrupted():
             return error.code
@@ -65,7 +65,7 @@ def exit_code_of(error: BaseException) -> int:
 
 
 def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn:
-    """Run a command's coroutine and end the process: nothing that hangs in a thread can hold it."""
+    """Run a command's coroutine, report any error and exit the process, without waiting for blocked threads."""
     import asyncio
 
     try:
@@ -104,7 +104,10 @@ def _with_suggestion(error: AdapterError) -> str:
 
 
 def failed_unexpectedly(error: Exception) -> Exit:
-    """An error of our own: a report, a paragraph, and the code. A full disk is none."""
+    """Write a crash report for an unexpected error, print a short notice and return the exit code.
+
+    A full disk is not a bug, so it gets only an error message.
+    """
     if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
         complain(f"cannot write the output: {error.strerror}")
         return Exit.NO_CONNECTION
@@ -115,24 +118,27 @@ def failed_unexpectedly(error: Exception) -> Exit:
 
 
 def complain(sentence: str) -> None:
-    """One sentence on standard error; what is quoted below it keeps its lines."""
+    """Print a sanitised message to standard error with the prefix `ktui: `, preserving its line breaks."""
     write_error("ktui: " + "\n".join(map(safe, sentence.splitlines())) + "\n")
 
 
 def note(sentence: str) -> None:
-    """What is worth knowing and stops nothing."""
+    """Print an informational note to standard error."""
     complain(f"note: {sentence}")
 
 
 def write_error(text: str) -> None:
-    """On standard error; that nobody takes it ends nothing and changes no exit code."""
+    """Write text to standard error, ignoring write errors so that they cannot affect the exit code."""
     with contextlib.suppress(OSError):
         sys.stderr.write(text)
         sys.stderr.flush()
 
 
 def leave(code: int) -> NoReturn:
-    """Flush and end at once; a closed pipe ends quietly. After a signal nobody waits for a reader that stands still."""
+    """Flush the output and exit the process immediately, ignoring a closed pipe.
+
+    After a signal, standard output is not flushed, because a stalled reader would block the exit.
+    """
     if code < _SIGNALLED:
         with contextlib.suppress(OSError, ValueError):
             sys.stdout.flush()
@@ -142,6 +148,7 @@ def leave(code: int) -> NoReturn:
 
 
 async def _until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None:
+    """Await `work`. On SIGINT, SIGTERM or SIGHUP, cancel it and raise `Interrupted`."""
     import asyncio
 
     loop = asyncio.get_running_loop()
@@ -154,7 +161,7 @@ async def _until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None
 
     loop.add_signal_handler(signal.SIGINT, end, signal.SIGINT)
     loop.add_signal_handler(signal.SIGTERM, end, signal.SIGTERM)
-    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # as nohup leaves it
+    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # nohup ignores SIGHUP
         loop.add_signal_handler(signal.SIGHUP, end, signal.SIGHUP)
     try:
         return await task

@@ -1,4 +1,4 @@
-"""The classes of all commands: they lay out the help pages, resolve aliases and report unknown commands."""
+"""The base classes of all commands, which lay out help pages, resolve aliases and report unknown commands."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ class CommandGroup(Command, click.Group):
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self.aliases: dict[str, str] = {}
-        """The documented name of a subcommand, by another name that also runs it."""
+        """A map from each alias to the documented name of its subcommand."""
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         return super().get_command(ctx, self.aliases.get(cmd_name, cmd_name))

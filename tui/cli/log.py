@@ -1,4 +1,4 @@
-"""The program's own log: a file, never the terminal, and never a secret."""
+"""Sets up ktui's own log, which goes to a file rather than the terminal and never contains secrets."""
 
 from __future__ import annotations
 
@@ -17,22 +17,25 @@ log = logging.getLogger("ktui")
 
 _BYTES: Final = 2_000_000
 _NOISY: Final = ("aiokafka", "kazoo", "asyncio")
-"""Libraries that write every request down, with credentials where it holds some."""
+"""The libraries that log every request, including any credentials in it."""
 
 
 class _Redacting(logging.Formatter):
-    """Secrets are a type that prints as `***`; this is for those that came as text of a foreign error."""
+    """A log formatter that redacts secrets in text, such as the error messages of other libraries.
+
+    ktui's own secrets have a type that already prints as `***`.
+    """
 
     def format(self, record: logging.LogRecord) -> str:
         return redacted(super().format(record)).removesuffix("\n")
 
 
 def start_log(path: str | None, level: str = "info") -> None:
-    """Send log records of this level and above to the file.
+    """Send log records at `level` and above to the file at `path`, or to the default log file.
 
-    The default folder may be unwritable, a file that was named may not: ConfigError.
+    Raises ConfigError if `path` is not writable. If the default directory is not writable, nothing is logged.
     """
-    logging.raiseExceptions = False  # on a full disk each record would be a traceback on the terminal
+    logging.raiseExceptions = False  # otherwise a full disk would print a traceback for every record
     root = logging.getLogger()
     root.setLevel(level.upper())
     for noisy in map(logging.getLogger, _NOISY):
@@ -53,19 +56,21 @@ def start_log(path: str | None, level: str = "info") -> None:
 
 
 def default_log_path() -> Path:
-    """`ktui.log` in the user's state folder."""
+    """Return the path of `ktui.log` in the user's state directory."""
     import platformdirs
 
     return platformdirs.user_state_path("ktui", appauthor=False) / "ktui.log"
 
 
 def _default_handler() -> logging.Handler:
+    """Create the handler for the default log file, and its directory if necessary."""
     path = default_log_path()
     path.parent.mkdir(parents=True, exist_ok=True)
     return _file_handler(path)
 
 
 def _file_handler(path: Path) -> logging.Handler:
+    """Create a rotating log handler. A new log file is readable only by its owner."""
     handler = logging.handlers.RotatingFileHandler(path, maxBytes=_BYTES, backupCount=2, delay=True)
     path.touch(mode=0o600)
     return handler

@@ -1,4 +1,4 @@
-"""The options of the program's own log, which all commands share."""
+"""The logging options that all commands share."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ LOG_OPTIONS: Final = (
 
 
 def log_options(command: Callable[..., R]) -> Callable[..., R]:
-    """Add them to a command that is not about a live cluster."""
+    """Add the logging options to a command that does not connect to a cluster."""
     for option in reversed(LOG_OPTIONS):
         command = option(command)
     return command

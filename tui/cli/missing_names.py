@@ -18,9 +18,9 @@ from ktui.tui.cli.suggestions import did_you_mean, similar_names
 from ktui.tui.text.sanitise import safe
 
 LOOKUP_S: Final = 3.0
-"""How long a suggestion may delay the exit."""
+"""The maximum time by which looking up a suggestion may delay the exit."""
 MAX_TYPED: Final = 3
-"""The number of missing names that get a suggestion."""
+"""The maximum number of missing names that get a suggestion."""
 _TOPIC: Final = "TOPIC"
 _GROUP: Final = "GROUP"
 _PLACEHOLDERS: Final[dict[int, str]] = {
@@ -70,6 +70,7 @@ def typed_names(context: click.Context, placeholder: str) -> Iterator[str]:
 
 
 def _mentions(message: str, name: str) -> bool:
+    """Return whether the message contains the name as a whole word."""
     return bool(name) and re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-])", message) is not None
 
 

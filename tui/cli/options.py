@@ -1,4 +1,4 @@
-"""The connection options that the console and every command on a cluster share."""
+"""The connection options shared by the console and by every command that connects to a cluster."""
 
 from __future__ import annotations
 
@@ -26,20 +26,24 @@ R = TypeVar("R")
 
 
 def _complete_profile(context: click.Context, option: click.Parameter, begun: str) -> list[CompletionItem]:
+    """Complete a profile name, importing the completion module only when it is needed."""
     from ktui.tui.cli.completion import complete_profile
 
     return complete_profile(context, option, begun)
 
 
 def _named(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
-    """An empty one is a variable that is not set: without its guards another cluster could be changed."""
+    """Reject an empty profile name, which usually comes from an unset shell variable.
+
+    Ignoring it could change another cluster without the profile's guards.
+    """
     if name is not None and not name.strip():
         raise click.BadParameter("the name is empty. Specify a profile, or omit the option")
     return name
 
 
 def _without_blanks(_: click.Context, __: click.Parameter, text: str | None) -> str | None:
-    """As a shell reads an id from a file of Windows."""
+    """Strip surrounding whitespace, such as the carriage return that a shell reads from a Windows file."""
     return None if text is None else text.strip()
 
 
@@ -140,10 +144,11 @@ VIEWING_OPTIONS: Final = (
     connect_option,
     click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U)."),
 )
-"""Of the console, in a terminal and in a browser."""
+"""The options that the console accepts both in a terminal and in a browser."""
 
 
 def _say_ascii(context: click.Context, option: click.Parameter, value: bool | None) -> None:
+    """Store the value of `--ascii/--no-ascii` in the environment, if the option was given."""
     if value is not None:
         os.environ[ASCII_VARIABLE] = "1" if value else "0"
 
@@ -164,13 +169,14 @@ _NAMES: Final = frozenset({
 
 
 def connection_options(command: Callable[..., R]) -> Callable[..., R]:
-    """Add the options and hand them to the command as one `target: Target` keyword.
+    """Add the connection options to a command, and pass them to it as a single `target` keyword argument.
 
-    What was given before the command's name counts where it is not given after it.
+    An option before the command name applies unless it is also given after the name.
     """
 
     @wraps(command)
     def with_target(**given: Any) -> R:
+        """Build the target from the options, authenticate to its tunnel if it has one, and call the command."""
         context = click.get_current_context()
         before: dict[str, Any] = context.find_root().obj or {}
         for name in _NAMES & before.keys():
@@ -185,27 +191,29 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
 
 
 def add_connection_options(command: Callable[..., R]) -> Callable[..., R]:
-    """Add the options as they are."""
+    """Add the connection options to a command as separate parameters, without building a target."""
     return with_options(*_OPTIONS)(command)
 
 
 def with_options(*options: Callable[[Any], Any]) -> Callable[[Callable[..., R]], Callable[..., R]]:
-    """Several options as one decorator; the help lists them in this order."""
+    """Combine several click options into one decorator. The help lists them in the given order."""
     return lambda command: reduce(lambda inner, option: option(inner), reversed(options), command)
 
 
 def take_target(given: dict[str, Any]) -> ConnectionConfig:
-    """Take the connection options out of what was given; starts the log as they say."""
+    """Remove the connection options from `given`, start the log and return the target."""
     return target_from(take_connection(given))
 
 
 def take_connection(given: dict[str, Any]) -> dict[str, Any]:
-    """Take the connection options out of what was given."""
+    """Remove the connection options from `given` and return them."""
     return {name: given.pop(name) for name in _NAMES}
 
 
 def target_from(taken: dict[str, Any]) -> ConnectionConfig:
-    """The target of these options; starts the log as they say."""
+    """Start the log, then validate the connection options and build the target. Raises ConfigError if they are
+    invalid.
+    """
     from ktui.tui.cli.log import start_log
     from ktui.tui.cli.target import target_of
 
@@ -216,12 +224,12 @@ def target_from(taken: dict[str, Any]) -> ConnectionConfig:
 
 
 def has_address(target: ConnectionConfig) -> bool:
-    """Whether it says of a cluster where it is."""
+    """Return whether the target has a broker, controller or ZooKeeper address."""
     return bool(target.bootstrap_servers or target.bootstrap_controllers or target.zookeeper)
 
 
 def require_address(target: ConnectionConfig) -> ConnectionConfig:
-    """The target; ConfigError when it has no address."""
+    """Return the target. Raises ConfigError if it has no address."""
     if has_address(target):
         return target
     raise ConfigError(

@@ -1,4 +1,4 @@
-"""Standard output of a command that goes on: a reader that is slow holds nothing else up, one that is gone ends it."""
+"""Standard output for streaming commands. A slow reader blocks nothing else, and a closed pipe ends the command."""
 
 from __future__ import annotations
 
@@ -18,21 +18,24 @@ _NUMBER: Final = 1
 
 
 class Output:
-    """Written in a thread that nobody waits for, so that a signal ends the program also while nobody reads."""
+    """An asynchronous writer for standard output.
+
+    It writes in a daemon thread, so that a signal can end the program even while the pipe is full.
+    """
 
     async def write(self, lines: Iterable[str]) -> None:
-        """BrokenPipeError when the reader is gone."""
+        """Write the lines. Raises BrokenPipeError if the reader has closed the pipe."""
         text = "".join(f"{line}\n" for line in lines)
         await self.write_bytes(text.encode(sys.stdout.encoding, "backslashreplace"))
 
     async def write_bytes(self, data: bytes) -> None:
-        """As they are. BrokenPipeError."""
+        """Write raw bytes. Raises BrokenPipeError if the reader has closed the pipe."""
         outcome = await daemon_thread.start(partial(_write, data), "standard output")
         if isinstance(outcome, Exception):
             raise outcome
 
     async def gone(self) -> None:
-        """Ends when nobody reads any more; noticed also while there is nothing to write."""
+        """Wait until the reader closes the pipe, even if there is nothing to write."""
         while True:
             if not is_read():
                 return
@@ -40,7 +43,7 @@ class Output:
 
 
 def is_read() -> bool:
-    """Whether somebody reads standard output still, as far as that can be told."""
+    """Return whether standard output still has a reader. Assumes that it does if this cannot be determined."""
     try:
         number = sys.stdout.fileno()
         if not (stat.S_ISFIFO(os.fstat(number).st_mode) or stat.S_ISSOCK(os.fstat(number).st_mode)):
@@ -53,6 +56,7 @@ def is_read() -> bool:
 
 
 def _write(data: bytes) -> None:
+    """Write all of the data to standard output, blocking if necessary."""
     view = memoryview(data)
     while view:
         view = view[os.write(_NUMBER, view) :]

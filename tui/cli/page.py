@@ -1,4 +1,4 @@
-"""The page of `ktui serve`; needs the extra `serve`."""
+"""The web server behind `ktui serve`. Requires the `serve` extra."""
 
 from __future__ import annotations
 
@@ -24,23 +24,28 @@ from ktui.tui.cli.screens import SCREENS
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
 _LARGEST: Final = {"width": 1000, "height": 300}
-"""In cells, more than a wall of screens shows: the console keeps a picture of that size."""
+"""The maximum terminal size in cells, larger than any real display. The console keeps a buffer of the requested size.
+"""
 _USUAL: Final = {"width": 80, "height": 24}
 _TERMINAL: Final = {"TERM": "xterm-256color", "COLORTERM": "truecolor", ASCII_VARIABLE: "0"}
-"""What browsers can show, whatever the terminal can in which this was started."""
+"""The terminal capabilities of a browser, which do not depend on the terminal that started the server."""
 
 _OWN_PARTS_ONLY: Final = "default-src 'self' 'unsafe-inline' data:"
-"""Nothing of the page comes from anywhere else."""
+"""The policy that prevents the page from loading anything from another origin."""
 
 
 _GUARDS: Final = ("_make_app", "_process_messages", "handle_index", "handle_websocket")
-"""What is put before textual-serve's own: if it called one of them otherwise, it would answer to everybody."""
+"""The textual-serve methods that are overridden to check requests. If it renamed any, the checks would be bypassed."""
 _was_looked_at: Final = ContextVar("was_looked_at", default=False)
-"""Whether the request that is answered was for a name of this page."""
+"""True if the Host header of the current request has been verified."""
 
 
 class Page(Server):
-    """Finds its parts at the address that the browser asked: where it listens may be none, such as 0.0.0.0."""
+    """A web server that runs a console for each visitor and rejects requests for other hosts or origins.
+
+    It links assets to the address that the browser requested, because the listen address may be a wildcard such
+    as 0.0.0.0.
+    """
 
     def __init__(self, command: str, *, host: str, port: int = 8000, title: str = "ktui") -> None:
         super().__init__(
@@ -48,7 +53,9 @@ class Page(Server):
         )
 
     def serve(self, debug: bool = False) -> None:
-        """Until ctrl+c. ConfigError: this textual-serve has other parts than those that guard the page."""
+        """Serve until ctrl+c. Raises ConfigError if the installed textual-serve lacks a method that the request
+        checks override.
+        """
         if missing := [part for part in _GUARDS if not hasattr(Server, part)]:
             raise ConfigError(
                 f"textual-serve {version('textual-serve')} is not supported: it has no {missing[0]}, "
@@ -60,6 +67,7 @@ class Page(Server):
         super().serve(debug)
 
     async def _make_app(self) -> web.Application:
+        """Create the aiohttp application, with the Host check and the routes for deep links."""
         app = await super()._make_app()
         app.middlewares.append(self._for_its_own_names)
         app.router.add_get("/ws/{place:.*}", self.handle_websocket)
@@ -68,7 +76,10 @@ class Page(Server):
 
     @web.middleware
     async def _for_its_own_names(self, request: web.Request, handler: Any) -> web.StreamResponse:
-        """Any web site can let its name mean this machine: browsers would show it what a cluster holds."""
+        """Reject a request whose Host header does not name this server.
+
+        This prevents DNS rebinding: any website could point its name at this machine and read cluster data.
+        """
         if not is_name_of(self.host, request.host):
             own = self.host if ":" not in self.host else f"[{self.host}]"
             raise web.HTTPForbidden(
@@ -83,6 +94,7 @@ class Page(Server):
         return answer
 
     async def handle_index(self, request: web.Request) -> Any:
+        """Serve the HTML page for a valid path, with a Content-Security-Policy header."""
         if "screen" in request.query:
             raise web.HTTPFound(paths.path_of(_place_at(request.query["screen"])))
         _place_at(request.rel_url.raw_path)
@@ -93,24 +105,29 @@ class Page(Server):
         return answer
 
     async def handle_websocket(self, request: web.Request) -> web.WebSocketResponse:
-        """Browsers let any page of any site open a socket here: what a cluster holds is for this page only."""
+        """Start a console for a WebSocket connection, rejecting cross-origin requests.
+
+        Browsers let any website open a WebSocket to this server, but only ktui's own page may see cluster data.
+        """
         origin = request.headers.get("Origin")
         if not _was_looked_at.get() or (origin is not None and urlsplit(origin).netloc != request.host):
             raise web.HTTPForbidden
         size = {name: str(cells(name, request.query.get(name))) for name in _USUAL}
         path = request.rel_url.raw_path.removeprefix("/ws")
         _place_at(path)
-        for_visitor = copy(self)  # others come before this console has started
+        for_visitor = copy(self)  # other visitors may arrive before this console has started
         for_visitor.command = f"export {paths.VARIABLE}={shlex.quote(path)}; exec {self.command}"
         return await Server.handle_websocket(
             for_visitor, request.clone(rel_url=request.rel_url.update_query(size))
         )
 
     async def _process_messages(self, websocket: web.WebSocketResponse, app_service: AppService) -> None:
+        """Forward the visitor's messages to the console, limiting the terminal size that they can request."""
         await super()._process_messages(websocket, cast(AppService, _Bounded(app_service)))
 
 
 def _place_at(path: str) -> Place:
+    """Return the console location for a URL path. Raises HTTPNotFound if the path is unknown."""
     place = paths.place_at(path)
     if place is None:
         known = ", ".join(f"/{name}" for name in SCREENS)
@@ -119,7 +136,7 @@ def _place_at(path: str) -> Place:
 
 
 class _Bounded:
-    """What messages of a visitor do to the console."""
+    """A proxy for a visitor's console that clamps resize requests and forwards the other messages."""
 
     def __init__(self, console: AppService) -> None:
         self.send_bytes = console.send_bytes
@@ -132,7 +149,7 @@ class _Bounded:
 
 
 def cells(name: str, asked: object) -> int:
-    """The width or height that a visitor's terminal gets."""
+    """Return the requested terminal width or height, clamped to the limits, or the default if it is not a number."""
     try:
         return min(max(int(str(asked)), 1), _LARGEST[name])
     except ValueError:
@@ -140,9 +157,9 @@ def cells(name: str, asked: object) -> int:
 
 
 def is_name_of(listens: str, asked: str) -> bool:
-    """Whether a browser that asked for this host and port means the page that listens at `listens`.
+    """Return whether the Host header `asked` refers to the server that listens on `listens`.
 
-    A wildcard address (0.0.0.0, ::) does not rule out any of the machine's names.
+    A wildcard address (0.0.0.0, ::) accepts any hostname.
     """
     try:
         host = (urlsplit(f"//{asked}").hostname or "").rstrip(".")

@@ -1,4 +1,4 @@
-"""Lines and documents on standard output; what could not be read on standard error."""
+"""Prints lines and JSON to standard output, and read failures to standard error."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.tui.text.sanitise import safe
 
 
 def print_lines(lines: Iterable[str]) -> None:
-    """An answer, at once. A reader that has gone had enough: the exit code is that of the answer all the same."""
+    """Print and flush the lines. A closed pipe is ignored, so that it does not change the exit code."""
     with contextlib.suppress(BrokenPipeError), _ended_by_signals():
         sys.stdout.writelines(f"{line}\n" for line in lines)
         sys.stdout.flush()
@@ -22,7 +22,11 @@ def print_lines(lines: Iterable[str]) -> None:
 
 @contextlib.contextmanager
 def _ended_by_signals() -> Iterator[None]:
-    """While a reader stands still, so does the loop that is to hear of signals: they end the writing itself."""
+    """Make SIGINT and SIGTERM raise `Interrupted` inside the block.
+
+    A stalled reader blocks the event loop, which would otherwise handle the signals, so they must interrupt the
+    write itself.
+    """
     handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
     of_loop = {
         number: handler
@@ -44,14 +48,14 @@ def _ended_by_signals() -> Iterator[None]:
 
 
 def print_json(document: Mapping[str, object]) -> None:
-    """One document on one line."""
+    """Print the document as JSON on one line."""
     print_lines((json.dumps(document, ensure_ascii=False),))
 
 
 def tell_change(line: str) -> None:
-    """What became of a change: on standard error where standard output takes it no more.
+    """Print the outcome of a change, falling back to standard error if standard output is not writable.
 
-    The change is made, whatever becomes of the words: the exit code must not say that it failed.
+    The change has already been applied, so a write error must not make the exit code report a failure.
     """
     try:
         sys.stdout.write(f"{line}\n")
@@ -63,7 +67,7 @@ def tell_change(line: str) -> None:
 
 
 def tell_faults(faults: Iterable[Fault]) -> None:
-    """A line each."""
+    """Print one line to standard error for each read failure or warning."""
     for f in faults:
         is_warning = f.what in (CERTIFICATE, THROTTLE)
         complain(
