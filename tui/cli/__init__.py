@@ -17,7 +17,7 @@ import sys
 
 def main() -> None:
     """Run `ktui`, and exit the process with one of the documented exit codes."""
-    _have_streams()
+    _ensure_standard_streams()
     if sys.argv[1:] in (["--version"], ["-V"]):
         from ktui import __version__
 
@@ -32,15 +32,15 @@ def main() -> None:
     run()
 
 
-def _have_streams() -> None:
+def _ensure_standard_streams() -> None:
     """Reopen any closed standard stream (`>&-`) on the null device.
 
     Otherwise the next connection would get the stream's file descriptor and receive the printed output. Writes
     to a reopened stream are discarded, and reads from it fail.
     """
-    for number, name in enumerate(("stdin", "stdout", "stderr")):
+    for fd, name in enumerate(("stdin", "stdout", "stderr")):
         try:
-            os.fstat(number)
+            os.fstat(fd)
         except OSError:
             os.open(os.devnull, os.O_WRONLY)
-            setattr(sys, name, open(number, "w" if number else "r"))  # noqa: PTH123, SIM115
+            setattr(sys, name, open(fd, "w" if fd else "r"))  # noqa: PTH123, SIM115

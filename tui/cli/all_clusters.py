@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from ktui.tui.clusters.known import KnownClusters
     from ktui.tui.clusters.watched import WatchedCluster
 
-_CHANGES_A_PROFILE: Final = (
+_PROFILE_OVERRIDES: Final = (
     *OF_ONE_CLUSTER,
     "command_config",
     "controller_command_config",
@@ -39,13 +39,13 @@ class AllClusters:
 
     def __init__(self, given: dict[str, Any], ask: Ask) -> None:
         """Store the console's options (`given`) and `ask`, the simple cluster picker that needs no cluster list."""
-        self._given = given
-        self._ask = ask
+        self._options = given
+        self._picker = ask
         self._known: KnownClusters | None = None
-        self._place: ListPlace | None = None
+        self._list_position: ListPlace | None = None
         self._open: WatchedCluster | None = None
-        self._left: WatchedCluster | None = None
-        self._has_options = any(given.get(name) not in (None, False, "") for name in _CHANGES_A_PROFILE)
+        self._previous: WatchedCluster | None = None
+        self._has_options = any(given.get(name) not in (None, False, "") for name in _PROFILE_OVERRIDES)
         """True if command-line options apply to the first cluster only, and no cluster has been opened yet."""
         self._has_options |= given["live_log"] is False or is_typed("timeout_s")
         """Whether some were typed that count for the first cluster only, and no other was opened yet."""
@@ -58,8 +58,12 @@ class AllClusters:
         the key press.
         """
         config = read_config()
-        is_for_one = self._given["via"] or self._given["allow_writes"]
-        return self._choose(config, None) if len(_listed(config)) > 1 and not is_for_one else self._ask(None)
+        is_single_cluster = self._options["via"] or self._options["allow_writes"]
+        return (
+            self._choose_from_list(config, None)
+            if len(_listed_profiles(config)) > 1 and not is_single_cluster
+            else self._picker(None)
+        )
 
     def feed_of(self, target: ConnectionConfig) -> Feed | None:
         """Return the feed that already polls the target, or None if there is none."""
@@ -68,80 +72,82 @@ class AllClusters:
     def opened(self, feed: Feed, address: str) -> None:
         """Record that a console is about to show the cluster of this feed."""
         if self._known is not None:
-            self._lend(self._known, feed, address)
+            self._lend_to_console(self._known, feed, address)
 
     def after(self, feed: Feed, address: str) -> ConnectionConfig:
         """Prompt for the next cluster after the user has left a console to switch clusters."""
-        current, sentence = feed.cluster.target, ""
+        current, message = feed.cluster.target, ""
         try:
-            config = _usable_config()
+            config = _read_valid_config()
         except ConfigError as error:  # The file is being edited, so keep the previous clusters.
-            config, sentence = Config() if self._known is None else self._known.config, str(error)
-        if self._known is None and not sentence and not _listed(config):
+            config, message = Config() if self._known is None else self._known.config, str(error)
+        if self._known is None and not message and not _listed_profiles(config):
             feed.stop()
             self._has_options = False
-            return self._ask(current)
-        self._left = self._open or self._lend(self._clusters(config), feed, address)
-        self._left.take_back()
+            return self._picker(current)
+        self._previous = self._open or self._lend_to_console(self._known_clusters(config), feed, address)
+        self._previous.take_back()
         self._open = None
-        return self._choose(config, current, sentence)
+        return self._choose_from_list(config, current, message)
 
     def running(self, feed: Feed) -> terminal.Stoppable:
         """Return the object to stop when this feed's console exits the program: all known clusters, or only the feed."""
         return self._known or feed
 
-    def _lend(self, known: KnownClusters, feed: Feed, address: str) -> WatchedCluster:
+    def _lend_to_console(self, known: KnownClusters, feed: Feed, address: str) -> WatchedCluster:
         """Mark the feed's cluster as the one that is open in a console, and return it."""
         self._open = known.lend(feed, address, has_options=self._has_options)
         self._has_options = False
         return self._open
 
-    def _clusters(self, config: Config) -> KnownClusters:
+    def _known_clusters(self, config: Config) -> KnownClusters:
         """Return the known clusters, creating them on first use."""
         if self._known is None:
             from ktui.tui.clusters.known import KnownClusters
 
-            self._known = KnownClusters(config, is_read_only=bool(self._given["read_only"]))
+            self._known = KnownClusters(config, is_read_only=bool(self._options["read_only"]))
         return self._known
 
-    def _choose(
-        self, config: Config, current: ConnectionConfig | None, sentence: str = ""
+    def _choose_from_list(
+        self, config: Config, current: ConnectionConfig | None, message: str = ""
     ) -> ConnectionConfig:
         """Show the cluster list until the user picks a cluster. Exits the process if the user quits."""
         terminal.prepare()
         terminal.favour_the_screen()
-        known = self._clusters(config)
+        known = self._known_clusters(config)
         known.follow(config)
         while True:
-            wanted, sentence = self._show(known, has_way_back=current is not None, sentence=sentence), ""
+            action, message = self._run_list_app(known, has_way_back=current is not None, message=message), ""
             try:
-                if (target := self._do(wanted, known, current)) is not None:
+                if (target := self._perform_action(action, known, current)) is not None:
                     if current is None:
                         # Validate it now, because an error in the first console would exit the program.
-                        _usable_config()
+                        _read_valid_config()
                     return target
-                known.follow(_usable_config())
+                known.follow(_read_valid_config())
             except ConfigError as error:
-                sentence = str(error)
+                message = str(error)
 
-    def _show(self, known: KnownClusters, *, has_way_back: bool, sentence: str) -> Next:
+    def _run_list_app(self, known: KnownClusters, *, has_way_back: bool, message: str) -> Next:
         """Run the cluster list and return the action that the user chose. Exits the process on quit or crash."""
         from ktui.tui.clusters.app import ClustersApp, ListPlace
         from ktui.tui.look.themes import look_of
         from ktui.tui.text.times import Times
 
-        self._place = self._place or ListPlace(Times(bool(self._given.get("utc")) or known.config.uses_utc))
+        self._list_position = self._list_position or ListPlace(
+            Times(bool(self._options.get("utc")) or known.config.uses_utc)
+        )
         look = look_of(known.config)
-        app = ClustersApp(known, self._place, look=look, has_way_back=has_way_back, sentence=sentence)
-        wanted = app.run()
+        app = ClustersApp(known, self._list_position, look=look, has_way_back=has_way_back, sentence=message)
+        action = app.run()
         if app.failure is not None:
             terminal.leave(failed_unexpectedly(app.failure), known)
-        if wanted is None:
+        if action is None:
             terminal.leave(app.return_code or 0, known)
-        return wanted
+        return action
 
-    def _do(
-        self, wanted: Next, known: KnownClusters, current: ConnectionConfig | None
+    def _perform_action(
+        self, action: Next, known: KnownClusters, current: ConnectionConfig | None
     ) -> ConnectionConfig | None:
         """Perform an action from the cluster list. Return the cluster to open, or None to show the list again."""
         from ktui.tui.cli.choose_cluster import choose_besides
@@ -149,55 +155,59 @@ class AllClusters:
         from ktui.tui.connect.choices import UseTarget
         from ktui.tui.profiles.editing import edit_profile
 
-        match wanted:
+        match action:
             case OpenCluster(name=name):
-                return self._target(known.by_name[name])
+                return self._cluster_target(known.by_name[name])
             case EditProfile(name=name):
                 edit_profile(known.config.path, name)
             case UseTarget(target=target):
-                known.add(_usable_config(), replace(target, is_read_only=bool(self._given["read_only"])))
-                if self._place is not None:
-                    self._place.chosen, self._place.filter = target.name, ""
+                known.add(
+                    _read_valid_config(), replace(target, is_read_only=bool(self._options["read_only"]))
+                )
+                if self._list_position is not None:
+                    self._list_position.chosen, self._list_position.filter = target.name, ""
             case ChooseOther():
-                chosen = choose_besides(self._options())
-                known.follow(_usable_config())
+                chosen = choose_besides(self._effective_options())
+                known.follow(_read_valid_config())
                 return chosen
             case _:
-                return self._way_back(known, current)
+                return self._previous_target(known, current)
         return None
 
-    def _way_back(self, known: KnownClusters, current: ConnectionConfig | None) -> ConnectionConfig | None:
+    def _previous_target(
+        self, known: KnownClusters, current: ConnectionConfig | None
+    ) -> ConnectionConfig | None:
         """Return the target of the console that the user left, updated if its profile has changed."""
-        left = self._left
+        left = self._previous
         if left is None or left.profile is None:
             return current
         cluster = known.by_name.get(left.name)
         if cluster is left and left.feed is not None:
             return current
-        return self._of_profile(left.name) if cluster is None else self._target(cluster)
+        return self._load_profile_target(left.name) if cluster is None else self._cluster_target(cluster)
 
-    def _options(self) -> dict[str, Any]:
+    def _effective_options(self) -> dict[str, Any]:
         """Return the command-line options, without those for the first cluster once they no longer apply."""
-        return self._given if self._has_options else {**self._given, **OF_ONE_CLUSTER}
+        return self._options if self._has_options else {**self._options, **OF_ONE_CLUSTER}
 
-    def _target(self, cluster: WatchedCluster) -> ConnectionConfig:
+    def _cluster_target(self, cluster: WatchedCluster) -> ConnectionConfig:
         """Return the target that the list uses for the cluster, or else reload its profile, which may prompt
         for a password.
         """
-        asked = None if self._has_options and cluster.profile is not None else cluster.target
-        return asked or self._of_profile(cluster.name)
+        in_use = None if self._has_options and cluster.profile is not None else cluster.target
+        return in_use or self._load_profile_target(cluster.name)
 
-    def _of_profile(self, name: str) -> ConnectionConfig:
+    def _load_profile_target(self, name: str) -> ConnectionConfig:
         """Build and validate the target of the named profile. Raises ConfigError if it is invalid."""
         from ktui.adapters.live.connect import make_cluster
 
-        target = target_of({**self._options(), **NO_ADDRESS, "profile": name})
+        target = target_of({**self._effective_options(), **NO_ADDRESS, "profile": name})
         # Fail here on an unusable file, so that the list shows the error instead of exiting.
         make_cluster(target)
         return target
 
 
-def _usable_config() -> Config:
+def _read_valid_config() -> Config:
     """Read `config.toml`. Raises ConfigError if the file or its theme is invalid."""
     from ktui.tui.look.themes import look_of
 
@@ -206,6 +216,6 @@ def _usable_config() -> Config:
     return config
 
 
-def _listed(config: Config) -> list[str]:
+def _listed_profiles(config: Config) -> list[str]:
     """Return the names of the profiles that appear in the cluster list."""
     return [name for name, profile in config.profiles.items() if profile.is_in_all_clusters]

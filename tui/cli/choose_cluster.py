@@ -30,16 +30,18 @@ def choose(given: Options, *, current: ConnectionConfig | None = None) -> Connec
 
     Exits the process if the user quits, and replaces the process if the user chooses the sandbox or the demo.
     """
-    return _target(_asked(given, current), given, current)
+    return _resolve_choice(_run_picker(given, current), given, current)
 
 
 def choose_besides(given: Options) -> ConnectionConfig | None:
     """Show the cluster picker from the cluster list. Return the chosen target, or None to go back to the list."""
-    choice = _asked(given, None, first=(ChoiceLine("Back", "to all clusters", KeepCluster()),))
-    return None if isinstance(choice, KeepCluster) else _target(choice, given, None)
+    choice = _run_picker(given, None, first=(ChoiceLine("Back", "to all clusters", KeepCluster()),))
+    return None if isinstance(choice, KeepCluster) else _resolve_choice(choice, given, None)
 
 
-def _asked(given: Options, current: ConnectionConfig | None, first: tuple[ChoiceLine, ...] = ()) -> Choice:
+def _run_picker(
+    given: Options, current: ConnectionConfig | None, first: tuple[ChoiceLine, ...] = ()
+) -> Choice:
     """Run the cluster picker and return the user's choice. Exits the process on quit or crash."""
     terminal.prepare()
     from ktui.tui.connect.app import ConnectApp
@@ -67,29 +69,29 @@ def _asked(given: Options, current: ConnectionConfig | None, first: tuple[Choice
 def entries(config: Config, current: ConnectionConfig | None) -> Iterator[ChoiceLine]:
     """Yield the picker's entries: the current cluster, the profiles, a new connection, the sandbox and the demo."""
     if current is not None:
-        yield ChoiceLine("Back", f"to {safe(_name_of(current))}", KeepCluster())
+        yield ChoiceLine("Back", f"to {safe(_target_name(current))}", KeepCluster())
     for profile in config.profiles.values():
-        yield ChoiceLine(safe(profile.name), safe(_told(profile)), UseProfile(profile.name))
+        yield ChoiceLine(safe(profile.name), safe(_describe_profile(profile)), UseProfile(profile.name))
     yield ChoiceLine("Connect to a cluster", "enter an address, and optionally save a profile", None)
     for command, (title, detail) in _COMMANDS.items():
         yield ChoiceLine(title, detail, RunCommand(command))
 
 
-def _name_of(target: ConnectionConfig) -> str:
+def _target_name(target: ConnectionConfig) -> str:
     """Return the target's profile name, or else its first address."""
     addresses = target.bootstrap_servers or target.bootstrap_controllers
     return target.name or str(addresses[0] if addresses else target.zookeeper)
 
 
-def _told(profile: Profile) -> str:
+def _describe_profile(profile: Profile) -> str:
     """Return a one-line summary of the profile's environment, read-only flag and addresses."""
     addresses = profile.bootstrap_servers or profile.bootstrap_controllers
-    where = ", ".join(map(str, addresses)) or f"ZooKeeper {profile.zookeeper}"
-    words = [profile.environment or "", "read-only" if profile.is_read_only else ""]
-    return "  ".join(filter(None, (*words, where)))
+    location = ", ".join(map(str, addresses)) or f"ZooKeeper {profile.zookeeper}"
+    labels = [profile.environment or "", "read-only" if profile.is_read_only else ""]
+    return "  ".join(filter(None, (*labels, location)))
 
 
-def _target(choice: Choice, given: Options, current: ConnectionConfig | None) -> ConnectionConfig:
+def _resolve_choice(choice: Choice, given: Options, current: ConnectionConfig | None) -> ConnectionConfig:
     """Return the target for a choice from the picker, or replace the process if the choice is another command."""
     if current is not None:
         given = {**given, **OF_ONE_CLUSTER}

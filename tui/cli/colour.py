@@ -15,8 +15,8 @@ _COLOURS: Final = {Tone.BAD: "red", Tone.WARN: "yellow", Tone.GOOD: "green", Ton
 
 def takes_colour(stream: TextIO | None = None) -> bool:
     """Return whether to use colour on the stream, which defaults to standard output."""
-    where = stream or sys.stdout
-    return where.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
+    output = stream or sys.stdout
+    return output.isatty() and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
 
 def toned(text: str, tone: Tone, *, is_coloured: bool) -> str:

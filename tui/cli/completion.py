@@ -22,11 +22,14 @@ def completion(shell: str) -> None:
 
     The script completes commands, options and profile names.
     """
-    made = get_completion_class(shell)
-    if made is None:
+    completion_class = get_completion_class(shell)
+    if completion_class is None:
         raise ConfigError(f"completion is not supported for {shell}")
     # `source` would start bash to check its version. The script needs 4.4, which is ten years old.
-    script = made.source_template % made(click.Command("ktui"), {}, "ktui", VARIABLE).source_vars()
+    script = (
+        completion_class.source_template
+        % completion_class(click.Command("ktui"), {}, "ktui", VARIABLE).source_vars()
+    )
     print_lines((script.rstrip("\n"),))
 
 

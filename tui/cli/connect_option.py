@@ -28,7 +28,7 @@ def with_connect(target: ConnectionConfig, typed: str | None) -> ConnectionConfi
         return target
     from ktui.adapters.common.web_address import parse_web_addresses
 
-    typed_here = parse_web_addresses((typed,), "--kafka-connect: expected a URL such as http://connect:8083")
+    parsed = parse_web_addresses((typed,), "--kafka-connect: expected a URL such as http://connect:8083")
     known = {address.url: address for address in target.connect}
-    addresses = tuple(each if each.login else known.get(each.url, each) for each in typed_here)
+    addresses = tuple(worker if worker.login else known.get(worker.url, worker) for worker in parsed)
     return replace(target, connect=addresses, connect_is_typed=True)

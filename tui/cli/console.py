@@ -30,20 +30,20 @@ if TYPE_CHECKING:
 
 def console(given: dict[str, Any]) -> int:
     """Run the console with the command-line options, prompting for a cluster if they specify no address."""
-    taken = take_connection(given)
-    target = target_from(taken)
+    connection = take_connection(given)
+    target = target_from(connection)
 
     def ask(current: ConnectionConfig | None) -> ConnectionConfig:
         """Show the cluster picker and return the chosen target."""
         from ktui.tui.cli.choose_cluster import choose
 
-        return choose(taken, current=current)
+        return choose(connection, current=current)
 
-    others = None if terminal.is_served() else AllClusters({**given, **taken}, ask)
+    switcher = None if terminal.is_served() else AllClusters({**given, **connection}, ask)
     if not has_address(target):
         if terminal.refusal() is not None:
             require_address(target)
-        target = ask(None) if others is None else others.first()
+        target = ask(None) if switcher is None else switcher.first()
     if given.get("schema_registry"):
         from ktui.adapters.records.decoding.schemas import checked_address
 
@@ -54,7 +54,7 @@ def console(given: dict[str, Any]) -> int:
         topic=given.get("topic"),
         is_utc=bool(given.get("utc")),
         ask=None if terminal.is_served() else ask,
-        others=others,
+        others=switcher,
     )
 
 
@@ -105,19 +105,21 @@ def run_console(
     terminal.prepare()
     terminal.favour_the_screen()
     while True:
-        called = name or target.name or address_of(target)
+        display_name = name or target.name or address_of(target)
         if target.via is not None and not terminal.is_served():  # a browser visitor cannot be prompted
             target.via.log_in()
-        is_list = screen == "topics" and topic is None
-        with first_frame(called, "connecting…", charset_for(config.wants_ascii)), kept(MANY):
-            feed = (others and others.feed_of(target)) or _asking(target, called, config, has_topics=is_list)
+        is_topic_list = screen == "topics" and topic is None
+        with first_frame(display_name, "connecting…", charset_for(config.wants_ascii)), kept(MANY):
+            feed = (others and others.feed_of(target)) or _start_feed(
+                target, display_name, config, has_topics=is_topic_list
+            )
             if others is not None:
                 others.opened(feed, address_of(target))
 
             from ktui.tui.application.app import KtuiApp
 
             settings = replace(
-                _settings_of(target, called, config, feed.lock),
+                _build_settings(target, display_name, config, feed.lock),
                 first_screen=screen or ("topics" if topic else "overview"),
                 first_topic=topic,
                 uses_utc=is_utc or config.uses_utc,
@@ -133,7 +135,7 @@ def run_console(
         target, screen, topic = others.after(feed, address_of(target)) if others else ask(target), None, None
 
 
-def _asking(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:
+def _start_feed(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:
     """Start a feed that polls the cluster while the console loads, and draw its first results immediately."""
     from ktui.adapters.live.feed import Feed
 
@@ -143,26 +145,26 @@ def _asking(target: ConnectionConfig, name: str, config: Config, *, has_topics: 
     from ktui.tui.application.first_picture import first_picture
 
     charset = charset_for(config.wants_ascii)
-    picture = first_picture(target, name, charset, is_locked=feed.lock.is_locked, has_topics=has_topics)
-    if picture is not None:
-        feed.start(picture.take)
+    preview = first_picture(target, name, charset, is_locked=feed.lock.is_locked, has_topics=has_topics)
+    if preview is not None:
+        feed.start(preview.take)
     return feed
 
 
-def _settings_of(target: ConnectionConfig, called: str, config: Config, lock: Lock) -> ConsoleSettings:
+def _build_settings(target: ConnectionConfig, name: str, config: Config, lock: Lock) -> ConsoleSettings:
     """Build the console settings that come from the target and the config, regardless of the first screen."""
     from ktui.tui.actions import paths
     from ktui.tui.console.settings import ConsoleSettings
     from ktui.tui.look.themes import look_of
 
     return ConsoleSettings(
-        name=called,
+        name=name,
         environment=target.environment,
         color=target.color,
         is_read_only=target.is_read_only,
         lock=lock,
         linked=paths.place_at(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None,
-        connection_words=_words_of(target),
+        connection_words=_connection_args(target),
         keymap=config.keymap,
         mask_rules=target.mask_rules,
         schema_registry=target.schema_registry,
@@ -187,17 +189,17 @@ def address_of(target: ConnectionConfig) -> str:
     return str(addresses[0]) if addresses else str(target.zookeeper)
 
 
-def _words_of(target: ConnectionConfig) -> tuple[str, ...]:
+def _connection_args(target: ConnectionConfig) -> tuple[str, ...]:
     """Return the command-line arguments that connect to the same cluster."""
     if target.name is not None:
         return ("-p", target.name, *target.typed_words)
-    words = [*target.typed_words]
+    args = [*target.typed_words]
     if target.bootstrap_servers:
-        words += ["-b", ",".join(map(str, target.bootstrap_servers))]
+        args += ["-b", ",".join(map(str, target.bootstrap_servers))]
     if target.bootstrap_controllers:
-        words += ["--bootstrap-controller", ",".join(map(str, target.bootstrap_controllers))]
+        args += ["--bootstrap-controller", ",".join(map(str, target.bootstrap_controllers))]
     if target.zookeeper:
-        words += ["-z", target.zookeeper]
+        args += ["-z", target.zookeeper]
     if target.command_config:
-        words += ["-c", target.command_config]
-    return tuple(words)
+        args += ["-c", target.command_config]
+    return tuple(args)

@@ -23,7 +23,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.text.sanitise import safe
 
-_SIGNALLED: Final = 128
+_SIGNAL_EXIT_BASE: Final = 128
 
 
 class Exit(IntEnum):
@@ -42,7 +42,7 @@ class Interrupted(Exception):
 
     def __init__(self, number: int) -> None:
         super().__init__(signal.Signals(number).name)
-        self.code = _SIGNALLED + number
+        self.code = _SIGNAL_EXIT_BASE + number
 
 
 def exit_code_of(error: BaseException) -> int:
@@ -69,7 +69,7 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
     import asyncio
 
     try:
-        code = asyncio.run(_until_signal(work)) or Exit.DONE
+        code = asyncio.run(_run_until_signal(work)) or Exit.DONE
     except BrokenPipeError:
         code = Exit.DONE
     except (AdapterError, Interrupted) as error:
@@ -93,13 +93,13 @@ def _with_suggestion(error: AdapterError) -> str:
         return message
     from ktui.tui.cli.missing_names import suggestion_for
 
-    async def extend() -> None:
+    async def append_suggestion() -> None:
         nonlocal message
-        if question := await suggestion_for(error):
-            message = f"{message.removesuffix('.')}. {question}"
+        if suggestion := await suggestion_for(error):
+            message = f"{message.removesuffix('.')}. {suggestion}"
 
     with contextlib.suppress(Exception):  # A failed or interrupted lookup must not hide the actual error.
-        asyncio.run(_until_signal(extend))
+        asyncio.run(_run_until_signal(append_suggestion))
     return message
 
 
@@ -139,7 +139,7 @@ def leave(code: int) -> NoReturn:
 
     After a signal, standard output is not flushed, because a stalled reader would block the exit.
     """
-    if code < _SIGNALLED:
+    if code < _SIGNAL_EXIT_BASE:
         with contextlib.suppress(OSError, ValueError):
             sys.stdout.flush()
     with contextlib.suppress(OSError, ValueError):
@@ -147,7 +147,7 @@ def leave(code: int) -> NoReturn:
     os._exit(code)
 
 
-async def _until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None:
+async def _run_until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None:
     """Await `work`. On SIGINT, SIGTERM or SIGHUP, cancel it and raise `Interrupted`."""
     import asyncio
 
@@ -155,14 +155,14 @@ async def _until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None
     task = asyncio.ensure_future(work())
     received: list[int] = []
 
-    def end(number: int) -> None:
+    def on_signal(number: int) -> None:
         received.append(number)
         task.cancel()
 
-    loop.add_signal_handler(signal.SIGINT, end, signal.SIGINT)
-    loop.add_signal_handler(signal.SIGTERM, end, signal.SIGTERM)
+    loop.add_signal_handler(signal.SIGINT, on_signal, signal.SIGINT)
+    loop.add_signal_handler(signal.SIGTERM, on_signal, signal.SIGTERM)
     if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # nohup ignores SIGHUP
-        loop.add_signal_handler(signal.SIGHUP, end, signal.SIGHUP)
+        loop.add_signal_handler(signal.SIGHUP, on_signal, signal.SIGHUP)
     try:
         return await task
     except asyncio.CancelledError:

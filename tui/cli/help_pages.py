@@ -33,9 +33,9 @@ def path_of(context: click.Context) -> str:
 
 def write_section(formatter: click.HelpFormatter, title: str, rows: Iterable[tuple[str, str] | None]) -> None:
     """Write a two-column section, unless it would be empty."""
-    if shown := [row for row in rows if row is not None]:
+    if present := [row for row in rows if row is not None]:
         with formatter.section(title):
-            formatter.write_dl(shown)
+            formatter.write_dl(present)
 
 
 class Command(click.Command):
@@ -48,7 +48,7 @@ class Command(click.Command):
     """The shared options, by the heading under which they follow the command's own options."""
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        options = [one for one in self.get_params(ctx) if isinstance(one, click.Option)]
+        options = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]
         by_flag = {flag: option for option in options for flag in option.opts}
         shared = {flag for flags in self.sections.values() for flag in flags}
         own = (option for option in options if shared.isdisjoint(option.opts))
@@ -94,7 +94,7 @@ class CommandGroup(Command, click.Group):
         if not ctx.resilient_parsing and not name.startswith("-") and self.get_command(ctx, name) is None:
             from ktui.tui.cli.suggestions import unknown_command
 
-            names = {**{each: each for each in self.list_commands(ctx)}, **self.aliases}
+            names = {**{known: known for known in self.list_commands(ctx)}, **self.aliases}
             raise click.UsageError(unknown_command(name, names, ctx.command_path), ctx)
         return super().resolve_command(ctx, args)
 
@@ -103,4 +103,6 @@ class CommandGroup(Command, click.Group):
         super().format_options(ctx, formatter)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        write_section(formatter, "Commands", ((name, summary_of(one)) for name, one in self.commands.items()))
+        write_section(
+            formatter, "Commands", ((name, summary_of(command)) for name, command in self.commands.items())
+        )

@@ -15,12 +15,12 @@ from ktui.tui.profiles.redacted import redacted
 
 log = logging.getLogger("ktui")
 
-_BYTES: Final = 2_000_000
-_NOISY: Final = ("aiokafka", "kazoo", "asyncio")
+_MAX_LOG_BYTES: Final = 2_000_000
+_NOISY_LOGGERS: Final = ("aiokafka", "kazoo", "asyncio")
 """The libraries that log every request, including any credentials in it."""
 
 
-class _Redacting(logging.Formatter):
+class _RedactingFormatter(logging.Formatter):
     """A log formatter that redacts secrets in text, such as the error messages of other libraries.
 
     ktui's own secrets have a type that already prints as `***`.
@@ -38,7 +38,7 @@ def start_log(path: str | None, level: str = "info") -> None:
     logging.raiseExceptions = False  # otherwise a full disk would print a traceback for every record
     root = logging.getLogger()
     root.setLevel(level.upper())
-    for noisy in map(logging.getLogger, _NOISY):
+    for noisy in map(logging.getLogger, _NOISY_LOGGERS):
         noisy.setLevel(max(noisy.level, logging.WARNING))
     handler: logging.Handler
     try:
@@ -47,10 +47,12 @@ def start_log(path: str | None, level: str = "info") -> None:
         if path:
             raise ConfigError(f"--log-file {path}: {error.strerror or error}") from error
         handler = logging.NullHandler()
-    handler.setFormatter(_Redacting("%(asctime)s %(levelname)s %(threadName)s %(name)s: %(message)s"))
-    for former in root.handlers:
-        if isinstance(former, logging.handlers.RotatingFileHandler):
-            former.close()
+    handler.setFormatter(
+        _RedactingFormatter("%(asctime)s %(levelname)s %(threadName)s %(name)s: %(message)s")
+    )
+    for previous in root.handlers:
+        if isinstance(previous, logging.handlers.RotatingFileHandler):
+            previous.close()
     root.handlers[:] = [handler]
     log.info("ktui %s, Python %s, process %d", __version__, platform.python_version(), os.getpid())
 
@@ -71,6 +73,6 @@ def _default_handler() -> logging.Handler:
 
 def _file_handler(path: Path) -> logging.Handler:
     """Create a rotating log handler. A new log file is readable only by its owner."""
-    handler = logging.handlers.RotatingFileHandler(path, maxBytes=_BYTES, backupCount=2, delay=True)
+    handler = logging.handlers.RotatingFileHandler(path, maxBytes=_MAX_LOG_BYTES, backupCount=2, delay=True)
     path.touch(mode=0o600)
     return handler

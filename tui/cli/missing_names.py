@@ -31,9 +31,9 @@ _PLACEHOLDERS: Final[dict[int, str]] = {
 
 def missing_messages(noun: str, missing: Collection[str], existing: Collection[str]) -> Iterator[str]:
     """Yield an error for each missing topic or group, with suggestions from the names that were already read."""
-    for number, name in enumerate(missing):
-        question = did_you_mean(similar_names(name, existing)) if number < MAX_TYPED else ""
-        yield f"{noun} {safe(name)} does not exist, or you are not authorized to describe it. {question}".rstrip()
+    for index, name in enumerate(missing):
+        suggestion = did_you_mean(similar_names(name, existing)) if index < MAX_TYPED else ""
+        yield f"{noun} {safe(name)} does not exist, or you are not authorized to describe it. {suggestion}".rstrip()
 
 
 async def suggestion_for(error: RequestError) -> str:
@@ -47,13 +47,15 @@ async def suggestion_for(error: RequestError) -> str:
         return ""
     if (context.command.name or "").startswith("delete"):
         return ""  # Once orders-v1 is deleted, repeating the command must not propose deleting orders-v2.
-    typed = [name for name in dict.fromkeys(typed_names(context, placeholder)) if _mentions(str(error), name)]
+    typed = [
+        name for name in dict.fromkeys(typed_names(context, placeholder)) if _mentions_name(str(error), name)
+    ]
     if not typed:
         return ""
     # Imported before the clock starts: on a busy machine, loading it can take longer than the lookup.
     import_module("ktui.adapters.live.one_round")
     async with asyncio.timeout(LOOKUP_S):
-        existing = await _existing(context.meta[TARGET], placeholder)
+        existing = await _fetch_existing_names(context.meta[TARGET], placeholder)
     missing = [name for name in typed if name not in existing]
     return did_you_mean(similar_names(missing[0], existing)) if missing else ""
 
@@ -69,12 +71,12 @@ def typed_names(context: click.Context, placeholder: str) -> Iterator[str]:
             yield from map(str.strip, text.partition(":")[0].split(",")) if placeholder == _TOPIC else (text,)
 
 
-def _mentions(message: str, name: str) -> bool:
+def _mentions_name(message: str, name: str) -> bool:
     """Return whether the message contains the name as a whole word."""
     return bool(name) and re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-])", message) is not None
 
 
-async def _existing(target: ConnectionConfig, placeholder: str) -> Collection[str]:
+async def _fetch_existing_names(target: ConnectionConfig, placeholder: str) -> Collection[str]:
     """Fetch the names of all topics or groups that the principal may describe."""
     from ktui.adapters.live.one_round import open_cluster
 

@@ -32,7 +32,7 @@ def _complete_profile(context: click.Context, option: click.Parameter, begun: st
     return complete_profile(context, option, begun)
 
 
-def _named(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
+def _validate_profile_name(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
     """Reject an empty profile name, which usually comes from an unset shell variable.
 
     Ignoring it could change another cluster without the profile's guards.
@@ -42,7 +42,7 @@ def _named(_: click.Context, __: click.Parameter, name: str | None) -> str | Non
     return name
 
 
-def _without_blanks(_: click.Context, __: click.Parameter, text: str | None) -> str | None:
+def _strip_whitespace(_: click.Context, __: click.Parameter, text: str | None) -> str | None:
     """Strip surrounding whitespace, such as the carriage return that a shell reads from a Windows file."""
     return None if text is None else text.strip()
 
@@ -99,7 +99,7 @@ _OPTIONS = (
         "--profile",
         metavar="NAME",
         envvar="KTUI_PROFILE",
-        callback=_named,
+        callback=_validate_profile_name,
         shell_complete=_complete_profile,
         help="Use a profile from config.toml.",
     ),
@@ -119,7 +119,7 @@ _OPTIONS = (
     click.option(
         "--expect-cluster-id",
         metavar="ID",
-        callback=_without_blanks,
+        callback=_strip_whitespace,
         help="Fail if the cluster has a different ID.",
     ),
     click.option(
@@ -147,7 +147,7 @@ VIEWING_OPTIONS: Final = (
 """The options that the console accepts both in a terminal and in a browser."""
 
 
-def _say_ascii(context: click.Context, option: click.Parameter, value: bool | None) -> None:
+def _export_ascii_option(context: click.Context, option: click.Parameter, value: bool | None) -> None:
     """Store the value of `--ascii/--no-ascii` in the environment, if the option was given."""
     if value is not None:
         os.environ[ASCII_VARIABLE] = "1" if value else "0"
@@ -156,12 +156,12 @@ def _say_ascii(context: click.Context, option: click.Parameter, value: bool | No
 ascii_option = click.option(
     "--ascii/--no-ascii",
     default=None,
-    callback=_say_ascii,
+    callback=_export_ascii_option,
     expose_value=False,
     help="Force or disable ASCII symbols and borders.  [default: detected from the locale and TERM]",
 )
 
-_NAMES: Final = frozenset({
+_CONNECTION_PARAMS: Final = frozenset({
     "bootstrap_server", "bootstrap_controller", "zookeeper", "command_config", "controller_command_config",
     "zk_config", "via", "profile", "live_log", "read_only", "allow_writes", "expect_cluster_id", "timeout_s",
     "log_file", "log_level",
@@ -178,10 +178,10 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
     def with_target(**given: Any) -> R:
         """Build the target from the options, authenticate to its tunnel if it has one, and call the command."""
         context = click.get_current_context()
-        before: dict[str, Any] = context.find_root().obj or {}
-        for name in _NAMES & before.keys():
+        root_options: dict[str, Any] = context.find_root().obj or {}
+        for name in _CONNECTION_PARAMS & root_options.keys():
             if context.get_parameter_source(name) is not ParameterSource.COMMANDLINE:
-                given[name] = before[name]
+                given[name] = root_options[name]
         target = context.meta[TARGET] = take_target(given)
         if target.via is not None:
             target.via.log_in()
@@ -207,7 +207,7 @@ def take_target(given: dict[str, Any]) -> ConnectionConfig:
 
 def take_connection(given: dict[str, Any]) -> dict[str, Any]:
     """Remove the connection options from `given` and return them."""
-    return {name: given.pop(name) for name in _NAMES}
+    return {name: given.pop(name) for name in _CONNECTION_PARAMS}
 
 
 def target_from(taken: dict[str, Any]) -> ConnectionConfig:

@@ -14,7 +14,7 @@ from typing import Final
 from ktui.adapters.common import daemon_thread
 
 LOOK_S: Final = 0.5
-_NUMBER: Final = 1
+_STDOUT_FD: Final = 1
 
 
 class Output:
@@ -30,7 +30,7 @@ class Output:
 
     async def write_bytes(self, data: bytes) -> None:
         """Write raw bytes. Raises BrokenPipeError if the reader has closed the pipe."""
-        outcome = await daemon_thread.start(partial(_write, data), "standard output")
+        outcome = await daemon_thread.start(partial(_write_all, data), "standard output")
         if isinstance(outcome, Exception):
             raise outcome
 
@@ -45,18 +45,18 @@ class Output:
 def is_read() -> bool:
     """Return whether standard output still has a reader. Assumes that it does if this cannot be determined."""
     try:
-        number = sys.stdout.fileno()
-        if not (stat.S_ISFIFO(os.fstat(number).st_mode) or stat.S_ISSOCK(os.fstat(number).st_mode)):
+        fd = sys.stdout.fileno()
+        if not (stat.S_ISFIFO(os.fstat(fd).st_mode) or stat.S_ISSOCK(os.fstat(fd).st_mode)):
             return True
     except (OSError, ValueError):
         return True
     poll = select.poll()
-    poll.register(number, 0)
+    poll.register(fd, 0)
     return not any(state & (select.POLLERR | select.POLLHUP) for _, state in poll.poll(0))
 
 
-def _write(data: bytes) -> None:
+def _write_all(data: bytes) -> None:
     """Write all of the data to standard output, blocking if necessary."""
     view = memoryview(data)
     while view:
-        view = view[os.write(_NUMBER, view) :]
+        view = view[os.write(_STDOUT_FD, view) :]

@@ -23,20 +23,20 @@ from ktui.tui.actions.page_stack import Place
 from ktui.tui.cli.screens import SCREENS
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
-_LARGEST: Final = {"width": 1000, "height": 300}
+_MAX_SIZE: Final = {"width": 1000, "height": 300}
 """The maximum terminal size in cells, larger than any real display. The console keeps a buffer of the requested size.
 """
-_USUAL: Final = {"width": 80, "height": 24}
-_TERMINAL: Final = {"TERM": "xterm-256color", "COLORTERM": "truecolor", ASCII_VARIABLE: "0"}
+_DEFAULT_SIZE: Final = {"width": 80, "height": 24}
+_TERMINAL_ENV: Final = {"TERM": "xterm-256color", "COLORTERM": "truecolor", ASCII_VARIABLE: "0"}
 """The terminal capabilities of a browser, which do not depend on the terminal that started the server."""
 
-_OWN_PARTS_ONLY: Final = "default-src 'self' 'unsafe-inline' data:"
+_CONTENT_SECURITY_POLICY: Final = "default-src 'self' 'unsafe-inline' data:"
 """The policy that prevents the page from loading anything from another origin."""
 
 
-_GUARDS: Final = ("_make_app", "_process_messages", "handle_index", "handle_websocket")
+_GUARDED_METHODS: Final = ("_make_app", "_process_messages", "handle_index", "handle_websocket")
 """The textual-serve methods that are overridden to check requests. If it renamed any, the checks would be bypassed."""
-_was_looked_at: Final = ContextVar("was_looked_at", default=False)
+_is_host_verified: Final = ContextVar("was_looked_at", default=False)
 """True if the Host header of the current request has been verified."""
 
 
@@ -56,53 +56,55 @@ class Page(Server):
         """Serve until ctrl+c. Raises ConfigError if the installed textual-serve lacks a method that the request
         checks override.
         """
-        if missing := [part for part in _GUARDS if not hasattr(Server, part)]:
+        if missing := [method for method in _GUARDED_METHODS if not hasattr(Server, method)]:
             raise ConfigError(
                 f"textual-serve {version('textual-serve')} is not supported: it has no {missing[0]}, "
                 "which ktui needs to check incoming requests. Install a supported version: pipx "
                 "inject --force kafka-ktui textual-serve==1.1.3"
             )
-        os.environ.update(_TERMINAL)
+        os.environ.update(_TERMINAL_ENV)
         os.environ.pop("NO_COLOR", None)
         super().serve(debug)
 
     async def _make_app(self) -> web.Application:
         """Create the aiohttp application, with the Host check and the routes for deep links."""
         app = await super()._make_app()
-        app.middlewares.append(self._for_its_own_names)
+        app.middlewares.append(self._verify_host)
         app.router.add_get("/ws/{place:.*}", self.handle_websocket)
         app.router.add_get("/{place:.+}", self.handle_index)
         return app
 
     @web.middleware
-    async def _for_its_own_names(self, request: web.Request, handler: Any) -> web.StreamResponse:
+    async def _verify_host(self, request: web.Request, handler: Any) -> web.StreamResponse:
         """Reject a request whose Host header does not name this server.
 
         This prevents DNS rebinding: any website could point its name at this machine and read cluster data.
         """
         if not is_name_of(self.host, request.host):
-            own = self.host if ":" not in self.host else f"[{self.host}]"
+            host = self.host if ":" not in self.host else f"[{self.host}]"
             raise web.HTTPForbidden(
-                text=f"ktui serve does not accept this hostname. Open http://{own}:{self.port}, "
+                text=f"ktui serve does not accept this hostname. Open http://{host}:{self.port}, "
                 "or restart it with --host set to this hostname.\n"
             )
-        before = _was_looked_at.set(True)
+        token = _is_host_verified.set(True)
         try:
-            answer: web.StreamResponse = await handler(request)
+            response: web.StreamResponse = await handler(request)
         finally:
-            _was_looked_at.reset(before)
-        return answer
+            _is_host_verified.reset(token)
+        return response
 
     async def handle_index(self, request: web.Request) -> Any:
         """Serve the HTML page for a valid path, with a Content-Security-Policy header."""
         if "screen" in request.query:
-            raise web.HTTPFound(paths.path_of(_place_at(request.query["screen"])))
-        _place_at(request.rel_url.raw_path)
+            raise web.HTTPFound(paths.path_of(_resolve_path(request.query["screen"])))
+        _resolve_path(request.rel_url.raw_path)
         self.public_url = f"{request.scheme}://{request.host}"
-        answer = await super().handle_index(request)
+        response = await super().handle_index(request)
         sockets = f"ws://{request.host} wss://{request.host}"
-        answer.headers["Content-Security-Policy"] = f"{_OWN_PARTS_ONLY}; connect-src 'self' {sockets}"
-        return answer
+        response.headers["Content-Security-Policy"] = (
+            f"{_CONTENT_SECURITY_POLICY}; connect-src 'self' {sockets}"
+        )
+        return response
 
     async def handle_websocket(self, request: web.Request) -> web.WebSocketResponse:
         """Start a console for a WebSocket connection, rejecting cross-origin requests.
@@ -110,32 +112,32 @@ class Page(Server):
         Browsers let any website open a WebSocket to this server, but only ktui's own page may see cluster data.
         """
         origin = request.headers.get("Origin")
-        if not _was_looked_at.get() or (origin is not None and urlsplit(origin).netloc != request.host):
+        if not _is_host_verified.get() or (origin is not None and urlsplit(origin).netloc != request.host):
             raise web.HTTPForbidden
-        size = {name: str(cells(name, request.query.get(name))) for name in _USUAL}
+        size = {name: str(cells(name, request.query.get(name))) for name in _DEFAULT_SIZE}
         path = request.rel_url.raw_path.removeprefix("/ws")
-        _place_at(path)
-        for_visitor = copy(self)  # other visitors may arrive before this console has started
-        for_visitor.command = f"export {paths.VARIABLE}={shlex.quote(path)}; exec {self.command}"
+        _resolve_path(path)
+        visitor_server = copy(self)  # other visitors may arrive before this console has started
+        visitor_server.command = f"export {paths.VARIABLE}={shlex.quote(path)}; exec {self.command}"
         return await Server.handle_websocket(
-            for_visitor, request.clone(rel_url=request.rel_url.update_query(size))
+            visitor_server, request.clone(rel_url=request.rel_url.update_query(size))
         )
 
     async def _process_messages(self, websocket: web.WebSocketResponse, app_service: AppService) -> None:
         """Forward the visitor's messages to the console, limiting the terminal size that they can request."""
-        await super()._process_messages(websocket, cast(AppService, _Bounded(app_service)))
+        await super()._process_messages(websocket, cast(AppService, _SizeLimitedService(app_service)))
 
 
-def _place_at(path: str) -> Place:
+def _resolve_path(path: str) -> Place:
     """Return the console location for a URL path. Raises HTTPNotFound if the path is unknown."""
-    place = paths.place_at(path)
-    if place is None:
+    location = paths.place_at(path)
+    if location is None:
         known = ", ".join(f"/{name}" for name in SCREENS)
         raise web.HTTPNotFound(text=f"Page not found. Try /topics/NAME, /groups/NAME, or one of {known}.\n")
-    return place
+    return location
 
 
-class _Bounded:
+class _SizeLimitedService:
     """A proxy for a visitor's console that clamps resize requests and forwards the other messages."""
 
     def __init__(self, console: AppService) -> None:
@@ -151,9 +153,9 @@ class _Bounded:
 def cells(name: str, asked: object) -> int:
     """Return the requested terminal width or height, clamped to the limits, or the default if it is not a number."""
     try:
-        return min(max(int(str(asked)), 1), _LARGEST[name])
+        return min(max(int(str(asked)), 1), _MAX_SIZE[name])
     except ValueError:
-        return _USUAL[name]
+        return _DEFAULT_SIZE[name]
 
 
 def is_name_of(listens: str, asked: str) -> bool:

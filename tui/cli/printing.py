@@ -15,34 +15,34 @@ from ktui.tui.text.sanitise import safe
 
 def print_lines(lines: Iterable[str]) -> None:
     """Print and flush the lines. A closed pipe is ignored, so that it does not change the exit code."""
-    with contextlib.suppress(BrokenPipeError), _ended_by_signals():
+    with contextlib.suppress(BrokenPipeError), _interruptible_by_signals():
         sys.stdout.writelines(f"{line}\n" for line in lines)
         sys.stdout.flush()
 
 
 @contextlib.contextmanager
-def _ended_by_signals() -> Iterator[None]:
+def _interruptible_by_signals() -> Iterator[None]:
     """Make SIGINT and SIGTERM raise `Interrupted` inside the block.
 
     A stalled reader blocks the event loop, which would otherwise handle the signals, so they must interrupt the
     write itself.
     """
     handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
-    of_loop = {
+    loop_handlers = {
         number: handler
         for number, handler in handlers.items()
         if callable(handler) and handler is not signal.default_int_handler
     }
 
-    def end(number: int, _: object) -> None:
+    def on_signal(number: int, _: object) -> None:
         raise Interrupted(number)
 
     try:
-        for number in of_loop:
-            signal.signal(number, end)
+        for number in loop_handlers:
+            signal.signal(number, on_signal)
         yield
     finally:
-        for number, handler in of_loop.items():
+        for number, handler in loop_handlers.items():
             signal.signal(number, handler)
             signal.siginterrupt(number, False)
 
@@ -68,8 +68,8 @@ def tell_change(line: str) -> None:
 
 def tell_faults(faults: Iterable[Fault]) -> None:
     """Print one line to standard error for each read failure or warning."""
-    for f in faults:
-        is_warning = f.what in (CERTIFICATE, THROTTLE)
+    for fault in faults:
+        is_warning = fault.what in (CERTIFICATE, THROTTLE)
         complain(
-            f"{'' if is_warning else 'could not read '}{safe(f.what)} ({safe(f.where)}): {safe(f.reason)}"
+            f"{'' if is_warning else 'could not read '}{safe(fault.what)} ({safe(fault.where)}): {safe(fault.reason)}"
         )

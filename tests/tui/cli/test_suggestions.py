@@ -115,7 +115,7 @@ async def test_names_are_fetched_only_for_a_missing_name(
         asked.append(placeholder)
         return ["orders", "billing"]
 
-    monkeypatch.setattr(missing_names, "_existing", existing)
+    monkeypatch.setattr(missing_names, "_fetch_existing_names", existing)
     with parse(line.split()) as context:
         context.meta[TARGET] = object()
         question = await missing_names.suggestion_for(RequestError(code, code.name, f"Cannot find {named}."))
@@ -124,7 +124,7 @@ async def test_names_are_fetched_only_for_a_missing_name(
 
 
 async def test_a_slow_lookup_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(missing_names, "_existing", lambda *_: asyncio.Event().wait())
+    monkeypatch.setattr(missing_names, "_fetch_existing_names", lambda *_: asyncio.Event().wait())
     monkeypatch.setattr(missing_names, "LOOKUP_S", 0.01)
     with parse(["tail", "ordres"]) as context:
         context.meta[TARGET] = object()

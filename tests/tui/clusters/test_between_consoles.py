@@ -41,7 +41,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
         context = command_line().make_context("ktui", list(words))
         monkeypatch.setattr(click, "get_current_context", lambda: context)
         wanted = list(keys)
-        monkeypatch.setattr(AllClusters, "_show", lambda *_, **__: wanted.pop(0))
+        monkeypatch.setattr(AllClusters, "_run_list_app", lambda *_, **__: wanted.pop(0))
         made.append(AllClusters(context.params, lambda current: BY_NAME))
         return made[-1], context.params
 
