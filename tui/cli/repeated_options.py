@@ -1,4 +1,4 @@
-"""Refuse an option that was given twice where only one value can count: click would silently keep the last one."""
+"""Rejects a single-valued option that was given twice, where click would silently keep the last value."""
 
 from __future__ import annotations
 
@@ -13,18 +13,19 @@ from ktui.tui.cli.help_pages import Command
 ROOT_ARGUMENTS: Final = "ktui.root_arguments"
 """The key in `Context.meta` under which the root command keeps the whole command line."""
 HANDED_ON_COUNT: Final = "ktui.handed_on_count"
-"""The key in `Context.meta` for the number of words that the root command prepended to a command's arguments."""
+"""The key in `Context.meta` for the number of arguments that the root command prepended to a command's own."""
 _HARMLESS: Final = frozenset({
     "--timeout", "--log-file", "--log-level", "--command-config", "--controller-command-config", "--zk-config",
     "--confirm", "--wait", "--rate", "--max-record-size",
 })  # fmt: skip
-"""These select neither a cluster nor a change, so a later value may override that of an alias."""
+"""The options that select neither a cluster nor a change, so a later value may override one from a shell alias."""
 
 
 class StrictCommand(Command):
-    """A command for which a dropped value would be dangerous.
+    """A command that rejects conflicting repeats of an option, because dropping a value would be dangerous.
 
-    An option after the command's name still overrides the same option before it, which is how aliases set defaults.
+    An option after the command name still overrides the same option before it, which is how aliases set
+    defaults.
     """
 
     def __init__(self, *args: Any, strict_options: Collection[str] | None = None, **kwargs: Any) -> None:
@@ -45,7 +46,10 @@ class StrictCommand(Command):
         return rest
 
     def _refuse_repeats(self, ctx: click.Context, args: list[str]) -> None:
-        """Raise UsageError for conflicting values. They are not shown, because a URL may hold a password."""
+        """Raise UsageError if an option was given with different values.
+
+        The error omits the values, because a URL may contain a password.
+        """
         before = dict(_typed_values(ctx.find_root(), ctx.meta.get(ROOT_ARGUMENTS, [])))
         for names, values in _typed_values(ctx, args):
             is_checked = self._strict_options is None or any(name in self._strict_options for name in names)

@@ -1,4 +1,4 @@
-"""The commands, each imported when it is asked for."""
+"""The root `ktui` command, which imports each subcommand on demand."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ _HANDED_ON: Final = {
     "screen": "--screen", "schema_registry": "--schema-registry", "connect": "--kafka-connect", "utc": "--utc",
     "topic": "--topic",
 }  # fmt: skip
-"""The names of these options; those of connections have a way of their own."""
+"""The flags of the console options that are forwarded to a subcommand. Connection options are passed separately."""
 _NARROWS: Final = "topic"
-"""A command that passes it over may change more than was meant."""
+"""The option that must never be ignored, because the command could then change more than was intended."""
 
 _SECTIONS: Final = {
     "Monitor": {
@@ -118,7 +118,7 @@ class LazyGroup(CommandGroup):
         if args[0] in _ONE_SHOT:
             collect_rarely()
         name, command, rest = super().resolve_command(ctx, args)
-        if command is None or ctx.resilient_parsing:  # it completes what is typed
+        if command is None or ctx.resilient_parsing:  # during shell completion
             return name, command, rest
         return name, command, _handed_on(ctx, command, rest)
 
@@ -145,10 +145,14 @@ class LazyGroup(CommandGroup):
 
 
 def _console() -> Callable[..., int | None]:
-    """What is done without a command, with its options: another one each time, as click notes them on it."""
+    """Create the root command's callback, which opens the console if there is no subcommand.
+
+    Each call creates a new function, because click stores the options on it.
+    """
 
     @click.pass_context
     def run_console(context: click.Context, /, **given: Any) -> int | None:
+        """Open the console, or save the options for the subcommand if there is one."""
         if context.invoked_subcommand is not None:
             context.obj = given
             return None
@@ -160,9 +164,10 @@ def _console() -> Callable[..., int | None]:
 
 
 def _handed_on(context: click.Context, command: click.Command, rest: list[str]) -> list[str]:
-    """The words behind a command's name, with the options of the console that were typed before it.
+    """Return the subcommand's arguments, with the console options from before its name inserted.
 
-    One that the command does not have is passed over with a word, so that an alias may hold it.
+    An option that the subcommand does not accept is ignored with a notice, so that a shell alias may include
+    it. The exception is `--topic`, which raises UsageError.
     """
     place, name = 0, f"ktui {command.name}"
     if isinstance(command, click.Group):
@@ -196,7 +201,7 @@ def _handed_on(context: click.Context, command: click.Command, rest: list[str]) 
 
 
 def command_line() -> click.Group:
-    """The parser of everything that can be typed."""
+    """Build the root click group, which parses the whole command line."""
     callback = _console()
     group = LazyGroup(
         "ktui",
@@ -210,7 +215,10 @@ def command_line() -> click.Group:
 
 
 def _width() -> int | None:
-    """Of the help: as click would find it, without the packers that it imports for that. None: click's own way."""
+    """Return the width of help pages, or None to let click determine it.
+
+    The result matches click's own, but avoids the compression modules that click would import to compute it.
+    """
     try:
         return max(min(os.get_terminal_size().columns, 80) - 2, 50) if "COLUMNS" not in os.environ else None
     except OSError:
@@ -218,16 +226,16 @@ def _width() -> int | None:
 
 
 def _have_home() -> None:
-    """A user without an entry and without HOME gets the home that containers give: nothing need be there."""
+    """Set HOME to `/`, as containers do, if the user has neither HOME nor a passwd entry."""
     if os.path.expanduser("~") == "~":  # noqa: PTH111 - pathlib is not imported for the help
         os.environ["HOME"] = "/"
 
 
 def run() -> None:
-    """Parse the command line and end the process with the right code."""
+    """Run the command line, report any error and exit the process with the matching code."""
     _have_home()
     if isinstance(sys.stdout, TextIOWrapper):
-        sys.stdout.reconfigure(errors="backslashreplace")  # what the locale cannot write
+        sys.stdout.reconfigure(errors="backslashreplace")  # escape characters that the locale cannot encode
     try:
         code = command_line().main(prog_name="ktui", standalone_mode=False)
     except click.ClickException as error:
@@ -238,7 +246,7 @@ def run() -> None:
     except AdapterError as error:
         complain(str(error))
         leave(exit_code_of(error))
-    except SystemExit as ended:  # click's own, after a completion or a help that nobody reads to its end
+    except SystemExit as ended:  # raised by click after completion, or when the help goes to a closed pipe
         from ktui.tui.cli.output import is_read
 
         leave(int(ended.code or 0) if is_read() else 0)
@@ -248,6 +256,7 @@ def run() -> None:
 
 
 def _one_line(error: click.ClickException) -> str:
+    """Format a click error on one line with a pointer to the help. Options that lift a safeguard are never suggested."""
     if isinstance(error, click.NoSuchOption):
         from ktui.tui.cli.suggestions import GUARD_OPTIONS
 

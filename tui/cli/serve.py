@@ -1,4 +1,4 @@
-"""`ktui serve`: the console as a web page, on this machine and read-only; needs the extra `serve`."""
+"""The `ktui serve` command, which serves a local, read-only console in the browser. Requires the `serve` extra."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         if context.get_parameter_source(name) is not click.core.ParameterSource.COMMANDLINE:
             given[name] = before[name]
     taken = take_connection(given)
-    # The consoles of visitors have nobody to ask for a password: what needs one is refused here.
+    # Visitors' consoles cannot prompt for a password, so reject any setting that needs a prompt now.
     sys.stdin = io.StringIO()
     target = target_from(taken)
     with_connect(require_address(target), given["connect"])
@@ -86,7 +86,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
             "ktui serve requires the textual-serve package. Install it with: pipx inject kafka-ktui textual-serve"
         ) from None
     try:
-        # The consoles have the same environment; handed on as typed, it would count more than a profile.
+        # The consoles inherit the environment. Passed as options, its values would override the profile.
         command = shlex.join(command_of(without_environment(taken | given)))
         title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
         Page(command, host=host.strip("[]"), port=port, title=title).serve()
@@ -97,7 +97,10 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
 
 
 def command_of(taken: dict[str, Any]) -> list[str]:
-    """What each visitor gets: always read-only, whatever else was asked for. No secret is added to what was typed."""
+    """Return the command line that starts a visitor's console.
+
+    The console is always read-only, regardless of the options. No secret is added beyond what the user typed.
+    """
     words = [sys.executable, "-m", "ktui", "--read-only", "--timeout", str(taken["timeout_s"])]
     for name, value in taken.items():
         if value and name not in _NOT_HANDED_ON:

@@ -9,9 +9,9 @@ from itertools import islice
 from typing import Final
 
 MAX_NAMES: Final = 200_000
-"""The number of names that are considered at all."""
+"""The maximum number of names to consider."""
 MAX_COMPARED: Final = 50
-"""The number of names that get difflib's comparison, which is quadratic in their length."""
+"""The maximum number of names to compare with difflib, whose cost is quadratic in their length."""
 _MAX_LENGTH: Final = 255
 _MAX_LENGTH_DIFFERENCE: Final = 4
 _NAME_SIMILARITY: Final = 0.75
@@ -41,7 +41,7 @@ _SYNONYMS: Final = (
 
 
 def did_you_mean(suggestions: Iterable[str]) -> str:
-    """Return the question, or an empty string if there is nothing to suggest."""
+    """Return a "Did you mean" question for the suggestions, or an empty string if there are none."""
     quoted = " or ".join(f"'{each}'" for each in suggestions)
     return f"Did you mean {quoted}?" if quoted else ""
 
@@ -53,6 +53,7 @@ def unknown_command(typed: str, names: Mapping[str, str], group: str) -> str:
 
 
 def _commands_like(typed: str, names: Mapping[str, str], *, is_top: bool) -> Sequence[str]:
+    """Return the command that the user probably meant, by synonym or by spelling, as a list of at most one."""
     if typed == "help":
         return ["--help"]
     if is_top and typed in _TOP_LEVEL:
@@ -69,6 +70,7 @@ def similar_names(typed: str, names: Iterable[str]) -> list[str]:
     pairs = {wanted[at : at + 2] for at in range(len(wanted) - 1)}
 
     def resemblance(name: str) -> tuple[int, int]:
+        """Return a cheap similarity score: the number of shared bigrams, then the closeness in length."""
         return sum(map(name.lower().__contains__, pairs)), -abs(len(name) - len(wanted))
 
     near = (one for one in islice(names, MAX_NAMES) if abs(len(one) - len(wanted)) <= _MAX_LENGTH_DIFFERENCE)

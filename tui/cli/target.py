@@ -1,4 +1,4 @@
-"""From the connection options, and the profile that they name, to a target."""
+"""Builds a `ConnectionConfig` from the connection options and the profile that they select."""
 
 from __future__ import annotations
 
@@ -18,16 +18,22 @@ if TYPE_CHECKING:
 
 ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
 NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
-"""A profile has its own."""
+"""Overrides that clear the address and config file options, so that a profile's own values apply."""
 OF_ONE_CLUSTER: Final = {
     "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None,
 }  # fmt: skip
-"""What was typed for the cluster that one leaves. `--read-only` is about this console, wherever it goes."""
+"""Overrides that clear the options meant for one cluster only, for use when switching to another.
+
+`--read-only` is not cleared, because it applies to the console on every cluster.
+"""
 
 
 def target_of(given: dict[str, Any]) -> ConnectionConfig:
-    """ConfigError for what cannot be used. What was typed counts more than the profile, and that more than
-    the environment; addresses that were typed take the place of all of the profile's."""
+    """Build the connection config from the options. Raises ConfigError if they are invalid.
+
+    The command line overrides the profile, which overrides the environment. Any address on the command line
+    replaces all of the profile's addresses.
+    """
     profile = _profile(given["profile"]) if given["profile"] else None
     typed = _typed(given, profile)
     if profile is None:
@@ -42,26 +48,26 @@ def _profile(name: str) -> Profile:
 
 
 def _typed(given: dict[str, Any], profile: Profile | None) -> dict[str, Any]:
-    """The options without those from the environment that a profile named on the command line overrides."""
+    """Return the options, without values from the environment if the command line names a profile."""
     if profile is None or _source("profile") is not ParameterSource.COMMANDLINE:
         return given
     return without_environment(given)
 
 
 def without_environment(given: dict[str, Any]) -> dict[str, Any]:
-    """What was typed, and the usual values."""
+    """Return the options with every value that came from an environment variable set to None."""
     return {
         name: None if _source(name) is ParameterSource.ENVIRONMENT else value for name, value in given.items()
     }
 
 
 def is_typed(name: str) -> bool:
-    """Whether an option stands on the command line."""
+    """Return whether the option was given on the command line."""
     return _source(name) is ParameterSource.COMMANDLINE
 
 
 def _source(name: str) -> ParameterSource | None:
-    """Where an option's value came from; it may stand before the command's name or after it."""
+    """Return the source of an option's value, checking both before and after the command name."""
     context: click.Context | None = click.get_current_context()
     found: ParameterSource | None = None
     while context is not None and found is not ParameterSource.COMMANDLINE:
@@ -71,6 +77,7 @@ def _source(name: str) -> ParameterSource | None:
 
 
 def _bare(given: dict[str, Any]) -> ConnectionConfig:
+    """Build a connection config from the options alone."""
     servers, controllers = given["bootstrap_server"], given["bootstrap_controller"]
     via = route_of(given["via"])
     return ConnectionConfig(
@@ -91,9 +98,10 @@ def _bare(given: dict[str, Any]) -> ConnectionConfig:
 
 
 def _of_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:
+    """Build a connection config from the profile, overridden by the options."""
     typed = _bare(given)
     addresses = typed if any(given[name] for name in ADDRESSES) else profile
-    # Nobody is asked for a secret that a file of the command line takes the place of.
+    # Do not prompt for a secret that a config file on the command line replaces.
     own = profile_target(
         replace(
             profile,
@@ -121,7 +129,7 @@ def _of_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:
 
 
 def _overriding_words(given: dict[str, Any]) -> list[str]:
-    """The addresses and files that were given beside a profile, as options."""
+    """Return the addresses and config files that override the profile, as command-line arguments."""
     return [
         word for name in NO_ADDRESS if given[name] for word in (f"--{name.replace('_', '-')}", given[name])
     ]

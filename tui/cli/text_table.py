@@ -1,4 +1,4 @@
-"""Rows in aligned columns, as lines for standard output."""
+"""Formats rows as aligned columns for standard output."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ def table_lines(
     tones: Sequence[Tone] = (),
     is_coloured: bool = False,
 ) -> Iterator[str]:
-    """The header and the rows; `right`: titles of the right-aligned columns; `tones`: of the rows' last cells."""
+    """Yield the header and the rows of an aligned text table.
+
+    `right` lists the titles of the right-aligned columns. `tones` gives the colour of each row's last cell.
+    """
     widths = [
         max([text_width(title), *(text_width(row[place]) for row in rows)])
         for place, title in enumerate(titles)
@@ -36,16 +39,17 @@ def table_lines(
 
 
 def screen_lines(columns: Sequence[ColumnSpec], rows: Sequence[Row]) -> Iterator[str]:
-    """What a screen shows as a table."""
+    """Format the columns and rows of a console screen as a plain text table."""
     return table_lines([column.title for column in columns], [tuple(map(plain, row.cells)) for row in rows])
 
 
 def row_line(cells: Sequence[str], widths: Sequence[int]) -> str:
-    """One row alone, where the others are not known yet."""
+    """Format one row with fixed column widths, for output whose other rows are not known yet."""
     return _line(cells, cells, widths, ()).rstrip()
 
 
 def _line(cells: Sequence[str], titles: Sequence[str], widths: Sequence[int], right: Sequence[str]) -> str:
+    """Pad the cells to their column widths and join them into one line."""
     padded = []
     for cell, title, width in zip(cells, titles, widths, strict=True):
         space = " " * (width - text_width(cell))

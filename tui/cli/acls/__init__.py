@@ -1,1 +1,4 @@
-"""`ktui acl`, `ktui user` and `ktui quota`."""
+"""The `ktui acl` commands.
+
+Start with `commands.py`, which defines them. `reading.py` implements `list` and `check`.
+"""

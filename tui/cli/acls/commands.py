@@ -1,4 +1,4 @@
-"""`ktui acl`: list rules, check what a principal may do, make and delete rules."""
+"""The `ktui acl` commands, which list, check, create and delete ACLs."""
 
 from __future__ import annotations
 
@@ -36,16 +36,18 @@ def acl() -> None:
     """List, create, delete and check ACLs."""
 
 
-# The options that name what an access rule is about.
 def resource_options(command: Callable[..., R]) -> Callable[..., R]:
-    """As kafka-acls names resources."""
+    """Add the options that select an ACL resource, named as in kafka-acls."""
     for option in reversed(_RESOURCES):
         command = option(command)
     return command
 
 
 def taken_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
-    """Take the one resource out of what was given; None: none was."""
+    """Remove the resource options from `given`, and return the selected type and name, or None if there is none.
+
+    Raises UsageError if more than one resource was specified.
+    """
     found = [
         (kind, name)
         for kind, name in (

@@ -1,4 +1,4 @@
-"""What `ktui acl list` and `acl check` ask and print."""
+"""The implementation of `ktui acl list` and `ktui acl check`."""
 
 from __future__ import annotations
 
@@ -23,7 +23,9 @@ Resource = tuple[ResourceKind, str]
 async def list_acls(
     target: ConnectionConfig, principal: str | None, resource: Resource | None, *, as_json: bool
 ) -> int:
-    """Print the rules; without an authorizer that is said instead."""
+    """Fetch and print the ACLs that match the principal and resource. A cluster without an authorizer is
+    reported instead.
+    """
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
@@ -42,7 +44,7 @@ async def list_acls(
 async def check_access(
     target: ConnectionConfig, principal: str, resource: Resource, host: str | None, *, as_json: bool
 ) -> int:
-    """Print what may be done and why."""
+    """Print whether the principal may perform each operation on the resource, and why."""
     kind, name = resource
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
@@ -60,6 +62,7 @@ async def check_access(
 
 
 def acl_document(entry: AclEntry) -> dict[str, Any]:
+    """Return the JSON representation of an ACL."""
     return {
         "principal": entry.principal,
         "permission": entry.permission,
@@ -72,7 +75,10 @@ def acl_document(entry: AclEntry) -> dict[str, Any]:
 
 
 def verdict_document(operation: str, verdict: AccessVerdict) -> dict[str, Any]:
-    """`allowed` is null if the answer is unknown, or if `allow.everyone.if.no.acl.found` decides."""
+    """Return the JSON representation of the access verdict for one operation.
+
+    `allowed` is null if the result is unknown, or if `allow.everyone.if.no.acl.found` decides.
+    """
     allowed = {"allowed": True, "no rule": None, "unknown": None}.get(verdict.answer.value, False)
     return {
         "operation": operation,

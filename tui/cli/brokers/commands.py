@@ -1,4 +1,4 @@
-"""`ktui broker`: may brokers be stopped, and brokers that are gone."""
+"""The `ktui broker` commands, which check whether brokers are safe to stop and unregister decommissioned brokers."""
 
 from __future__ import annotations
 

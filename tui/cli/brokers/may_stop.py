@@ -1,4 +1,6 @@
-"""`ktui broker may-stop`: asks, waits where that is wanted, and says what speaks against it."""
+"""The implementation of `ktui broker safe-to-stop`, which checks nodes, optionally waits, and reports what
+blocks a stop.
+"""
 
 from __future__ import annotations
 
@@ -36,14 +38,14 @@ RETRY_S: Final = 2.0
 
 
 class _Wait:
-    """The time that `--wait` gives."""
+    """The deadline set by `--wait`."""
 
     def __init__(self, wait_s: float | None) -> None:
         self._until: Final = time.monotonic() + (wait_s or 0.0)
         self._told: str | None = None
 
     def goes_on(self, reason: str) -> bool:
-        """Whether there is time left; then it says why it waits, if that is news."""
+        """Return whether there is time left. If so, print the reason for waiting, unless it is unchanged."""
         if time.monotonic() >= self._until:
             return False
         if reason != self._told:
@@ -61,7 +63,10 @@ async def may_stop(
     wait_s: float | None,
     as_json: bool,
 ) -> int:
-    """Print the verdicts. A refused request does not mean `no`: it ends with the exit code for a failed look."""
+    """Check whether the nodes are safe to stop, print the verdicts and return the exit code.
+
+    A rejected request does not mean "no". It gives the exit code for a failed check.
+    """
     wait = _Wait(wait_s)
     while True:
         try:
@@ -85,7 +90,10 @@ async def may_stop(
 
 
 def _may_pass(error: AdapterError) -> bool:
-    """The broker that was just restarted may be the only address that we have. A refused login is not tried again."""
+    """Return whether the error is a connection failure that is worth retrying.
+
+    The broker that was just restarted may be the only known address. Authentication failures are not retried.
+    """
     if isinstance(error, ConnectFailed):
         return (error.is_refused or error.is_silent) and not isinstance(error, WayFailed)
     return isinstance(error, NoResponseError)
@@ -94,7 +102,7 @@ def _may_pass(error: AdapterError) -> bool:
 async def _judged(
     cluster: OpenCluster, ids: Sequence[int], rack: str | None, margin: int, wait: _Wait
 ) -> Judgement:
-    """Return the first yes, or the last verdicts when time runs out or waiting cannot help."""
+    """Repeat the stop check, and return the first yes, or the last verdicts if time runs out or waiting cannot help."""
     snapshot = with_topics(await cluster.snapshot())
     tell_faults(fault for fault in snapshot.faults if fault.what == MIN_ISR)
     nodes, timeout_s = _wanted(snapshot, ids, rack), cluster.target.timeout_s
@@ -117,7 +125,7 @@ async def _judged(
             continue
         was_partial, snapshot = snapshot.is_partial, await cluster.snapshot()
         if not snapshot.is_partial:
-            if not was_partial:  # otherwise the yes may predate what was read last
+            if not was_partial:  # otherwise the yes may predate the latest metadata
                 return found
         elif not wait.goes_on("the cluster metadata is incomplete"):
             tell_faults(snapshot.faults)
@@ -125,7 +133,10 @@ async def _judged(
 
 
 def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
-    """ConfigError for a node that does not. While the controllers elect a leader, any id may be one of theirs."""
+    """Raise ConfigError if a node ID is unknown.
+
+    The check is skipped while the controllers elect a leader, because any ID could belong to a controller.
+    """
     if snapshot.quorum is None and snapshot.mode in (Mode.KRAFT, Mode.MIGRATING):
         return
     known = node_ids(snapshot)
@@ -136,7 +147,10 @@ def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
 
 
 def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> Collection[int] | None:
-    """None: all, each by itself. ConfigError for nodes that do not exist."""
+    """Return the IDs of the nodes selected by ID or rack, or None to check every node separately.
+
+    Raises ConfigError if a node or the rack does not exist.
+    """
     if not ids and rack is None:
         return None
     _check_exist(snapshot, ids)

@@ -1,4 +1,4 @@
-"""What `ktui broker may-stop` prints."""
+"""Formats the result of `ktui broker safe-to-stop` as text or JSON."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _NOUNS: Final = {Role.BROKER: "broker", Role.CONTROLLER: "controller", Role.BOTH
 
 
 def lines(judgement: Judgement) -> Iterator[str]:
-    """A line for each node, or one for all together; below it what speaks against a stop, and what happens at each."""
+    """Yield a verdict for each node, or one for all nodes together, followed by its blockers and warnings."""
     if judgement.are_together and len(judgement.verdicts) > 1:
         who = nodes([verdict.id for verdict in judgement.verdicts], _noun_of_all(judgement))
         yield f"{who} together: {judgement.answer}"
@@ -29,11 +29,13 @@ def lines(judgement: Judgement) -> Iterator[str]:
 
 
 def _noun_of_all(judgement: Judgement) -> str:
+    """Return "broker" or "controller" if all nodes have only that role, or else "node"."""
     roles = {verdict.role for verdict in judgement.verdicts}
     return _NOUNS[roles.pop()] if roles in ({Role.BROKER}, {Role.CONTROLLER}) else "node"
 
 
 def _reason_lines(verdict: Verdict) -> Iterator[str]:
+    """Yield the lines for a verdict's blockers, warnings and unverified preconditions."""
     for reason in verdict.blocks:
         yield from _reason(reason, is_warning=False)
     for reason in verdict.warnings:
@@ -43,13 +45,13 @@ def _reason_lines(verdict: Verdict) -> Iterator[str]:
 
 
 def waiting(judgement: Judgement) -> str:
-    """What is waited for, in a sentence that stays the same as long as that does."""
+    """Describe the first blocker, without its countdown, so that the text changes only when the blocker does."""
     verdict = next(verdict for verdict in judgement.verdicts if not verdict.may_stop)
     return f"{_name(verdict)}: {harm(replace(verdict.blocks[0], ready_in_s=None))}"
 
 
 def document(judgement: Judgement) -> dict[str, Any]:
-    """What scripts rely on."""
+    """Return the JSON representation of the verdicts. Scripts rely on its fields."""
     return {
         "may_stop": judgement.may_stop,
         "answer": str(judgement.answer),
@@ -73,6 +75,7 @@ def document(judgement: Judgement) -> dict[str, Any]:
 
 
 def _reasons(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
+    """Return the JSON representation of each blocker or warning."""
     return [
         {
             "kind": str(reason.kind),
@@ -88,10 +91,12 @@ def _reasons(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
 
 
 def _name(verdict: Verdict) -> str:
+    """Return the node's role and ID, such as "broker 2"."""
     return f"{_NOUNS[verdict.role]} {verdict.id}"
 
 
 def _answer(verdict: Verdict) -> str:
+    """Return the verdict's answer as text, with a remark if the node is already down or is the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
     if verdict.may_stop and verdict.is_active and verdict.role is Role.BROKER:
@@ -102,6 +107,7 @@ def _answer(verdict: Verdict) -> str:
 
 
 def _reason(reason: Reason, *, is_warning: bool) -> Iterator[str]:
+    """Yield the description of a blocker or warning, followed by the affected partitions if there are several."""
     yield f"  {harm(reason, is_warning=is_warning)}"
     if reason.total > 1:
         names = [safe(f"{topic}-{index}") for topic, index in islice(reason.partitions, NAMES_SHOWN)]

@@ -1,1 +1,5 @@
-"""Changes by the shell: asked for by options, planned, confirmed, applied, and their end told."""
+"""The shared code of commands that change a cluster.
+
+Start with `change_command.py`, which builds a command's options from an operation. `run_change.py` then plans,
+confirms and applies the change, and reports its outcome.
+"""

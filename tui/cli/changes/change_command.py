@@ -1,4 +1,4 @@
-"""A command that makes one kind of change: its options are made from the fields of the operation."""
+"""Builds the command for a change operation, generating its options from the operation's fields."""
 
 from __future__ import annotations
 
@@ -24,7 +24,8 @@ if TYPE_CHECKING:
 CONFIRMED: Final = "confirmed"
 _TRIED: Final = "validate_only"
 _PREFERRED_FLAGS: Final = {"--move": "--assignment", "--limit": "--quota"}
-"""Names in Kafka's terms for options whose released names are not. Both work, and help lists these first."""
+"""Flags in Kafka's terms for options that were released under other names. Both work, and the help lists these first.
+"""
 _SOURCES: Final = {
     "file": ("FILE", "from this file, which must be readable only by you"),
     "command": ("CMD", "from the output of this command"),
@@ -32,7 +33,10 @@ _SOURCES: Final = {
 
 
 class ChangeCommand(StrictCommand):
-    """The operation is loaded when the options are needed, so that the list of commands needs none."""
+    """A command that runs one change operation, with options generated from the operation's fields.
+
+    The operation is loaded only when the options are needed, so that listing commands imports no operations.
+    """
 
     def __init__(
         self,
@@ -44,15 +48,18 @@ class ChangeCommand(StrictCommand):
         in_place_of: Mapping[str, Sequence[click.Parameter]] | None = None,
         besides: Sequence[click.Parameter] = (),
     ) -> None:
-        """`runs`: module and function below `ktui.tui.cli` that make it, where that is not just to make it.
+        """Create a command for the named operation, with `text` as its help.
 
-        `in_place_of`: what the command takes for a field; `besides`: what it takes besides the change.
+        `runs` names a custom handler as `module.function` below `ktui.tui.cli`, for commands that do more than
+        apply the change. `in_place_of` maps a field to the parameters that replace its generated ones.
+        `besides` lists additional parameters.
         """
         super().__init__(name, help=text, params=[*besides])
         self._operation, self._runs = operation, runs
         self._in_place_of = in_place_of or {}
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
+        """Return the parameters, loading the operation and generating them on first use."""
         if self.callback is None:
             from ktui.adapters.changes.registry import BY_NAME
 
@@ -64,7 +71,7 @@ class ChangeCommand(StrictCommand):
         return super().get_params(ctx)
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
-        """`given`: what was typed, by the names of the parameters."""
+        """Build the change from the parsed parameters in `given` and apply it, or call the custom handler."""
         require_address(target)
         if self._runs:
             module, _, name = self._runs.rpartition(".")
@@ -79,10 +86,12 @@ class ChangeCommand(StrictCommand):
         run_command(lambda: change_cluster(target, change, confirmed=confirmed, is_tried=is_tried))
 
     def _parameters(self, field: Field) -> Iterable[click.Parameter]:
+        """Return the custom click parameters for the field, or else the generated ones."""
         return self._in_place_of.get(field.name, _parameters(field))
 
 
 def _options(operation: Operation[Any]) -> Iterator[Field]:
+    """Yield the operation's fields that appear on the command line, expanding each group of alternatives."""
     from ktui.adapters.typed.fields import OneOf
 
     for field in operation.fields:
@@ -93,6 +102,7 @@ def _options(operation: Operation[Any]) -> Iterator[Field]:
 
 
 def _parameters(field: Field) -> Iterator[click.Parameter]:
+    """Yield the click argument or options for a field."""
     if field.is_secret:
         yield from secret_options(field)
         return
@@ -104,7 +114,7 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
         [*_flags(field), field.name],
         metavar=None if field.is_flag else field.metavar,
         help=field.help,
-        # With False click takes an option without its value for one not given.
+        # With False, click would treat an option that lacks its value as not given.
         is_flag=field.is_flag or None,
         multiple=field.is_many,
         required=field.is_needed,
@@ -112,11 +122,13 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
 
 
 def _flags(field: Field) -> tuple[str, ...]:
+    """Return the flags of the field's option, with the preferred flag first."""
     preferred = _PREFERRED_FLAGS.get(field.option)
     return (field.option,) if preferred is None else (preferred, field.option)
 
 
 def _besides(operation: Operation[Any]) -> Iterator[click.Parameter]:
+    """Yield the `--confirm` and `--validate-only` options, if the operation supports them."""
     metavar, text = operation.typed_again
     if text:
         yield click.Option(["--confirm", CONFIRMED], metavar=metavar, help=text)
@@ -126,12 +138,14 @@ def _besides(operation: Operation[Any]) -> Iterator[click.Parameter]:
 
 
 def is_given(value: object) -> bool:
-    """Whether an option was typed: a 0 was."""
+    """Return whether the value shows that an option was specified. A value of 0 counts as specified."""
     return value is not None and value is not False and value != ()
 
 
 def values_given(operation: Operation[Any], given: Mapping[str, Any]) -> dict[str, Any]:
-    """The options, read as a form reads what is typed into it. UsageError."""
+    """Parse the options into the operation's field values, as a form parses its input. Raises UsageError if any
+    is invalid.
+    """
     from ktui.adapters.typed.fields import FieldFault, Now, OneOf, value_of
 
     now = Now(lambda: round(time.time() * 1000))
@@ -149,13 +163,16 @@ def values_given(operation: Operation[Any], given: Mapping[str, Any]) -> dict[st
             values[field.name] = next(((way.name, value_of(way, given[way.name], now)) for way in ways), None)
     except FieldFault as fault:
         raise click.UsageError(f"{_shown(fault.field)}: {fault.sentence.rstrip('.')}.") from None
-    # Asked for last: nobody types a password for nothing.
+    # Prompt for secrets last, so that nobody types a password for an invalid command.
     secrets = (field for field in _options(operation) if field.is_secret)
     return {**values, **{field.name: secret_given(field, given) for field in secrets}}
 
 
 def _refuse_empty(operation: Operation[Any], given: Mapping[str, Any]) -> None:
-    """An empty variable in place of what is optional would be passed over, and more be changed than was meant."""
+    """Raise `FieldFault` if an option or optional argument is blank.
+
+    Otherwise an empty shell variable would be ignored, and the command could change more than was intended.
+    """
     from ktui.adapters.typed.fields import FieldFault
 
     for field in _options(operation):
@@ -172,24 +189,30 @@ def _refuse_empty(operation: Operation[Any], given: Mapping[str, Any]) -> None:
 
 
 def _shown(field: AnyField) -> str:
+    """Return the name that error messages use for a field: its flag, metavar or label."""
     flag = getattr(field, "option", "")
     return _PREFERRED_FLAGS.get(flag, flag) or getattr(field, "metavar", "") or field.label
 
 
 def _one_of(ways: tuple[Field, ...]) -> str:
+    """Return the usage error that asks for exactly one of the alternative options."""
     *others, last = (_flags(way)[0] for way in ways)
     return f"Specify exactly one of {', '.join(others)} or {last}."
 
 
-# A secret that a change asks for: from a file, from a command, or typed twice; never an argument, which others see.
+# Secrets come from a file, a command or a prompt. They are never arguments, which other users can see.
 def secret_options(field: Field) -> Iterator[click.Option]:
+    """Yield the options that read a secret field from a file or from a command."""
     for source, (metavar, where) in _SOURCES.items():
         text = f"Read the {field.label.lower()} {where}.  [default: prompt]"
         yield click.Option([f"{field.option}-{source}", f"{field.name}_{source}"], metavar=metavar, help=text)
 
 
 def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
-    """UsageError where there is none; ConfigError for one that cannot be read."""
+    """Read a secret from the file or command in the options, or else prompt for it twice.
+
+    Raises UsageError if there is no usable source, and ConfigError if the secret cannot be read.
+    """
     named = {source: given.get(f"{field.name}_{source}") for source in _SOURCES}
     sources = {source: value for source, value in named.items() if value is not None}
     options = [f"{field.option}-{source}" for source in _SOURCES]
@@ -210,11 +233,12 @@ def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
 
 
 def _read(field: Field, source: str, value: str) -> Secret:
+    """Read a secret from one source: a file, a command or a prompt."""
     from ktui.tui.profiles.secret_values import secret_of
     from ktui.tui.profiles.values import Table
 
     class Given(Table):
-        """Says of a complaint by which option the secret came."""
+        """A config table whose errors name the command-line option that supplied the secret."""
 
         def bad(self, name: str, reason: str) -> ConfigError:
             del name

@@ -1,4 +1,4 @@
-"""Changes of what stands beside a cluster: a schema registry, or Kafka Connect. The cluster need not be named."""
+"""Applies changes to Schema Registry or Kafka Connect, for which a cluster address is optional."""
 
 from __future__ import annotations
 
@@ -24,7 +24,11 @@ async def change_service(
     confirmed: str | None = None,
     tells: Callable[[str], None] = tell_change,
 ) -> int:
-    """`worker`: who tells the id of the cluster where that is not named."""
+    """Apply a change to Schema Registry or Kafka Connect, and return the exit code.
+
+    If the target has no cluster address, `worker` supplies the cluster ID. `tells` receives the success
+    message.
+    """
     if has_address(target):
         return await change_cluster(target, change, confirmed=confirmed, tells=tells)
     operator = (

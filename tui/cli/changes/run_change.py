@@ -1,4 +1,4 @@
-"""What all commands that change a cluster have in common: the plan shown, confirmed, applied, and its end told."""
+"""The steps shared by all commands that change a cluster: show the plan, confirm it, apply it and report the outcome."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ async def change_cluster(
     is_tried: bool = False,
     tells: Callable[[str], None] = tell_change,
 ) -> int:
-    """Connect, and make the change; `is_tried`: only have the cluster check it.
+    """Connect to the cluster, apply the change and return the exit code.
 
-    `tells` gets the sentence that it is done.
+    With `is_tried`, the cluster only validates the change. `tells` receives the success message.
     """
     async with open_cluster(target, for_change=True) as cluster:
         await (cluster.snapshot() if operation_of(change).reads_snapshot else cluster.reached())
@@ -50,7 +50,10 @@ async def carry_out(
     tells_moves: bool = False,
     tells: Callable[[str], None] = tell_change,
 ) -> int:
-    """Plan it unless it is a plan, have it confirmed where the command alone is not enough, and apply it."""
+    """Plan a change unless it is already a plan, confirm it if required, apply it and return the exit code.
+
+    With `tells_moves`, reassignment progress is printed. `tells` receives the success message.
+    """
     plan = change if isinstance(change, Plan) else await operator.plan(change)
     for warning in plan.warnings:
         complain(f"note: {safe(warning)}")
@@ -60,7 +63,7 @@ async def carry_out(
 
 
 async def show_plan(operator: Operator, change: Change, *, then: str) -> int:
-    """What would be done, on standard output; `then`: how to do it."""
+    """Print the plan of a change without applying it. `then` explains how to apply it."""
     plan = await operator.plan(change)
     for fact in plan.facts:
         say(fact)
@@ -73,7 +76,7 @@ async def show_plan(operator: Operator, change: Change, *, then: str) -> int:
 
 
 async def validate(operator: Operator, change: Change) -> int:
-    """A dry run: the difference, and that it could be made."""
+    """Have the cluster validate the change without applying it, and print the plan and the result."""
     plan = await operator.plan(change)
     answer = await operator.validate(change)
     for fact in plan.facts:
@@ -85,7 +88,11 @@ async def validate(operator: Operator, change: Change) -> int:
 
 
 async def typed_for(plan: Plan, confirmed: str | None) -> str | None:
-    """What the plan asks for: given, typed, or said by the command itself."""
+    """Return the confirmation text for a plan, from `--confirm` or from a prompt.
+
+    For a simple yes/no confirmation, running the command is enough. Raises `GuardRefused` if a prompt is needed
+    but there is no terminal.
+    """
     asked = plan.confirmation
     if asked.kind in (ConfirmKind.NONE, ConfirmKind.YES) or plan.refusals:
         return asked.expected
@@ -103,7 +110,9 @@ async def typed_for(plan: Plan, confirmed: str | None) -> str | None:
 
 
 async def typed_line(prompt: str) -> str | None:
-    """A line from the terminal, without its end; None when there is none."""
+    """Prompt on standard error and return the line that the user enters, without its newline, or None at end of
+    input.
+    """
     sys.stderr.write(prompt)
     sys.stderr.flush()
     line: str | Exception = ""
@@ -116,13 +125,17 @@ async def typed_line(prompt: str) -> str | None:
 
 
 class _Told:
-    """Progress on standard error: what was lost always, how a move goes on where that is wanted."""
+    """A printer of change progress on standard error.
+
+    It always reports lost responses and interruptions. It reports reassignment progress only on request.
+    """
 
     def __init__(self, tells_moves: bool) -> None:
         self._tells_moves = tells_moves
         self._last = ""
 
     def report(self, progress: ChangeProgress) -> None:
+        """Print the progress message, unless its stage is not reported or it repeats the previous message."""
         is_told = progress.stage in _ALWAYS_TOLD or (
             self._tells_moves and progress.stage is ChangeStage.WAITING
         )
@@ -132,13 +145,13 @@ class _Told:
 
 
 def report_lost(progress: ChangeProgress) -> None:
-    """What nobody must miss: a lost answer, and what is known of a change that was interrupted."""
+    """Print a progress message only if it reports a lost response or an interrupted change."""
     if progress.stage in _ALWAYS_TOLD:
         complain(safe(progress.sentence))
 
 
 def tell(outcome: Outcome, tells: Callable[[str], None] = tell_change) -> int:
-    """The end in a sentence, and the exit code that goes with it."""
+    """Print the outcome of a change with its notes, and return the matching exit code."""
     is_good = outcome.state in _GOOD
     if is_good:
         tells(safe(outcome.sentence))
@@ -152,8 +165,10 @@ def tell(outcome: Outcome, tells: Callable[[str], None] = tell_change) -> int:
 
 
 def say(sentence: str) -> None:
+    """Sanitise a message and print it to standard output."""
     print_lines((safe(sentence),))
 
 
 def is_interactive() -> bool:
+    """Return whether both standard input and standard error are terminals."""
     return sys.stdin.isatty() and sys.stderr.isatty()

@@ -1,4 +1,6 @@
-"""`ktui doctor`: what is installed, how far the cluster is reached, and what the principal may do there."""
+"""The `ktui doctor` command, which checks the installation, each step of the connection and the principal's
+permissions.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +28,7 @@ from ktui.tui.profiles.redacted import redacted
 from ktui.tui.text.formats import counted
 
 LOG_BYTES: Final = 200_000
-"""The newest part of the log that goes into a bundle."""
+"""The maximum number of bytes from the end of the log to include in a bundle."""
 
 Tell = Callable[[str], None]
 
@@ -58,11 +60,13 @@ def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bo
 
 
 async def _doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookeeper: bool) -> int:
+    """Run all checks, print the results, write the bundle if requested, and return the exit code."""
     from ktui.tui.cli.cluster.doctor_text import guard_lines, installation_lines
 
     printed: list[str] = []
 
     def tell(line: str) -> None:
+        """Print a line and keep it for the bundle."""
         printed.append(line)
         print_lines((line,))
 
@@ -78,6 +82,7 @@ async def _doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookee
 
 
 async def _clusters(target: ConnectionConfig, tell: Tell, *, retry_zookeeper: bool) -> Exit:
+    """Check ZooKeeper and the brokers, as far as the target specifies them, and return the exit code."""
     cluster_id = None
     if target.zookeeper is not None:
         try:
@@ -102,7 +107,11 @@ async def _clusters(target: ConnectionConfig, tell: Tell, *, retry_zookeeper: bo
 async def _by_zookeeper(
     target: ConnectionConfig, where: str, tell: Tell
 ) -> tuple[ConnectionConfig, str | None]:
-    """Return the target with ZooKeeper's brokers, unless others were given, and ZooKeeper's cluster id."""
+    """Look up the cluster in ZooKeeper, print the result, and return the target and the cluster ID.
+
+    A target without brokers gets those registered in ZooKeeper. Raises `WrongCluster` if the cluster ID is not
+    the expected one.
+    """
     from ktui.adapters.zookeeper.cluster_lookup import look_up
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
     from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
@@ -124,6 +133,9 @@ async def _by_zookeeper(
 async def _brokers(
     target: ConnectionConfig, tell: Tell, cluster_id: str | None = None, *, retry_zookeeper: bool
 ) -> Exit:
+    """Check the broker connections, the permissions and the internal topics, print the findings and return the
+    exit code.
+    """
     from ktui.adapters.live.checkup import Rights, check_up
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
@@ -139,7 +151,9 @@ async def _brokers(
 
 
 def _report_withheld(cluster_id: str, tell: Tell, *, retry: bool) -> None:
-    """Name the brokers from which requests are withheld, or allow those requests again."""
+    """Print the brokers from which requests that need ZooKeeper are withheld. With `retry`, allow those
+    requests again.
+    """
     from ktui.adapters.client.connections.blocking.guard import allow_retry, name_brokers, unanswered_brokers
 
     if retry:
@@ -150,7 +164,7 @@ def _report_withheld(cluster_id: str, tell: Tell, *, retry: bool) -> None:
 
 
 def _settings() -> str:
-    """The configuration file without secrets; why it cannot be read, where that is so."""
+    """Return the text of `config.toml` without secrets, or a comment that says why it cannot be read."""
     try:
         return redacted(read_text(config_path(), otherwise="latin-1"))
     except ConfigError as error:
@@ -158,7 +172,7 @@ def _settings() -> str:
 
 
 def _log_path() -> Path:
-    """Where this program writes its log now."""
+    """Return the path of the log file that is currently in use."""
     handlers = logging.getLogger().handlers
     return next(
         (Path(each.baseFilename) for each in handlers if isinstance(each, logging.FileHandler)),
@@ -167,6 +181,9 @@ def _log_path() -> Path:
 
 
 def _write(bundle: Path, printed: list[str]) -> None:
+    """Write a zip file with the printed output, the redacted config and the end of the log. Raises ConfigError
+    on failure.
+    """
     try:
         with zipfile.ZipFile(bundle, "w", zipfile.ZIP_DEFLATED) as archive:
             archive.writestr("doctor.txt", "\n".join(map(click.unstyle, printed)) + "\n")
