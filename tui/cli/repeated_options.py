@@ -14,7 +14,7 @@ ROOT_ARGUMENTS: Final = "ktui.root_arguments"
 """The key in `Context.meta` under which the root command keeps the whole command line."""
 HANDED_ON_COUNT: Final = "ktui.handed_on_count"
 """The key in `Context.meta` for the number of arguments that the root command prepended to a command's own."""
-_HARMLESS: Final = frozenset({
+_REPEATABLE_FLAGS: Final = frozenset({
     "--timeout", "--log-file", "--log-level", "--command-config", "--controller-command-config", "--zk-config",
     "--confirm", "--wait", "--rate", "--max-record-size",
 })  # fmt: skip
@@ -42,16 +42,16 @@ class StrictCommand(Command):
         typed = args[ctx.meta.get(HANDED_ON_COUNT, 0) :]  # A copy, because the parser consumes its list.
         rest = super().parse_args(ctx, args)
         if not ctx.resilient_parsing and self.is_strict(ctx):
-            self._refuse_repeats(ctx, typed)
+            self._reject_repeats(ctx, typed)
         return rest
 
-    def _refuse_repeats(self, ctx: click.Context, args: list[str]) -> None:
+    def _reject_repeats(self, ctx: click.Context, args: list[str]) -> None:
         """Raise UsageError if an option was given with different values.
 
         The error omits the values, because a URL may contain a password.
         """
-        before = dict(_typed_values(ctx.find_root(), ctx.meta.get(ROOT_ARGUMENTS, [])))
-        for names, values in _typed_values(ctx, args):
+        before = dict(_option_values(ctx.find_root(), ctx.meta.get(ROOT_ARGUMENTS, [])))
+        for names, values in _option_values(ctx, args):
             is_checked = self._strict_options is None or any(name in self._strict_options for name in names)
             if is_checked and len(values or before.get(names, ())) > 1:
                 raise click.UsageError(
@@ -61,15 +61,15 @@ class StrictCommand(Command):
                 )
 
 
-def _typed_values(ctx: click.Context, args: list[str]) -> Iterator[tuple[tuple[str, ...], set[str]]]:
+def _option_values(ctx: click.Context, args: list[str]) -> Iterator[tuple[tuple[str, ...], set[str]]]:
     """Yield the names of each single-valued option, and all values that `args` has for it."""
     parameters = [copy(parameter) for parameter in ctx.command.get_params(ctx)]
     options = [
-        one
-        for one in parameters
-        if isinstance(one, click.Option)
-        and not (one.is_flag or one.multiple)
-        and _HARMLESS.isdisjoint(one.opts)
+        param
+        for param in parameters
+        if isinstance(param, click.Option)
+        and not (param.is_flag or param.multiple)
+        and _REPEATABLE_FLAGS.isdisjoint(param.opts)
     ]
     for option in options:
         option.multiple = True

@@ -29,12 +29,12 @@ _CONSOLE_OPTIONS: Final = (
     ascii_option,
 )
 
-_HANDED_ON: Final = {
+_FORWARDED_OPTIONS: Final = {
     "screen": "--screen", "schema_registry": "--schema-registry", "connect": "--kafka-connect", "utc": "--utc",
     "topic": "--topic",
 }  # fmt: skip
 """The flags of the console options that are forwarded to a subcommand. Connection options are passed separately."""
-_NARROWS: Final = "topic"
+_NARROWING_OPTION: Final = "topic"
 """The option that must never be ignored, because the command could then change more than was intended."""
 
 _SECTIONS: Final = {
@@ -120,7 +120,7 @@ class LazyGroup(CommandGroup):
         name, command, rest = super().resolve_command(ctx, args)
         if command is None or ctx.resilient_parsing:  # during shell completion
             return name, command, rest
-        return name, command, _handed_on(ctx, command, rest)
+        return name, command, _forward_console_options(ctx, command, rest)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         if cmd_name not in _MODULES:
@@ -144,7 +144,7 @@ class LazyGroup(CommandGroup):
             )
 
 
-def _console() -> Callable[..., int | None]:
+def _create_root_callback() -> Callable[..., int | None]:
     """Create the root command's callback, which opens the console if there is no subcommand.
 
     Each call creates a new function, because click stores the options on it.
@@ -163,58 +163,58 @@ def _console() -> Callable[..., int | None]:
     return with_options(*_CONSOLE_OPTIONS)(add_connection_options(run_console))
 
 
-def _handed_on(context: click.Context, command: click.Command, rest: list[str]) -> list[str]:
+def _forward_console_options(context: click.Context, command: click.Command, rest: list[str]) -> list[str]:
     """Return the subcommand's arguments, with the console options from before its name inserted.
 
     An option that the subcommand does not accept is ignored with a notice, so that a shell alias may include
     it. The exception is `--topic`, which raises UsageError.
     """
-    place, name = 0, f"ktui {command.name}"
+    index, name = 0, f"ktui {command.name}"
     if isinstance(command, click.Group):
         subcommand = command.get_command(context, rest[0]) if rest else None
         if subcommand is None:
             return rest
-        place, name, command = 1, f"{name} {rest[0]}", subcommand
-    taken = {
+        index, name, command = 1, f"{name} {rest[0]}", subcommand
+    accepted = {
         flag
         for option in command.params
         if isinstance(option, click.Option) and not option.multiple
         for flag in option.opts
     }
-    words: list[str] = []
-    for option, flag in _HANDED_ON.items():
+    forwarded: list[str] = []
+    for option, flag in _FORWARDED_OPTIONS.items():
         if context.get_parameter_source(option) is not ParameterSource.COMMANDLINE:
             continue
-        if flag in taken:
+        if flag in accepted:
             value = context.params[option]
-            words += [flag] if value is True else [flag, value]
-        elif option == _NARROWS:
-            sentence = (
+            forwarded += [flag] if value is True else [flag, value]
+        elif option == _NARROWING_OPTION:
+            message = (
                 f"{flag} before the command name applies only to the console. If {name} accepts it, put "
                 "it after the command name."
             )
-            raise click.UsageError(sentence)
+            raise click.UsageError(message)
         else:
             complain(f"ignoring {flag}: {name} does not use this option")
-    context.meta[HANDED_ON_COUNT] = len(words)
-    return [*rest[:place], *words, *rest[place:]]
+    context.meta[HANDED_ON_COUNT] = len(forwarded)
+    return [*rest[:index], *forwarded, *rest[index:]]
 
 
 def command_line() -> click.Group:
     """Build the root click group, which parses the whole command line."""
-    callback = _console()
+    callback = _create_root_callback()
     group = LazyGroup(
         "ktui",
         callback=callback,
         params=list(reversed(getattr(callback, "__click_params__", []))),
         invoke_without_command=True,
-        context_settings={"help_option_names": ["-h", "--help"], "terminal_width": _width()},
+        context_settings={"help_option_names": ["-h", "--help"], "terminal_width": _help_width()},
         help="Monitor and manage Apache Kafka clusters from the terminal.",
     )
     return click.version_option(__version__, prog_name="ktui", message="%(prog)s %(version)s")(group)
 
 
-def _width() -> int | None:
+def _help_width() -> int | None:
     """Return the width of help pages, or None to let click determine it.
 
     The result matches click's own, but avoids the compression modules that click would import to compute it.
@@ -225,7 +225,7 @@ def _width() -> int | None:
         return 78
 
 
-def _have_home() -> None:
+def _ensure_home() -> None:
     """Set HOME to `/`, as containers do, if the user has neither HOME nor a passwd entry."""
     if os.path.expanduser("~") == "~":  # noqa: PTH111 - pathlib is not imported for the help
         os.environ["HOME"] = "/"
@@ -233,29 +233,31 @@ def _have_home() -> None:
 
 def run() -> None:
     """Run the command line, report any error and exit the process with the matching code."""
-    _have_home()
+    _ensure_home()
     if isinstance(sys.stdout, TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # escape characters that the locale cannot encode
     try:
         code = command_line().main(prog_name="ktui", standalone_mode=False)
     except click.ClickException as error:
-        complain(_one_line(error))
+        complain(_format_click_error(error))
         leave(2)
     except click.Abort:
         leave(130)
     except AdapterError as error:
         complain(str(error))
         leave(exit_code_of(error))
-    except SystemExit as ended:  # raised by click after completion, or when the help goes to a closed pipe
+    except (
+        SystemExit
+    ) as exit_request:  # raised by click after completion, or when the help goes to a closed pipe
         from ktui.tui.cli.output import is_read
 
-        leave(int(ended.code or 0) if is_read() else 0)
+        leave(int(exit_request.code or 0) if is_read() else 0)
     except Exception as error:  # noqa: BLE001 - it is reported
         leave(failed_unexpectedly(error))
     leave(code if isinstance(code, int) else 0)
 
 
-def _one_line(error: click.ClickException) -> str:
+def _format_click_error(error: click.ClickException) -> str:
     """Format a click error on one line with a pointer to the help. Options that lift a safeguard are never suggested."""
     if isinstance(error, click.NoSuchOption):
         from ktui.tui.cli.suggestions import GUARD_OPTIONS

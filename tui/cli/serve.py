@@ -24,9 +24,9 @@ from ktui.tui.cli.options import (
 )
 from ktui.tui.cli.target import without_environment
 
-_FLAGS: Final = {"live_log": ("--live-log", "--no-live-log")}
-_FILES: Final = ("command_config", "controller_command_config", "zk_config")
-_NOT_HANDED_ON: Final = frozenset({"read_only", "allow_writes", "live_log", "timeout_s"})
+_TOGGLE_FLAGS: Final = {"live_log": ("--live-log", "--no-live-log")}
+_FILE_OPTIONS: Final = ("command_config", "controller_command_config", "zk_config")
+_NOT_FORWARDED: Final = frozenset({"read_only", "allow_writes", "live_log", "timeout_s"})
 
 
 @click.command(cls=Command)
@@ -56,21 +56,21 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
     /topics/NAME to open a specific group or topic. Press ctrl+c to stop the server.
     """
     context = click.get_current_context()
-    before: dict[str, Any] = context.find_root().obj or {}
-    for name in given.keys() & before.keys():
+    root_options: dict[str, Any] = context.find_root().obj or {}
+    for name in given.keys() & root_options.keys():
         if context.get_parameter_source(name) is not click.core.ParameterSource.COMMANDLINE:
-            given[name] = before[name]
-    taken = take_connection(given)
+            given[name] = root_options[name]
+    connection = take_connection(given)
     # Visitors' consoles cannot prompt for a password, so reject any setting that needs a prompt now.
     sys.stdin = io.StringIO()
-    target = target_from(taken)
+    target = target_from(connection)
     with_connect(require_address(target), given["connect"])
     if given["schema_registry"]:
         from ktui.adapters.records.decoding.schemas import checked_address
 
         checked_address(given["schema_registry"])
-    for name in _FILES:
-        if taken[name] and Path(taken[name]).is_fifo():
+    for name in _FILE_OPTIONS:
+        if connection[name] and Path(connection[name]).is_fifo():
             raise ConfigError(
                 f"--{name.replace('_', '-')}: must be a file, not a pipe, because each visitor's console reads it"
             )
@@ -87,7 +87,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         ) from None
     try:
         # The consoles inherit the environment. Passed as options, its values would override the profile.
-        command = shlex.join(command_of(without_environment(taken | given)))
+        command = shlex.join(command_of(without_environment(connection | given)))
         title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
         Page(command, host=host.strip("[]"), port=port, title=title).serve()
     except OSError as error:
@@ -101,12 +101,12 @@ def command_of(taken: dict[str, Any]) -> list[str]:
 
     The console is always read-only, regardless of the options. No secret is added beyond what the user typed.
     """
-    words = [sys.executable, "-m", "ktui", "--read-only", "--timeout", str(taken["timeout_s"])]
+    args = [sys.executable, "-m", "ktui", "--read-only", "--timeout", str(taken["timeout_s"])]
     for name, value in taken.items():
-        if value and name not in _NOT_HANDED_ON:
+        if value and name not in _NOT_FORWARDED:
             flag = "--kafka-connect" if name == "connect" else f"--{name.replace('_', '-')}"
-            words += [flag] if value is True else [flag, str(value)]
-    for name, (on, off) in _FLAGS.items():
+            args += [flag] if value is True else [flag, str(value)]
+    for name, (on, off) in _TOGGLE_FLAGS.items():
         if taken[name] is not None:
-            words.append(on if taken[name] else off)
-    return words
+            args.append(on if taken[name] else off)
+    return args

@@ -42,17 +42,19 @@ _SYNONYMS: Final = (
 
 def did_you_mean(suggestions: Iterable[str]) -> str:
     """Return a "Did you mean" question for the suggestions, or an empty string if there are none."""
-    quoted = " or ".join(f"'{each}'" for each in suggestions)
+    quoted = " or ".join(f"'{suggestion}'" for suggestion in suggestions)
     return f"Did you mean {quoted}?" if quoted else ""
 
 
 def unknown_command(typed: str, names: Mapping[str, str], group: str) -> str:
     """Return the error for an unknown command of `group`. `names` maps each accepted name to the documented one."""
-    meant = (f"{group} {words}" for words in _commands_like(typed.lower(), names, is_top=" " not in group))
-    return f"No such command {typed!r}. {did_you_mean(meant)}"
+    candidates = (
+        f"{group} {command}" for command in _similar_commands(typed.lower(), names, is_top=" " not in group)
+    )
+    return f"No such command {typed!r}. {did_you_mean(candidates)}"
 
 
-def _commands_like(typed: str, names: Mapping[str, str], *, is_top: bool) -> Sequence[str]:
+def _similar_commands(typed: str, names: Mapping[str, str], *, is_top: bool) -> Sequence[str]:
     """Return the command that the user probably meant, by synonym or by spelling, as a list of at most one."""
     if typed == "help":
         return ["--help"]
@@ -73,6 +75,10 @@ def similar_names(typed: str, names: Iterable[str]) -> list[str]:
         """Return a cheap similarity score: the number of shared bigrams, then the closeness in length."""
         return sum(map(name.lower().__contains__, pairs)), -abs(len(name) - len(wanted))
 
-    near = (one for one in islice(names, MAX_NAMES) if abs(len(one) - len(wanted)) <= _MAX_LENGTH_DIFFERENCE)
+    near = (
+        candidate
+        for candidate in islice(names, MAX_NAMES)
+        if abs(len(candidate) - len(wanted)) <= _MAX_LENGTH_DIFFERENCE
+    )
     likely = {name.lower(): name for name in heapq.nlargest(MAX_COMPARED, near, key=resemblance)}
     return [likely[name] for name in get_close_matches(wanted, likely, n=2, cutoff=_NAME_SIMILARITY)]

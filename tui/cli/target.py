@@ -34,22 +34,22 @@ def target_of(given: dict[str, Any]) -> ConnectionConfig:
     The command line overrides the profile, which overrides the environment. Any address on the command line
     replaces all of the profile's addresses.
     """
-    profile = _profile(given["profile"]) if given["profile"] else None
-    typed = _typed(given, profile)
+    profile = _load_profile(given["profile"]) if given["profile"] else None
+    options = _effective_options(given, profile)
     if profile is None:
-        return _bare(typed)
-    return _of_profile(profile, typed)
+        return _target_without_profile(options)
+    return _target_with_profile(profile, options)
 
 
-def _profile(name: str) -> Profile:
+def _load_profile(name: str) -> Profile:
     from ktui.tui.profiles.config import read_config
 
     return read_config().profile(name)
 
 
-def _typed(given: dict[str, Any], profile: Profile | None) -> dict[str, Any]:
+def _effective_options(given: dict[str, Any], profile: Profile | None) -> dict[str, Any]:
     """Return the options, without values from the environment if the command line names a profile."""
-    if profile is None or _source("profile") is not ParameterSource.COMMANDLINE:
+    if profile is None or _parameter_source("profile") is not ParameterSource.COMMANDLINE:
         return given
     return without_environment(given)
 
@@ -57,16 +57,17 @@ def _typed(given: dict[str, Any], profile: Profile | None) -> dict[str, Any]:
 def without_environment(given: dict[str, Any]) -> dict[str, Any]:
     """Return the options with every value that came from an environment variable set to None."""
     return {
-        name: None if _source(name) is ParameterSource.ENVIRONMENT else value for name, value in given.items()
+        name: None if _parameter_source(name) is ParameterSource.ENVIRONMENT else value
+        for name, value in given.items()
     }
 
 
 def is_typed(name: str) -> bool:
     """Return whether the option was given on the command line."""
-    return _source(name) is ParameterSource.COMMANDLINE
+    return _parameter_source(name) is ParameterSource.COMMANDLINE
 
 
-def _source(name: str) -> ParameterSource | None:
+def _parameter_source(name: str) -> ParameterSource | None:
     """Return the source of an option's value, checking both before and after the command name."""
     context: click.Context | None = click.get_current_context()
     found: ParameterSource | None = None
@@ -76,7 +77,7 @@ def _source(name: str) -> ParameterSource | None:
     return found
 
 
-def _bare(given: dict[str, Any]) -> ConnectionConfig:
+def _target_without_profile(given: dict[str, Any]) -> ConnectionConfig:
     """Build a connection config from the options alone."""
     servers, controllers = given["bootstrap_server"], given["bootstrap_controller"]
     via = route_of(given["via"])
@@ -97,39 +98,37 @@ def _bare(given: dict[str, Any]) -> ConnectionConfig:
     )
 
 
-def _of_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:
+def _target_with_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:
     """Build a connection config from the profile, overridden by the options."""
-    typed = _bare(given)
-    addresses = typed if any(given[name] for name in ADDRESSES) else profile
+    overrides = _target_without_profile(given)
+    addresses = overrides if any(given[name] for name in ADDRESSES) else profile
     # Do not prompt for a secret that a config file on the command line replaces.
-    own = profile_target(
+    base = profile_target(
         replace(
             profile,
-            client=None if typed.command_config else profile.client,
-            controller_client=None if typed.controller_command_config else profile.controller_client,
+            client=None if overrides.command_config else profile.client,
+            controller_client=None if overrides.controller_command_config else profile.controller_client,
         )
     )
     return replace(
-        own,
+        base,
         bootstrap_servers=addresses.bootstrap_servers,
         bootstrap_controllers=addresses.bootstrap_controllers,
         zookeeper=addresses.zookeeper,
-        command_config=typed.command_config or own.command_config,
-        controller_command_config=typed.controller_command_config or own.controller_command_config,
-        zk_config=typed.zk_config or own.zk_config,
-        via=typed.via or own.via,
-        typed_words=(*typed.typed_words, *_overriding_words(given)),
-        places={} if typed.via else own.places,
-        expect_cluster_id=typed.expect_cluster_id or own.expect_cluster_id,
-        live_log=own.live_log if given["live_log"] is None else typed.live_log,
-        is_read_only=typed.is_read_only or (own.is_read_only and not typed.allows_writes),
-        allows_writes=typed.allows_writes or own.allows_writes,
-        timeout_s=typed.timeout_s,
+        command_config=overrides.command_config or base.command_config,
+        controller_command_config=overrides.controller_command_config or base.controller_command_config,
+        zk_config=overrides.zk_config or base.zk_config,
+        via=overrides.via or base.via,
+        typed_words=(*overrides.typed_words, *_override_args(given)),
+        places={} if overrides.via else base.places,
+        expect_cluster_id=overrides.expect_cluster_id or base.expect_cluster_id,
+        live_log=base.live_log if given["live_log"] is None else overrides.live_log,
+        is_read_only=overrides.is_read_only or (base.is_read_only and not overrides.allows_writes),
+        allows_writes=overrides.allows_writes or base.allows_writes,
+        timeout_s=overrides.timeout_s,
     )
 
 
-def _overriding_words(given: dict[str, Any]) -> list[str]:
+def _override_args(given: dict[str, Any]) -> list[str]:
     """Return the addresses and config files that override the profile, as command-line arguments."""
-    return [
-        word for name in NO_ADDRESS if given[name] for word in (f"--{name.replace('_', '-')}", given[name])
-    ]
+    return [arg for name in NO_ADDRESS if given[name] for arg in (f"--{name.replace('_', '-')}", given[name])]

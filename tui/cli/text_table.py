@@ -25,13 +25,13 @@ def table_lines(
     `right` lists the titles of the right-aligned columns. `tones` gives the colour of each row's last cell.
     """
     widths = [
-        max([text_width(title), *(text_width(row[place]) for row in rows)])
-        for place, title in enumerate(titles)
+        max([text_width(title), *(text_width(row[column]) for row in rows)])
+        for column, title in enumerate(titles)
     ]
-    yield toned(_line(titles, titles, widths, right).rstrip(), Tone.TITLE, is_coloured=is_coloured)
-    for number, row in enumerate(rows):
-        tone = tones[number] if tones else Tone.NORMAL
-        text = _line(row, titles, widths, right).rstrip()
+    yield toned(_join_cells(titles, titles, widths, right).rstrip(), Tone.TITLE, is_coloured=is_coloured)
+    for index, row in enumerate(rows):
+        tone = tones[index] if tones else Tone.NORMAL
+        text = _join_cells(row, titles, widths, right).rstrip()
         last = row[-1]
         if last and tone is not Tone.NORMAL and text.endswith(last):
             text = text[: -len(last)] + toned(last, tone, is_coloured=is_coloured)
@@ -45,10 +45,12 @@ def screen_lines(columns: Sequence[ColumnSpec], rows: Sequence[Row]) -> Iterator
 
 def row_line(cells: Sequence[str], widths: Sequence[int]) -> str:
     """Format one row with fixed column widths, for output whose other rows are not known yet."""
-    return _line(cells, cells, widths, ()).rstrip()
+    return _join_cells(cells, cells, widths, ()).rstrip()
 
 
-def _line(cells: Sequence[str], titles: Sequence[str], widths: Sequence[int], right: Sequence[str]) -> str:
+def _join_cells(
+    cells: Sequence[str], titles: Sequence[str], widths: Sequence[int], right: Sequence[str]
+) -> str:
     """Pad the cells to their column widths and join them into one line."""
     padded = []
     for cell, title, width in zip(cells, titles, widths, strict=True):

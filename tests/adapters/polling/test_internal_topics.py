@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
-from ktui.tui.cli.cluster.doctor import _doctor
+from ktui.tui.cli.cluster.doctor import _run_doctor
 from ktui.tui.cli.cluster.status import _status
 from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.why import why_group
@@ -67,7 +67,7 @@ async def test_commands_name_the_setting(server: Foreign, capsys: pytest.Capture
     assert CAUSE in capsys.readouterr().err
     assert await why_group(target, "app", most_s=1, as_json=False) == 1
     assert CAUSE in capsys.readouterr().err
-    assert await _doctor(target, None, retry_zookeeper=False) == 1
+    assert await _run_doctor(target, None, retry_zookeeper=False) == 1
     printed = capsys.readouterr().out
     assert f"{CAUSE}, so consumer groups do not work. Start any broker that is down." in printed
 

@@ -14,14 +14,14 @@ from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.tui.cli import missing_names, suggestions
 from ktui.tui.cli.context_keys import TARGET
-from ktui.tui.cli.root import _one_line, command_line
+from ktui.tui.cli.root import _format_click_error, command_line
 from tests.tui.cli.test_help_pages import parse
 
 
 def usage_error(line: str) -> str:
     with pytest.raises(click.UsageError) as raised:
         command_line().main(line.split(), prog_name="ktui", standalone_mode=False)
-    return _one_line(raised.value)
+    return _format_click_error(raised.value)
 
 
 @pytest.mark.parametrize(

@@ -29,15 +29,15 @@ async def list_acls(
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
-    found = [
+    matching = [
         entry
         for entry in entries
         if (principal is None or entry.concerns(principal)) and (resource is None or entry.covers(*resource))
     ]
     if as_json:
-        print_json({"acls": [acl_document(entry) for entry in found]})
+        print_json({"acls": [acl_document(entry) for entry in matching]})
     else:
-        print_lines(screen_lines(acl_rows.ACL_COLUMNS, acl_rows.acl_rows(found, _all, "principal")))
+        print_lines(screen_lines(acl_rows.ACL_COLUMNS, acl_rows.acl_rows(matching, _match_all, "principal")))
     return Exit.DONE
 
 
@@ -49,14 +49,19 @@ async def check_access(
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
-    told = verdicts(entries, principal, kind, name, host=host, has_cidr=cluster_supports_cidr(snapshot))
+    by_operation = verdicts(
+        entries, principal, kind, name, host=host, has_cidr=cluster_supports_cidr(snapshot)
+    )
     if as_json:
-        operations = [verdict_document(which, verdict) for which, verdict in told.items()]
+        operations = [verdict_document(operation, verdict) for operation, verdict in by_operation.items()]
         print_json(
             {"principal": principal, "kind": kind, "name": name, "host": host, "operations": operations}
         )
         return Exit.DONE
-    rows = [(which.value, verdict.answer.value, safe(verdict.sentence)) for which, verdict in told.items()]
+    rows = [
+        (operation.value, verdict.answer.value, safe(verdict.sentence))
+        for operation, verdict in by_operation.items()
+    ]
     print_lines([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS])
     return Exit.DONE
 
@@ -89,7 +94,7 @@ def verdict_document(operation: str, verdict: AccessVerdict) -> dict[str, Any]:
     }
 
 
-def _all(_: str) -> bool:
+def _match_all(_: str) -> bool:
     return True
 
 

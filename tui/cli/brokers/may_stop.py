@@ -37,19 +37,19 @@ _EXIT_CODES: Final = {Answer.YES: Exit.DONE, Answer.NO: Exit.REFUSED, Answer.UNK
 RETRY_S: Final = 2.0
 
 
-class _Wait:
+class _WaitDeadline:
     """The deadline set by `--wait`."""
 
     def __init__(self, wait_s: float | None) -> None:
-        self._until: Final = time.monotonic() + (wait_s or 0.0)
-        self._told: str | None = None
+        self._deadline: Final = time.monotonic() + (wait_s or 0.0)
+        self._last_reason: str | None = None
 
     def goes_on(self, reason: str) -> bool:
         """Return whether there is time left. If so, print the reason for waiting, unless it is unchanged."""
-        if time.monotonic() >= self._until:
+        if time.monotonic() >= self._deadline:
             return False
-        if reason != self._told:
-            self._told = reason
+        if reason != self._last_reason:
+            self._last_reason = reason
             note(f"waiting: {reason}")
         return True
 
@@ -67,29 +67,29 @@ async def may_stop(
 
     A rejected request does not mean "no". It gives the exit code for a failed check.
     """
-    wait = _Wait(wait_s)
+    wait = _WaitDeadline(wait_s)
     while True:
         try:
             async with open_cluster(target, with_settings=True) as cluster:
-                found = await _judged(cluster, ids, rack, margin, wait)
+                judgement = await _poll_until_safe(cluster, ids, rack, margin, wait)
             break
         except (RequestError, NotSupported) as error:
             complain(with_advice(error))
             return Exit.NO_CONNECTION
         except AdapterError as error:
-            if not (_may_pass(error) and wait.goes_on(str(error))):
+            if not (_is_transient(error) and wait.goes_on(str(error))):
                 raise
             await asyncio.sleep(RETRY_S)
-    for detail in dict.fromkeys(with_detail(reason) for reason in found.blocks if reason.detail):
+    for detail in dict.fromkeys(with_detail(reason) for reason in judgement.blocks if reason.detail):
         complain(detail)
     if as_json:
-        print_json(document(found))
+        print_json(document(judgement))
     else:
-        print_lines(lines(found))
-    return _EXIT_CODES[found.answer]
+        print_lines(lines(judgement))
+    return _EXIT_CODES[judgement.answer]
 
 
-def _may_pass(error: AdapterError) -> bool:
+def _is_transient(error: AdapterError) -> bool:
     """Return whether the error is a connection failure that is worth retrying.
 
     The broker that was just restarted may be the only known address. Authentication failures are not retried.
@@ -99,13 +99,13 @@ def _may_pass(error: AdapterError) -> bool:
     return isinstance(error, NoResponseError)
 
 
-async def _judged(
-    cluster: OpenCluster, ids: Sequence[int], rack: str | None, margin: int, wait: _Wait
+async def _poll_until_safe(
+    cluster: OpenCluster, ids: Sequence[int], rack: str | None, margin: int, wait: _WaitDeadline
 ) -> Judgement:
     """Repeat the stop check, and return the first yes, or the last verdicts if time runs out or waiting cannot help."""
     snapshot = with_topics(await cluster.snapshot())
     tell_faults(fault for fault in snapshot.faults if fault.what == MIN_ISR)
-    nodes, timeout_s = _wanted(snapshot, ids, rack), cluster.target.timeout_s
+    nodes, timeout_s = _selected_nodes(snapshot, ids, rack), cluster.target.timeout_s
     probes = Probes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
     check = StopCheck(
         cluster.pool,
@@ -117,22 +117,24 @@ async def _judged(
         polls_controllers=bool(cluster.target.bootstrap_controllers),
     )
     while True:
-        found = await check.look()
-        if not found.may_stop:
-            _check_exist(cluster.newest(), ids)
-            if any(reason.is_permanent for reason in found.blocks) or not wait.goes_on(waiting(found)):
-                return found
+        judgement = await check.look()
+        if not judgement.may_stop:
+            _require_nodes_exist(cluster.newest(), ids)
+            if any(reason.is_permanent for reason in judgement.blocks) or not wait.goes_on(
+                waiting(judgement)
+            ):
+                return judgement
             continue
         was_partial, snapshot = snapshot.is_partial, await cluster.snapshot()
         if not snapshot.is_partial:
             if not was_partial:  # otherwise the yes may predate the latest metadata
-                return found
+                return judgement
         elif not wait.goes_on("the cluster metadata is incomplete"):
             tell_faults(snapshot.faults)
-            return with_blocks(found, unverified(Unseen.METADATA))
+            return with_blocks(judgement, unverified(Unseen.METADATA))
 
 
-def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
+def _require_nodes_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
     """Raise ConfigError if a node ID is unknown.
 
     The check is skipped while the controllers elect a leader, because any ID could belong to a controller.
@@ -142,29 +144,31 @@ def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
     known = node_ids(snapshot)
     if unknown := [node for node in ids if node not in known]:
         raise ConfigError(
-            f"broker or controller {unknown[0]} does not exist. Known node IDs: {_listed(known)}"
+            f"broker or controller {unknown[0]} does not exist. Known node IDs: {_format_node_ids(known)}"
         )
 
 
-def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> Collection[int] | None:
+def _selected_nodes(
+    snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None
+) -> Collection[int] | None:
     """Return the IDs of the nodes selected by ID or rack, or None to check every node separately.
 
     Raises ConfigError if a node or the rack does not exist.
     """
     if not ids and rack is None:
         return None
-    _check_exist(snapshot, ids)
-    of_rack = {broker.id for broker in snapshot.brokers if rack is not None and broker.rack == rack}
-    if rack is not None and not of_rack:
+    _require_nodes_exist(snapshot, ids)
+    in_rack = {broker.id for broker in snapshot.brokers if rack is not None and broker.rack == rack}
+    if rack is not None and not in_rack:
         racks = {broker.rack for broker in snapshot.brokers if broker.rack is not None}
-        there = (
+        hint = (
             f"Known racks: {', '.join(map(safe, sorted(racks)))}"
             if racks
             else "No broker has broker.rack set"
         )
-        raise ConfigError(f"no broker is in rack {safe(rack)}. {there}")
-    return of_rack.union(ids)
+        raise ConfigError(f"no broker is in rack {safe(rack)}. {hint}")
+    return in_rack.union(ids)
 
 
-def _listed(nodes: Collection[int]) -> str:
+def _format_node_ids(nodes: Collection[int]) -> str:
     return ", ".join(map(str, sorted(nodes)))

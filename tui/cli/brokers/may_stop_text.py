@@ -19,16 +19,16 @@ _NOUNS: Final = {Role.BROKER: "broker", Role.CONTROLLER: "controller", Role.BOTH
 def lines(judgement: Judgement) -> Iterator[str]:
     """Yield a verdict for each node, or one for all nodes together, followed by its blockers and warnings."""
     if judgement.are_together and len(judgement.verdicts) > 1:
-        who = nodes([verdict.id for verdict in judgement.verdicts], _noun_of_all(judgement))
-        yield f"{who} together: {judgement.answer}"
+        subject = nodes([verdict.id for verdict in judgement.verdicts], _common_noun(judgement))
+        yield f"{subject} together: {judgement.answer}"
         yield from _reason_lines(as_one(judgement))
         return
     for verdict in judgement.verdicts:
-        yield f"{_name(verdict)}: {_answer(verdict)}"
+        yield f"{_node_name(verdict)}: {_format_answer(verdict)}"
         yield from _reason_lines(verdict)
 
 
-def _noun_of_all(judgement: Judgement) -> str:
+def _common_noun(judgement: Judgement) -> str:
     """Return "broker" or "controller" if all nodes have only that role, or else "node"."""
     roles = {verdict.role for verdict in judgement.verdicts}
     return _NOUNS[roles.pop()] if roles in ({Role.BROKER}, {Role.CONTROLLER}) else "node"
@@ -37,9 +37,9 @@ def _noun_of_all(judgement: Judgement) -> str:
 def _reason_lines(verdict: Verdict) -> Iterator[str]:
     """Yield the lines for a verdict's blockers, warnings and unverified preconditions."""
     for reason in verdict.blocks:
-        yield from _reason(reason, is_warning=False)
+        yield from _format_reason(reason, is_warning=False)
     for reason in verdict.warnings:
-        yield from _reason(reason, is_warning=True)
+        yield from _format_reason(reason, is_warning=True)
     if unverified := unverified_list(verdict):
         yield f"  {unverified}"
 
@@ -47,7 +47,7 @@ def _reason_lines(verdict: Verdict) -> Iterator[str]:
 def waiting(judgement: Judgement) -> str:
     """Describe the first blocker, without its countdown, so that the text changes only when the blocker does."""
     verdict = next(verdict for verdict in judgement.verdicts if not verdict.may_stop)
-    return f"{_name(verdict)}: {harm(replace(verdict.blocks[0], ready_in_s=None))}"
+    return f"{_node_name(verdict)}: {harm(replace(verdict.blocks[0], ready_in_s=None))}"
 
 
 def document(judgement: Judgement) -> dict[str, Any]:
@@ -63,8 +63,8 @@ def document(judgement: Judgement) -> dict[str, Any]:
                 "answer": str(verdict.answer),
                 "preconditions": {str(name): str(status) for name, status in verdict.preconditions.items()},
                 "unverified": [str(name) for name in verdict.unverified],
-                "blocks": _reasons(verdict.blocks),
-                "warnings": _reasons(verdict.warnings),
+                "blocks": _reason_documents(verdict.blocks),
+                "warnings": _reason_documents(verdict.warnings),
                 "leaders": verdict.leaders,
                 "is_away": verdict.is_away,
                 "is_active_controller": verdict.is_active,
@@ -74,7 +74,7 @@ def document(judgement: Judgement) -> dict[str, Any]:
     }
 
 
-def _reasons(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
+def _reason_documents(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
     """Return the JSON representation of each blocker or warning."""
     return [
         {
@@ -90,12 +90,12 @@ def _reasons(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
     ]
 
 
-def _name(verdict: Verdict) -> str:
+def _node_name(verdict: Verdict) -> str:
     """Return the node's role and ID, such as "broker 2"."""
     return f"{_NOUNS[verdict.role]} {verdict.id}"
 
 
-def _answer(verdict: Verdict) -> str:
+def _format_answer(verdict: Verdict) -> str:
     """Return the verdict's answer as text, with a remark if the node is already down or is the active controller."""
     if verdict.may_stop and verdict.is_away:
         return "yes, it is already down"
@@ -106,7 +106,7 @@ def _answer(verdict: Verdict) -> str:
     return str(verdict.answer)
 
 
-def _reason(reason: Reason, *, is_warning: bool) -> Iterator[str]:
+def _format_reason(reason: Reason, *, is_warning: bool) -> Iterator[str]:
     """Yield the description of a blocker or warning, followed by the affected partitions if there are several."""
     yield f"  {harm(reason, is_warning=is_warning)}"
     if reason.total > 1:

@@ -22,11 +22,11 @@ if TYPE_CHECKING:
     from ktui.adapters.typed.fields import AnyField, Field
 
 CONFIRMED: Final = "confirmed"
-_TRIED: Final = "validate_only"
+_VALIDATE_ONLY: Final = "validate_only"
 _PREFERRED_FLAGS: Final = {"--move": "--assignment", "--limit": "--quota"}
 """Flags in Kafka's terms for options that were released under other names. Both work, and the help lists these first.
 """
-_SOURCES: Final = {
+_SECRET_SOURCES: Final = {
     "file": ("FILE", "from this file, which must be readable only by you"),
     "command": ("CMD", "from the output of this command"),
 }
@@ -55,8 +55,8 @@ class ChangeCommand(StrictCommand):
         `besides` lists additional parameters.
         """
         super().__init__(name, help=text, params=[*besides])
-        self._operation, self._runs = operation, runs
-        self._in_place_of = in_place_of or {}
+        self._operation, self._handler_path = operation, runs
+        self._custom_parameters = in_place_of or {}
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         """Return the parameters, loading the operation and generating them on first use."""
@@ -65,32 +65,41 @@ class ChangeCommand(StrictCommand):
 
             operation = BY_NAME[self._operation]
             self.callback = connection_options(lambda target, **given: self.run(operation, target, given))
-            own = [parameter for field in _options(operation) for parameter in self._parameters(field)]
+            own = [
+                parameter
+                for field in _cli_fields(operation)
+                for parameter in self._generate_parameters(field)
+            ]
             common = reversed(getattr(self.callback, "__click_params__", []))
-            self.params = [*own, *([] if self._runs else _besides(operation)), *self.params, *common]
+            self.params = [
+                *own,
+                *([] if self._handler_path else _safety_options(operation)),
+                *self.params,
+                *common,
+            ]
         return super().get_params(ctx)
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Build the change from the parsed parameters in `given` and apply it, or call the custom handler."""
         require_address(target)
-        if self._runs:
-            module, _, name = self._runs.rpartition(".")
+        if self._handler_path:
+            module, _, name = self._handler_path.rpartition(".")
             getattr(import_module(f"ktui.tui.cli.{module}"), name)(target, given)
             return
         from ktui.adapters.changes.registry import operation_of
         from ktui.tui.cli.changes.run_change import change_cluster
 
-        confirmed, is_tried = given.pop(CONFIRMED, None), given.pop(_TRIED, False)
+        confirmed, validate_only = given.pop(CONFIRMED, None), given.pop(_VALIDATE_ONLY, False)
         change = operation.asked(values_given(operation, given))
         operation_of(change).check(change)
-        run_command(lambda: change_cluster(target, change, confirmed=confirmed, is_tried=is_tried))
+        run_command(lambda: change_cluster(target, change, confirmed=confirmed, is_tried=validate_only))
 
-    def _parameters(self, field: Field) -> Iterable[click.Parameter]:
+    def _generate_parameters(self, field: Field) -> Iterable[click.Parameter]:
         """Return the custom click parameters for the field, or else the generated ones."""
-        return self._in_place_of.get(field.name, _parameters(field))
+        return self._custom_parameters.get(field.name, _generate_parameters(field))
 
 
-def _options(operation: Operation[Any]) -> Iterator[Field]:
+def _cli_fields(operation: Operation[Any]) -> Iterator[Field]:
     """Yield the operation's fields that appear on the command line, expanding each group of alternatives."""
     from ktui.adapters.typed.fields import OneOf
 
@@ -101,7 +110,7 @@ def _options(operation: Operation[Any]) -> Iterator[Field]:
             yield field
 
 
-def _parameters(field: Field) -> Iterator[click.Parameter]:
+def _generate_parameters(field: Field) -> Iterator[click.Parameter]:
     """Yield the click argument or options for a field."""
     if field.is_secret:
         yield from secret_options(field)
@@ -111,7 +120,7 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
         yield click.Argument([field.name], metavar=field.metavar, nargs=count, required=field.is_needed)
         return
     yield click.Option(
-        [*_flags(field), field.name],
+        [*_option_flags(field), field.name],
         metavar=None if field.is_flag else field.metavar,
         help=field.help,
         # With False, click would treat an option that lacks its value as not given.
@@ -121,20 +130,20 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
     )
 
 
-def _flags(field: Field) -> tuple[str, ...]:
+def _option_flags(field: Field) -> tuple[str, ...]:
     """Return the flags of the field's option, with the preferred flag first."""
     preferred = _PREFERRED_FLAGS.get(field.option)
     return (field.option,) if preferred is None else (preferred, field.option)
 
 
-def _besides(operation: Operation[Any]) -> Iterator[click.Parameter]:
+def _safety_options(operation: Operation[Any]) -> Iterator[click.Parameter]:
     """Yield the `--confirm` and `--validate-only` options, if the operation supports them."""
     metavar, text = operation.typed_again
     if text:
         yield click.Option(["--confirm", CONFIRMED], metavar=metavar, help=text)
     if operation.can_be_tried:
         text = "Validate the change on the cluster without applying it."
-        yield click.Option(["--validate-only", _TRIED], is_flag=True, help=text)
+        yield click.Option(["--validate-only", _VALIDATE_ONLY], is_flag=True, help=text)
 
 
 def is_given(value: object) -> bool:
@@ -151,60 +160,66 @@ def values_given(operation: Operation[Any], given: Mapping[str, Any]) -> dict[st
     now = Now(lambda: round(time.time() * 1000))
     values: dict[str, Any] = {}
     try:
-        _refuse_empty(operation, given)
+        _reject_empty_values(operation, given)
         for field in operation.fields:
             if not isinstance(field, OneOf):
                 if not field.is_secret:
                     values[field.name] = value_of(field, given.get(field.name), now)
                 continue
-            ways = [way for way in field.ways if is_given(given[way.name])]
-            if len(ways) > 1 or (field.is_needed and not ways):
-                raise click.UsageError(_one_of(field.ways))
-            values[field.name] = next(((way.name, value_of(way, given[way.name], now)) for way in ways), None)
-    except FieldFault as fault:
-        raise click.UsageError(f"{_shown(fault.field)}: {fault.sentence.rstrip('.')}.") from None
+            chosen = [alternative for alternative in field.ways if is_given(given[alternative.name])]
+            if len(chosen) > 1 or (field.is_needed and not chosen):
+                raise click.UsageError(_exactly_one_message(field.ways))
+            values[field.name] = next(
+                (
+                    (alternative.name, value_of(alternative, given[alternative.name], now))
+                    for alternative in chosen
+                ),
+                None,
+            )
+    except FieldFault as error:
+        raise click.UsageError(f"{_display_name(error.field)}: {error.sentence.rstrip('.')}.") from None
     # Prompt for secrets last, so that nobody types a password for an invalid command.
-    secrets = (field for field in _options(operation) if field.is_secret)
+    secrets = (field for field in _cli_fields(operation) if field.is_secret)
     return {**values, **{field.name: secret_given(field, given) for field in secrets}}
 
 
-def _refuse_empty(operation: Operation[Any], given: Mapping[str, Any]) -> None:
+def _reject_empty_values(operation: Operation[Any], given: Mapping[str, Any]) -> None:
     """Raise `FieldFault` if an option or optional argument is blank.
 
     Otherwise an empty shell variable would be ignored, and the command could change more than was intended.
     """
     from ktui.adapters.typed.fields import FieldFault
 
-    for field in _options(operation):
+    for field in _cli_fields(operation):
         value = given.get(field.name)
         if (
             (field.option or not field.is_needed)
             and not field.may_be_blank
             and any(
-                isinstance(each, str) and not each.strip()
-                for each in (value if isinstance(value, tuple) else (value,))
+                isinstance(item, str) and not item.strip()
+                for item in (value if isinstance(value, tuple) else (value,))
             )
         ):
             raise FieldFault(field, "must not be empty")
 
 
-def _shown(field: AnyField) -> str:
+def _display_name(field: AnyField) -> str:
     """Return the name that error messages use for a field: its flag, metavar or label."""
     flag = getattr(field, "option", "")
     return _PREFERRED_FLAGS.get(flag, flag) or getattr(field, "metavar", "") or field.label
 
 
-def _one_of(ways: tuple[Field, ...]) -> str:
+def _exactly_one_message(alternatives: tuple[Field, ...]) -> str:
     """Return the usage error that asks for exactly one of the alternative options."""
-    *others, last = (_flags(way)[0] for way in ways)
+    *others, last = (_option_flags(field)[0] for field in alternatives)
     return f"Specify exactly one of {', '.join(others)} or {last}."
 
 
 # Secrets come from a file, a command or a prompt. They are never arguments, which other users can see.
 def secret_options(field: Field) -> Iterator[click.Option]:
     """Yield the options that read a secret field from a file or from a command."""
-    for source, (metavar, where) in _SOURCES.items():
-        text = f"Read the {field.label.lower()} {where}.  [default: prompt]"
+    for source, (metavar, description) in _SECRET_SOURCES.items():
+        text = f"Read the {field.label.lower()} {description}.  [default: prompt]"
         yield click.Option([f"{field.option}-{source}", f"{field.name}_{source}"], metavar=metavar, help=text)
 
 
@@ -213,26 +228,26 @@ def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
 
     Raises UsageError if there is no usable source, and ConfigError if the secret cannot be read.
     """
-    named = {source: given.get(f"{field.name}_{source}") for source in _SOURCES}
+    named = {source: given.get(f"{field.name}_{source}") for source in _SECRET_SOURCES}
     sources = {source: value for source, value in named.items() if value is not None}
-    options = [f"{field.option}-{source}" for source in _SOURCES]
+    options = [f"{field.option}-{source}" for source in _SECRET_SOURCES]
     if len(sources) > 1:
         raise click.UsageError(f"Specify either {' or '.join(options)}, not both.")
     for source, value in sources.items():
         if not value.strip():
             raise click.UsageError(f"{field.option}-{source}: must not be empty.")
-        return _read(field, source, value)
+        return _read_secret(field, source, value)
     if not sys.stdin.isatty():
         raise click.UsageError(
             f"Cannot prompt for the {field.label.lower()} without a terminal. Use {' or '.join(options)}."
         )
-    secret = _read(field, "prompt", f"{field.label}: ")
-    if _read(field, "prompt", f"Confirm {field.label.lower()}: ") != secret:
+    secret = _read_secret(field, "prompt", f"{field.label}: ")
+    if _read_secret(field, "prompt", f"Confirm {field.label.lower()}: ") != secret:
         raise ConfigError("Passwords do not match. Nothing was changed.")
     return secret
 
 
-def _read(field: Field, source: str, value: str) -> Secret:
+def _read_secret(field: Field, source: str, value: str) -> Secret:
     """Read a secret from one source: a file, a command or a prompt."""
     from ktui.tui.profiles.secret_values import secret_of
     from ktui.tui.profiles.values import Table
@@ -242,7 +257,7 @@ def _read(field: Field, source: str, value: str) -> Secret:
 
         def bad(self, name: str, reason: str) -> ConfigError:
             del name
-            if source not in _SOURCES:
+            if source not in _SECRET_SOURCES:
                 return ConfigError(f"No {field.label.lower()} was entered. Nothing was changed.")
             return ConfigError(f"{field.option}-{source}: {reason}")
 

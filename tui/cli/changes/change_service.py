@@ -31,9 +31,9 @@ async def change_service(
     """
     if has_address(target):
         return await change_cluster(target, change, confirmed=confirmed, tells=tells)
-    operator = (
+    executor = (
         operator_without_cluster(target)
         if worker is None
         else operator_without_cluster(target, worker.cluster_id)
     )
-    return await carry_out(operator, change, confirmed=confirmed, tells=tells)
+    return await carry_out(executor, change, confirmed=confirmed, tells=tells)

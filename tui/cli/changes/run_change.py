@@ -19,8 +19,8 @@ from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.printing import print_lines, tell_change
 from ktui.tui.text.sanitise import safe
 
-_GOOD = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
-_ALWAYS_TOLD = frozenset({ChangeStage.LOST, ChangeStage.INTERRUPTED})
+_SUCCESS_STATES = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
+_ALWAYS_REPORTED = frozenset({ChangeStage.LOST, ChangeStage.INTERRUPTED})
 
 
 async def change_cluster(
@@ -57,9 +57,9 @@ async def carry_out(
     plan = change if isinstance(change, Plan) else await operator.plan(change)
     for warning in plan.warnings:
         complain(f"note: {safe(warning)}")
-    typed = await typed_for(plan, confirmed)
-    told = _Told(tells_moves)
-    return tell(await operator.apply(plan, typed=typed, report=told.report), tells)
+    confirmation = await typed_for(plan, confirmed)
+    printer = _ProgressPrinter(tells_moves)
+    return tell(await operator.apply(plan, typed=confirmation, report=printer.report), tells)
 
 
 async def show_plan(operator: Operator, change: Change, *, then: str) -> int:
@@ -78,12 +78,12 @@ async def show_plan(operator: Operator, change: Change, *, then: str) -> int:
 async def validate(operator: Operator, change: Change) -> int:
     """Have the cluster validate the change without applying it, and print the plan and the result."""
     plan = await operator.plan(change)
-    answer = await operator.validate(change)
+    result = await operator.validate(change)
     for fact in plan.facts:
         say(fact)
     for warning in plan.warnings:
         complain(f"note: {safe(warning)}")
-    say(operation_of(change).tried(change, answer))
+    say(operation_of(change).tried(change, result))
     return Exit.DONE
 
 
@@ -93,20 +93,22 @@ async def typed_for(plan: Plan, confirmed: str | None) -> str | None:
     For a simple yes/no confirmation, running the command is enough. Raises `GuardRefused` if a prompt is needed
     but there is no terminal.
     """
-    asked = plan.confirmation
-    if asked.kind in (ConfirmKind.NONE, ConfirmKind.YES) or plan.refusals:
-        return asked.expected
+    confirmation = plan.confirmation
+    if confirmation.kind in (ConfirmKind.NONE, ConfirmKind.YES) or plan.refusals:
+        return confirmation.expected
     if confirmed is not None:
         return confirmed
     if not is_interactive():
         raise GuardRefused(
             GuardName.NAME,
             f"Nothing was changed: {safe(plan.name)} was not confirmed. Without a terminal, confirm "
-            f"with --confirm {safe(shlex.quote(asked.expected))}.",
+            f"with --confirm {safe(shlex.quote(confirmation.expected))}.",
         )
     lines = [*map(safe, plan.facts)]
-    blanks = ", including the leading or trailing spaces," if asked.has_blanks_at_ends else ""
-    return await typed_line("\n".join([*lines, f"Type {safe(asked.expected)}{blanks} to continue: "]))
+    spaces_hint = ", including the leading or trailing spaces," if confirmation.has_blanks_at_ends else ""
+    return await typed_line(
+        "\n".join([*lines, f"Type {safe(confirmation.expected)}{spaces_hint} to continue: "])
+    )
 
 
 async def typed_line(prompt: str) -> str | None:
@@ -124,36 +126,36 @@ async def typed_line(prompt: str) -> str | None:
     return line.rstrip("\n") if isinstance(line, str) and line else None
 
 
-class _Told:
+class _ProgressPrinter:
     """A printer of change progress on standard error.
 
     It always reports lost responses and interruptions. It reports reassignment progress only on request.
     """
 
-    def __init__(self, tells_moves: bool) -> None:
-        self._tells_moves = tells_moves
+    def __init__(self, reports_reassignments: bool) -> None:
+        self._reports_reassignments = reports_reassignments
         self._last = ""
 
     def report(self, progress: ChangeProgress) -> None:
         """Print the progress message, unless its stage is not reported or it repeats the previous message."""
-        is_told = progress.stage in _ALWAYS_TOLD or (
-            self._tells_moves and progress.stage is ChangeStage.WAITING
+        should_print = progress.stage in _ALWAYS_REPORTED or (
+            self._reports_reassignments and progress.stage is ChangeStage.WAITING
         )
-        if is_told and progress.sentence != self._last:
+        if should_print and progress.sentence != self._last:
             self._last = progress.sentence
             complain(safe(progress.sentence))
 
 
 def report_lost(progress: ChangeProgress) -> None:
     """Print a progress message only if it reports a lost response or an interrupted change."""
-    if progress.stage in _ALWAYS_TOLD:
+    if progress.stage in _ALWAYS_REPORTED:
         complain(safe(progress.sentence))
 
 
 def tell(outcome: Outcome, tells: Callable[[str], None] = tell_change) -> int:
     """Print the outcome of a change with its notes, and return the matching exit code."""
-    is_good = outcome.state in _GOOD
-    if is_good:
+    is_success = outcome.state in _SUCCESS_STATES
+    if is_success:
         tells(safe(outcome.sentence))
     else:
         complain(safe(outcome.sentence))
@@ -161,7 +163,7 @@ def tell(outcome: Outcome, tells: Callable[[str], None] = tell_change) -> int:
         complain(f"note: {safe(note)}")
     for path in outcome.saved_to:
         complain(f"note: the definition was saved to {safe(str(path))}")
-    return Exit.DONE if is_good else Exit.UNKNOWN
+    return Exit.DONE if is_success else Exit.UNKNOWN
 
 
 def say(sentence: str) -> None:

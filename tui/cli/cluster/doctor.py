@@ -56,56 +56,56 @@ def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bo
     Exits 0 if all checks pass, 2 if it cannot connect to an address, and 1 if consumer groups cannot work because
     __consumer_offsets cannot be created.
     """
-    run_command(lambda: _doctor(target, bundle, retry_zookeeper=retry_zookeeper))
+    run_command(lambda: _run_doctor(target, bundle, retry_zookeeper=retry_zookeeper))
 
 
-async def _doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookeeper: bool) -> int:
+async def _run_doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookeeper: bool) -> int:
     """Run all checks, print the results, write the bundle if requested, and return the exit code."""
     from ktui.tui.cli.cluster.doctor_text import guard_lines, installation_lines
 
     printed: list[str] = []
 
-    def tell(line: str) -> None:
+    def emit(line: str) -> None:
         """Print a line and keep it for the bundle."""
         printed.append(line)
         print_lines((line,))
 
     for line in (*installation_lines(), *guard_lines(target)):
-        tell(line)
+        emit(line)
     if target.via is not None:
-        tell(f"  {'via':<10} {target.via.label}")
-    code = await _clusters(target, tell, retry_zookeeper=retry_zookeeper)
+        emit(f"  {'via':<10} {target.via.label}")
+    code = await _check_cluster(target, emit, retry_zookeeper=retry_zookeeper)
     if bundle is not None:
-        _write(bundle, printed)
+        _write_bundle(bundle, printed)
         complain(f"wrote {bundle}. Review its contents before you share it.")
     return code
 
 
-async def _clusters(target: ConnectionConfig, tell: Tell, *, retry_zookeeper: bool) -> Exit:
+async def _check_cluster(target: ConnectionConfig, emit: Tell, *, retry_zookeeper: bool) -> Exit:
     """Check ZooKeeper and the brokers, as far as the target specifies them, and return the exit code."""
     cluster_id = None
     if target.zookeeper is not None:
         try:
-            target, cluster_id = await _by_zookeeper(target, target.zookeeper, tell)
+            target, cluster_id = await _check_zookeeper(target, target.zookeeper, emit)
         except AdapterError as error:
-            tell(f"  zookeeper  {error}")
+            emit(f"  zookeeper  {error}")
             if isinstance(error, ZooKeeperFailed):
-                tell(f"  {'':<10} hint: {zookeeper_advice(error)}")
+                emit(f"  {'':<10} hint: {zookeeper_advice(error)}")
             if not target.bootstrap_servers:
                 return Exit.NO_CONNECTION
-            return max(Exit.NO_CONNECTION, await _brokers(target, tell, retry_zookeeper=False))
+            return max(Exit.NO_CONNECTION, await _check_brokers(target, emit, retry_zookeeper=False))
     if target.bootstrap_controllers and not target.bootstrap_servers:
-        tell("  controller not checked: a controller address alone is not enough. Add -b HOST:PORT.")
+        emit("  controller not checked: a controller address alone is not enough. Add -b HOST:PORT.")
         return Exit.NO_CONNECTION
     return (
-        await _brokers(target, tell, cluster_id, retry_zookeeper=retry_zookeeper)
+        await _check_brokers(target, emit, cluster_id, retry_zookeeper=retry_zookeeper)
         if target.bootstrap_servers
         else Exit.DONE
     )
 
 
-async def _by_zookeeper(
-    target: ConnectionConfig, where: str, tell: Tell
+async def _check_zookeeper(
+    target: ConnectionConfig, connect_string: str, emit: Tell
 ) -> tuple[ConnectionConfig, str | None]:
     """Look up the cluster in ZooKeeper, print the result, and return the target and the cluster ID.
 
@@ -116,11 +116,11 @@ async def _by_zookeeper(
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
     from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
 
-    ensemble = parse_ensemble(where, "--zookeeper")
+    ensemble = parse_ensemble(connect_string, "--zookeeper")
     config = zk_config_for(target.zk_config, target.via)
     protocol = str(target.security_for_brokers().protocol)
     found = await look_up(ensemble, config, security_protocol=protocol, timeout_s=target.timeout_s)
-    tell(
+    emit(
         f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'ID unknown'}, "
         f"{counted(len(found.brokers), 'broker')} with a {protocol} listener"
     )
@@ -130,8 +130,8 @@ async def _by_zookeeper(
     return replace(target, bootstrap_servers=target.bootstrap_servers or found.brokers), found.cluster_id
 
 
-async def _brokers(
-    target: ConnectionConfig, tell: Tell, cluster_id: str | None = None, *, retry_zookeeper: bool
+async def _check_brokers(
+    target: ConnectionConfig, emit: Tell, cluster_id: str | None = None, *, retry_zookeeper: bool
 ) -> Exit:
     """Check the broker connections, the permissions and the internal topics, print the findings and return the
     exit code.
@@ -140,30 +140,30 @@ async def _brokers(
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
 
-    is_well = True
+    is_healthy = True
     async for finding in check_up(target, cluster_id):
-        is_well = is_well and finding.is_well
+        is_healthy = is_healthy and finding.is_well
         for line in finding_lines(finding, is_coloured=takes_colour()):
-            tell(line)
+            emit(line)
         if isinstance(finding, Rights) and finding.cluster_id is not None:
-            _report_withheld(finding.cluster_id, tell, retry=retry_zookeeper)
-    return await check_topics(target, tell) if is_well else Exit.NO_CONNECTION
+            _report_withheld(finding.cluster_id, emit, retry=retry_zookeeper)
+    return await check_topics(target, emit) if is_healthy else Exit.NO_CONNECTION
 
 
-def _report_withheld(cluster_id: str, tell: Tell, *, retry: bool) -> None:
+def _report_withheld(cluster_id: str, emit: Tell, *, retry: bool) -> None:
     """Print the brokers from which requests that need ZooKeeper are withheld. With `retry`, allow those
     requests again.
     """
     from ktui.adapters.client.connections.blocking.guard import allow_retry, name_brokers, unanswered_brokers
 
     if retry:
-        tell(f"  {'retry':<10} {allow_retry(cluster_id)}")
+        emit(f"  {'retry':<10} {allow_retry(cluster_id)}")
     elif brokers := unanswered_brokers(cluster_id):
-        tell(f"  {'withheld':<10} no response from {name_brokers(brokers)} to a request that needs ZooKeeper")
-        tell(f"  {'':<10} hint: when ZooKeeper is up, run this command with --retry-zookeeper")
+        emit(f"  {'withheld':<10} no response from {name_brokers(brokers)} to a request that needs ZooKeeper")
+        emit(f"  {'':<10} hint: when ZooKeeper is up, run this command with --retry-zookeeper")
 
 
-def _settings() -> str:
+def _redacted_config() -> str:
     """Return the text of `config.toml` without secrets, or a comment that says why it cannot be read."""
     try:
         return redacted(read_text(config_path(), otherwise="latin-1"))
@@ -175,12 +175,12 @@ def _log_path() -> Path:
     """Return the path of the log file that is currently in use."""
     handlers = logging.getLogger().handlers
     return next(
-        (Path(each.baseFilename) for each in handlers if isinstance(each, logging.FileHandler)),
+        (Path(handler.baseFilename) for handler in handlers if isinstance(handler, logging.FileHandler)),
         default_log_path(),
     )
 
 
-def _write(bundle: Path, printed: list[str]) -> None:
+def _write_bundle(bundle: Path, printed: list[str]) -> None:
     """Write a zip file with the printed output, the redacted config and the end of the log. Raises ConfigError
     on failure.
     """
@@ -188,7 +188,7 @@ def _write(bundle: Path, printed: list[str]) -> None:
         with zipfile.ZipFile(bundle, "w", zipfile.ZIP_DEFLATED) as archive:
             archive.writestr("doctor.txt", "\n".join(map(click.unstyle, printed)) + "\n")
             if config_path().exists():
-                archive.writestr("config.toml", _settings())
+                archive.writestr("config.toml", _redacted_config())
             if (path := _log_path()).exists():
                 archive.writestr("ktui.log", path.read_bytes()[-LOG_BYTES:])
     except OSError as error:

@@ -173,13 +173,13 @@ def test_the_bundle_holds_what_was_printed_and_the_settings_redacted(tmp_path: P
 
 
 def test_the_settings_in_a_bundle_are_redacted_however_they_were_saved(tmp_path: Path) -> None:
-    from ktui.tui.cli.cluster.doctor import _write
+    from ktui.tui.cli.cluster.doctor import _write_bundle
     from ktui.tui.profiles.config import config_path
 
     config_path().parent.mkdir(parents=True)
     for encoding in ("utf-16", "utf-16-le"):
         config_path().write_bytes(SECRETS.encode(encoding))
-        _write(tmp_path / "b.zip", [])
+        _write_bundle(tmp_path / "b.zip", [])
         with zipfile.ZipFile(tmp_path / "b.zip") as bundle:
             assert "hunter2" not in bundle.read("config.toml").decode().replace("\0", "")
 
