@@ -1,4 +1,6 @@
-"""The topic checks of `ktui doctor`: internal topics that cannot be created, and what the profile's patterns match."""
+"""The topic checks of `ktui doctor`, which find internal topics that cannot be created and test the profile's
+patterns.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +27,10 @@ from ktui.widgets.text.cells import Tone
 
 
 async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) -> Exit:
-    """Print the results for a cluster that is reachable. Return UNHEALTHY if consumer groups cannot work."""
+    """Check internal topics and the profile's topic patterns on a reachable cluster, and pass each line to `tell`.
+
+    Returns UNHEALTHY if consumer groups cannot work.
+    """
     pool = verified_pool(target)
     try:
         try:
@@ -71,6 +76,9 @@ def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[s
 
 
 async def _uncreatable(pool: BrokerPool, timeout_s: float) -> Mapping[str, str]:
+    """Return the reason for each internal topic that the cluster cannot create. Raises AdapterError if no
+    broker is active.
+    """
     client = KafkaClient(pool, timeout_s=timeout_s)
     brokers = (await client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster)).brokers
     active = next((broker.id for broker in brokers if not broker.is_fenced), None)

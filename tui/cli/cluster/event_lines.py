@@ -1,4 +1,4 @@
-"""The lines of `ktui events`: every entry, or every story when it has calmed down."""
+"""Formats the output of `ktui events`, as one JSON line per entry or one text line per event group."""
 
 from __future__ import annotations
 
@@ -19,17 +19,19 @@ from ktui.widgets.text.cells import Tone
 
 AT_ONCE: Final = 1_000
 CALM_S: Final = 0.5
-"""A story is told when nothing was added to it for this long…"""
+"""The time without new entries after which an event group is printed."""
 STORM_S: Final = 3.0
-"""…or, while it goes on, after this long."""
+"""The maximum time by which printing is delayed while entries keep arriving."""
 
 
 class EventWriter(Protocol):
+    """An asynchronous destination for event lines."""
+
     async def write(self, lines: Iterator[str]) -> None: ...
 
 
 class RawLines:
-    """One JSON object for each entry, in the order in which they are told."""
+    """A printer that writes one JSON line per timeline entry, in the order in which the entries are reported."""
 
     def __init__(self, timeline: Timeline) -> None:
         self._parts: deque[Part] = deque()
@@ -41,7 +43,7 @@ class RawLines:
         self._has_come.set()
 
     async def write(self, output: EventWriter) -> None:
-        """Until cancelled."""
+        """Write entries to `output` as they arrive, until cancelled."""
         while True:
             await self._has_come.wait()
             self._has_come.clear()
@@ -50,6 +52,7 @@ class RawLines:
                 await output.write(iter(some))
 
     def _entries(self) -> Iterator[Entry]:
+        """Yield the queued entries, removing them from the queue."""
         while self._parts:
             part = self._parts.popleft()
             for index in range(part.size):
@@ -57,7 +60,7 @@ class RawLines:
 
 
 class FoldedLines:
-    """One line for each story, and again when it grew or ended."""
+    """A printer that writes one line per event group, and writes it again when the group grows or ends."""
 
     def __init__(self, timeline: Timeline) -> None:
         self._timeline = timeline
@@ -67,13 +70,14 @@ class FoldedLines:
         timeline.listen(lambda part: self._has_come.set())
 
     async def write(self, output: EventWriter) -> None:
-        """Until cancelled."""
+        """Write new and changed event groups to `output`, until cancelled."""
         while True:
             await self._has_come.wait()
             await self._calm()
             await output.write(iter(list(self._fresh())))
 
     async def _calm(self) -> None:
+        """Wait until entries stop arriving, but no longer than the maximum delay."""
         for _ in range(round(STORM_S / CALM_S)):
             self._has_come.clear()
             await asyncio.sleep(CALM_S)
@@ -81,6 +85,7 @@ class FoldedLines:
                 return
 
     def _fresh(self) -> Iterator[str]:
+        """Yield a line for each event group that is new or whose text has changed since it was printed."""
         stories = self._timeline.view.stories
         for story in stories:
             told = self._told.get(story.id)
@@ -93,6 +98,7 @@ class FoldedLines:
         self._told = {key: story for key, story in self._told.items() if key in held}
 
     def _line(self, story: Story) -> str:
+        """Format an event group as one line with its start time."""
         at = iso_utc(round(story.started_at * 1000))
         mark = OBSERVED if story.is_observed else " "
         tone = story_tone(story)

@@ -1,4 +1,4 @@
-"""`ktui events`: the stream of changes, until interrupted."""
+"""The `ktui events` command, which streams cluster changes until interrupted."""
 
 from __future__ import annotations
 
@@ -32,6 +32,7 @@ def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> N
 
 
 async def _events(target: ConnectionConfig, *, as_json: bool) -> int:
+    """Print cluster events until the command is interrupted or standard output is closed."""
     from ktui.adapters.live.one_round import open_cluster
     from ktui.tui.cli.cluster.event_lines import FoldedLines, RawLines
 

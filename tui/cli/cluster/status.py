@@ -1,6 +1,6 @@
-"""`ktui status`: one picture of the cluster, for people or as JSON, with an exit code for scripts.
+"""The `ktui status` command, which reports cluster health as text or JSON, with an exit code for scripts.
 
-What reads the answers and prints them is imported while the cluster makes the longest one.
+The modules that decode and print the responses are imported while the cluster prepares its slowest response.
 """
 
 from __future__ import annotations
@@ -34,10 +34,14 @@ GROUPS_S: Final = "30"
 
 
 def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
-    """Before the options are made a target: KTUI_PROFILE would be opened, and might ask for its password."""
+    """Wrap the command so that `--all-profiles` is handled before the options become a target.
+
+    Otherwise the profile in KTUI_PROFILE would be opened, and might prompt for its password.
+    """
 
     @wraps(command)
     def one_or_all(*, all_profiles: bool, **given: Any) -> None:
+        """Check all profiles if `--all-profiles` is set, or else run the wrapped command."""
         if all_profiles:
             from ktui.tui.cli.cluster.status_all import status_of_all
 
@@ -116,7 +120,7 @@ def print_status(
     zookeeper: str | None,
     kafka_connect: str | None = None,
 ) -> int:
-    """Print one picture for people; returns the exit code of `status`."""
+    """Print the status of the cluster at these addresses as text, and return the exit code of `ktui status`."""
     from ktui.tui.cli.console import target_of
 
     target = with_connect(target_of(bootstrap_servers, bootstrap_controllers, zookeeper), kafka_connect)
@@ -132,6 +136,7 @@ async def _status(
     groups_s: float | None = None,
     is_strict: bool = False,
 ) -> int:
+    """Check the cluster and print its status, once or every `watch_s` seconds, and return the exit code."""
     from ktui.adapters.polling.head_start import head_start
 
     ahead = await head_start(target)
@@ -158,12 +163,13 @@ async def _status(
 
 
 def _left_out(snapshot: ClusterSnapshot, **looked_at: bool) -> Sequence[str]:
-    """What was not looked at: nobody asked for it, or brokers do not tell it."""
+    """Return the areas that were not checked, because they were not requested or the brokers do not report them."""
     looked_at["disks"] = bool(snapshot.sizes.directories)
     return [part for part, is_seen in looked_at.items() if not is_seen]
 
 
 def _print(look: Look, code: Exit, left_out: Sequence[str], *, as_json: bool, limit: int | None) -> None:
+    """Print a status report as text or JSON."""
     from ktui.tui.cli.cluster.status_json import status_document
     from ktui.tui.cli.cluster.status_text import status_lines
     from ktui.tui.cli.cluster.status_wrong import wrong_document, wrong_lines

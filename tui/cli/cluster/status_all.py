@@ -1,4 +1,6 @@
-"""`ktui status --all-profiles`: all clusters of `config.toml` at once, a line each, the worst first."""
+"""The implementation of `ktui status --all-profiles`, which prints one line per cluster in `config.toml`, worst
+first.
+"""
 
 from __future__ import annotations
 
@@ -57,30 +59,36 @@ _TITLES: Final = (
     "PROBLEM",
 )
 _STATES: Final = ("red", "amber", "unknown", "partly known", "well")
-"""In the order of the lines."""
+"""The cluster states in output order."""
 
 
 @dataclass
 class Asked:
-    """What is known of one cluster now."""
+    """The latest status of one profile's cluster."""
 
     profile: Profile
     look: Look | None = None
-    """None: it cannot be seen, and `error` says why."""
+    """The latest status report, or None if the cluster is unreachable, in which case `error` gives the reason."""
     error: str | None = "no response yet"
     seen_at: float | None = None
-    """`time.monotonic()` of the last look that was answered."""
+    """The `time.monotonic()` value of the last successful check."""
     is_told: asyncio.Event = field(default_factory=asyncio.Event)
+    """Set once the first check has succeeded or failed."""
     is_strict: bool = False
 
     def tell(self, look: Look | None, error: str | None = None) -> None:
+        """Store the result of a check, which is either a report or an error."""
         self.look, self.error = look, error
         self.seen_at = self.seen_at if look is None else time.monotonic()
         self.is_told.set()
 
     @property
     def worst(self) -> Problem | None:
-        """Where the cluster does not know since when, a watcher may."""
+        """Return the worst problem, or None if there is none.
+
+        If the cluster cannot say when the problem began, the start time comes from the history of `ktui watch`,
+        if there is one.
+        """
         worst = None if self.look is None else self.look.wrong.worst
         if worst is None or not worst.is_at_least:
             return worst
@@ -89,6 +97,7 @@ class Asked:
 
     @property
     def state(self) -> str:
+        """Return the text for the STATE column."""
         if self.look is None:
             return "unknown"
         if self.look.wrong.worst is not None:
@@ -99,7 +108,10 @@ class Asked:
 
 
 def status_of_all(given: dict[str, Any]) -> NoReturn:
-    """From the options of `status`. Variables of the environment are about one cluster too, and count for none."""
+    """Check every profile with the options of `ktui status`, and exit the process.
+
+    Options for a single cluster raise UsageError. Their environment variables are ignored.
+    """
     context = click.get_current_context()
     for option in context.command.params:
         if option.name in _OF_ONE and is_typed(str(option.name)):
@@ -124,7 +136,10 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
 
 
 async def _status(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
-    """Each cluster is asked by itself: with `--watch` a round waits for none but the first time."""
+    """Check all clusters concurrently, print the results and return the exit code.
+
+    With `--watch`, only the first output waits for the clusters to respond.
+    """
     watch_s = given["watch_s"]
     tasks: list[asyncio.Task[Any]] = [asyncio.create_task(_ask(asked, given)) for asked in clusters]
     try:
@@ -149,6 +164,7 @@ async def _status(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
 
 
 async def _ask(asked: Asked, given: dict[str, Any]) -> None:
+    """Connect to a profile's cluster and check it, storing the results or the error in `status`."""
     try:
         target = await daemon_thread.start(partial(unattended_target, asked.profile), "open a profile")
         if isinstance(target, Exception):
@@ -166,6 +182,7 @@ async def _ask(asked: Asked, given: dict[str, Any]) -> None:
 
 
 async def _look_on(asked: Asked, cluster: OpenCluster, groups_s: float | None, watch_s: float | None) -> None:
+    """Check an open cluster once, or every `watch_s` seconds, and store each result in `status`."""
     watch = ProblemWatch()
     watch.limits = cluster.target.limits
     dated: Dated = {}
@@ -187,16 +204,19 @@ async def _look_on(asked: Asked, cluster: OpenCluster, groups_s: float | None, w
 
 
 def _why(error: AdapterError, target: ConnectionConfig | None = None) -> str:
+    """Return the message for a failed check, with advice or a note that an interactive login is required."""
     needs_person = target is not None and target.via is not None and target.via.needs_person
     return NEEDS_LOGIN if needs_person or isinstance(error, NeedsLogin) else with_advice(error)
 
 
 def _code(clusters: Sequence[Asked], *, is_strict: bool) -> Exit:
+    """Return the worst exit code of all clusters, or NO_CONNECTION if any cluster is unreachable."""
     codes = [asked.look.code(is_strict=is_strict) for asked in clusters if asked.look is not None]
     return worst_code(codes) if len(codes) == len(clusters) else Exit.NO_CONNECTION
 
 
 def _brokers(snapshot: ClusterSnapshot) -> dict[str, int]:
+    """Return the number of brokers that are up and the number that are known."""
     return {
         "up": sum(one.state is BrokerState.UP for one in snapshot.brokers),
         "known": len(snapshot.brokers),
@@ -204,6 +224,7 @@ def _brokers(snapshot: ClusterSnapshot) -> dict[str, int]:
 
 
 def _document(asked: Asked) -> dict[str, Any]:
+    """Return the JSON representation of one profile's status."""
     look, worst = asked.look, asked.worst
     return {
         "profile": asked.profile.name,
@@ -219,6 +240,7 @@ def _document(asked: Asked) -> dict[str, Any]:
 
 
 def _lines(clusters: Sequence[Asked], *, with_groups: bool) -> Iterator[str]:
+    """Yield the table with one row per cluster, and a note if groups were not checked."""
     tones = [SEVERITY_TONE[worst.severity] if (worst := one.worst) else Tone.NORMAL for one in clusters]
     rows = list(map(_row, clusters))
     yield from table_lines(_TITLES, rows, right=_TITLES[3:6], tones=tones, is_coloured=takes_colour())
@@ -227,6 +249,7 @@ def _lines(clusters: Sequence[Asked], *, with_groups: bool) -> Iterator[str]:
 
 
 def _row(asked: Asked) -> tuple[str, ...]:
+    """Return the table cells for one profile's status."""
     first = (safe(asked.profile.name), safe(asked.profile.environment or "-"), asked.state)
     if asked.look is None:
         return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(asked.error or ""))

@@ -1,4 +1,4 @@
-"""What `ktui status` says of connectors, where a worker of Kafka Connect was named."""
+"""The connector checks of `ktui status`, which run if a Connect worker is configured."""
 
 from __future__ import annotations
 
@@ -24,33 +24,37 @@ if TYPE_CHECKING:
     from ktui.adapters.live.one_round import OpenCluster
 
 Dated = dict[str, tuple[Connector, Connector]]
-"""By key: a connector as it was told, and with the moments since when it has been so."""
+"""A cache by connector key of each connector as reported, and the same connector with the start times of its states.
+"""
 
 
 @frozen
 class ConnectorsSeen:
-    """`reason`: why they, or some of them, are not known."""
+    """The connectors found by `ktui status`. `reason` explains why some or all of them are unknown."""
 
     connectors: tuple[Connector, ...] = ()
     reason: str | None = None
 
     @property
     def failed(self) -> list[Connector]:
+        """Return the connectors that have failed, worst first."""
         return sorted((each for each in self.connectors if each.has_failed), key=worst_first)
 
     @property
     def view(self) -> ConnectorsView:
-        """For who says what is wrong with them."""
+        """Return the connectors as a snapshot for problem detection."""
         is_told = self.reason is None or self.connectors
         return ConnectorsView(self.connectors if is_told else None, self.reason)
 
     @property
     def verdict(self) -> Exit:
+        """Return the exit code: UNHEALTHY if a connector has failed, NO_CONNECTION if any are unknown, or else DONE."""
         if self.failed:
             return Exit.UNHEALTHY
         return Exit.DONE if self.reason is None else Exit.NO_CONNECTION
 
     def lines(self) -> Iterator[str]:
+        """Yield the Connectors section of the text output."""
         yield ""
         if self.reason is not None:
             yield f"Connectors  {'incomplete' if self.connectors else 'unknown'}: {safe(self.reason)}"
@@ -62,6 +66,7 @@ class ConnectorsSeen:
                 yield f"  {safe(connector.key)}: {who} failed: {safe(cause)}"
 
     def document(self) -> dict[str, Any]:
+        """Return the `connectors` section of the JSON output."""
         return {
             "total": None if self.reason is not None and not self.connectors else len(self.connectors),
             "failed": [
@@ -81,9 +86,10 @@ class ConnectorsSeen:
 async def with_members(
     seen: ConnectorsSeen, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: Dated | None = None
 ) -> ConnectorsSeen:
-    """With the workers that are gone, of which Kafka Connect tells late, and since when what failed has.
+    """Return the report with departed workers marked and with the start time of each failure.
 
-    `dated`: what was found at the last look; it takes what this one finds. Megabytes of a log may be read for it.
+    Kafka Connect is slow to report departed workers itself. Finding a start time can read megabytes of a log,
+    so `dated` caches the results between checks and is updated in place.
     """
     members = ConnectMembers(cluster.pool, lambda: snapshot)
     failed = [each for each in seen.connectors if each.can_restart]
@@ -99,6 +105,7 @@ async def with_members(
 
 
 async def look_at_connectors(target: ConnectionConfig) -> ConnectorsSeen:
+    """Fetch the connectors from all Connect workers. An error becomes the report's `reason`."""
     try:
         told = await ask_all(workers_of(target))
         return ConnectorsSeen(told.connectors, told.reason)

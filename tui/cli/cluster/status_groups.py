@@ -1,4 +1,6 @@
-"""What `ktui status --groups` looks at: all consumer groups, and those that are late for some time."""
+"""The consumer group checks of `ktui status --groups`, which read all groups and observe the lagging ones for a
+while.
+"""
 
 from __future__ import annotations
 
@@ -17,13 +19,13 @@ if TYPE_CHECKING:
     from ktui.adapters.live.one_round import OpenCluster
 
 USUAL_S: Final = 30.0
-"""Shorter than twenty seconds tells nothing of a group that is late."""
+"""The default time to observe lagging groups. Less than 20 seconds is too short to judge them."""
 _DATING_S: Final = 5.0
-"""Time spent looking up when stopped groups were last active."""
+"""The maximum time spent looking up when stopped groups were last active."""
 
 
 def _is_unsure(detail: GroupDetail) -> bool:
-    """Whether one look does not tell how it is: somebody reads it, and it is late."""
+    """Return whether one sample is not enough to judge the group, as when it has consumers and is lagging."""
     if detail.status is LagStatus.OK or (detail.manned_at is None and detail.status is LagStatus.STOPPED):
         return bool(detail.lost)
     return any(part.lag or part.status is LagStatus.BEYOND_END for part in detail.parts or ())
@@ -32,7 +34,10 @@ def _is_unsure(detail: GroupDetail) -> bool:
 async def look_at_groups(
     cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float = USUAL_S
 ) -> GroupsView:
-    """For `ProblemWatch.look`. It takes `seconds` where a group is late, and a few more to date stopped groups."""
+    """Read all consumer groups and return a snapshot for problem detection.
+
+    This takes `seconds` if any group is lagging, and a few more to find when stopped groups were last active.
+    """
     habits = HabitReader(cluster.pool, lambda: snapshot)
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)
     by_name = await reader.list_all()

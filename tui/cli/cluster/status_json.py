@@ -1,4 +1,4 @@
-"""The JSON document of `ktui status`. What is not known is null, and a fault says why."""
+"""Builds the JSON output of `ktui status`. Unknown values are null, and an entry in `faults` gives the reason."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ Json = dict[str, Any]
 
 
 def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
-    """The document; `limit` is the most problems it lists (None: all)."""
+    """Return the JSON status of a cluster, listing at most `limit` unhealthy partitions, or all if it is None."""
     problems = list(islice(worst_first(snapshot), limit))
     return {
         "taken_at": iso(snapshot.taken_at),
@@ -39,7 +39,7 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
 
 
 def fault_documents(faults: Iterable[Fault]) -> list[Json]:
-    """Describe faults in the form that every command uses."""
+    """Return the JSON representation of read failures, in the format that all commands use."""
     return list(map(_fault, faults))
 
 
@@ -48,7 +48,9 @@ def _fault(fault: Fault) -> Json:
 
 
 def _no_controller(snapshot: ClusterSnapshot) -> list[Json]:
-    """Why it is null, where that is known; since when is not."""
+    """Return a `faults` entry that explains why the controller is null, if the reason is known. Its start time
+    is unknown.
+    """
     reason = snapshot.controller_reason
     if snapshot.controller is not None or reason is None:
         return []
@@ -56,7 +58,7 @@ def _no_controller(snapshot: ClusterSnapshot) -> list[Json]:
 
 
 def iso(instant: float | None) -> str | None:
-    """ISO 8601 in UTC with milliseconds; None for what is not a date."""
+    """Format a Unix time as ISO 8601 in UTC with milliseconds, or return None if it is missing or out of range."""
     if instant is None or instant > LATEST_S:
         return None
     return datetime.fromtimestamp(instant, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
@@ -87,17 +89,20 @@ Problem = tuple[Topic, Partition, PartitionClass]
 
 
 def problems_total(snapshot: ClusterSnapshot) -> int:
-    """How many partitions are not OK."""
+    """Return the number of partitions whose class is not OK."""
     return snapshot.topics.health.troubled
 
 
 def worst_first(snapshot: ClusterSnapshot) -> Iterator[Problem]:
-    """Every partition that is not OK, worst class first, then by topic and index."""
+    """Yield every partition that is not OK, ordered by severity, then by topic and index."""
     return chain.from_iterable(_of_class(snapshot, which) for which in SEVERITY)
 
 
 def _of_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> Iterator[Problem]:
-    """A storm has a hundred thousand of them: only where there are some is looked at the partitions."""
+    """Yield the partitions of one health class.
+
+    An incident can affect 100,000 partitions, so only chunks and topics that contain the class are scanned.
+    """
     for chunk in snapshot.topics.chunks:
         for topic in chunk.topics if chunk.health.of_class(wanted) else ():
             if topic.health.of_class(wanted):
@@ -107,6 +112,7 @@ def _of_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> Iterator[Pro
 
 
 def _problem(snapshot: ClusterSnapshot, topic: Topic, partition: Partition, which: PartitionClass) -> Json:
+    """Return the JSON representation of an unhealthy partition."""
     return {
         "topic": topic.name,
         "partition": partition.index,
@@ -120,6 +126,7 @@ def _problem(snapshot: ClusterSnapshot, topic: Topic, partition: Partition, whic
 
 
 def controller_document(snapshot: ClusterSnapshot) -> Json | None:
+    """Return the JSON representation of the active controller, or None if it is unknown."""
     held = snapshot.controller
     if held is None:
         return None
@@ -127,6 +134,7 @@ def controller_document(snapshot: ClusterSnapshot) -> Json | None:
 
 
 def _quorum(snapshot: ClusterSnapshot) -> Json | None:
+    """Return the JSON representation of the KRaft quorum, or None if it is unknown."""
     quorum = snapshot.quorum
     if quorum is None:
         return None
@@ -140,7 +148,7 @@ def _quorum(snapshot: ClusterSnapshot) -> Json | None:
 
 
 def _migration(snapshot: ClusterSnapshot) -> Json:
-    """Only while the cluster is migrating and ZooKeeper can be read."""
+    """Return the `migration` field, or an empty dict unless the cluster is migrating and ZooKeeper is readable."""
     held = snapshot.migration
     if held is None:
         return {}
@@ -165,6 +173,7 @@ def _replica(replica: QuorumReplica) -> Json:
 
 
 def _broker(broker: Broker, snapshot: ClusterSnapshot) -> Json:
+    """Return the JSON representation of a broker, with its leader and replica counts."""
     share = snapshot.shares.get(broker.id, BrokerShare()) if snapshot.knows_topics else None
     return {
         "id": broker.id,

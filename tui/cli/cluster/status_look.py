@@ -1,4 +1,4 @@
-"""One look of `ktui status` at a cluster, and the exit code that follows from it."""
+"""Runs one health check for `ktui status` and derives the exit code."""
 
 from __future__ import annotations
 
@@ -21,14 +21,16 @@ if TYPE_CHECKING:
 
 
 class Look(NamedTuple):
-    """What one look at a cluster has found."""
+    """The result of one health check of a cluster."""
 
     snapshot: ClusterSnapshot
     connectors: ConnectorsSeen | None
     groups: GroupsView
     wrong: ProblemsView
+    """The problems that the check found."""
 
     def code(self, *, is_strict: bool) -> Exit:
+        """Return the exit code for this report. With `is_strict`, any critical problem counts as unhealthy."""
         if unreachable_listeners(self.wrong) is not None:
             return Exit.NO_CONNECTION
         codes = {verdict(self.snapshot, self.wrong)}
@@ -40,7 +42,11 @@ class Look(NamedTuple):
 async def look_at(
     target: ConnectionConfig, cluster: OpenCluster, watch: ProblemWatch, dated: Dated, groups_s: float | None
 ) -> Look:
-    """`watch` and `dated` remember from one look to the next. Errors as for `OpenCluster.snapshot`."""
+    """Check the cluster, its connectors and optionally its groups, and return the report.
+
+    `watch` and `dated` carry state from one check to the next. Raises the same errors as
+    `OpenCluster.snapshot`.
+    """
     from ktui.adapters.connectors.model import NOT_ASKED
     from ktui.adapters.groups.view import EMPTY_GROUPS
 
@@ -55,12 +61,14 @@ async def look_at(
 
 
 async def _connectors(target: ConnectionConfig) -> ConnectorsSeen:
+    """Fetch the connector report, importing the connector code only when it is needed."""
     from ktui.tui.cli.cluster.status_connectors import look_at_connectors
 
     return await look_at_connectors(target)
 
 
 async def _groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsView:
+    """Check the consumer groups, importing the group code only when it is needed."""
     from ktui.tui.cli.cluster.status_groups import look_at_groups
 
     return await look_at_groups(cluster, snapshot, seconds)
@@ -69,13 +77,18 @@ async def _groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: floa
 async def _with_members(
     seen: ConnectorsSeen, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: Dated
 ) -> ConnectorsSeen:
+    """Add departed workers and failure times to the connector report, importing that code only when it is needed."""
     from ktui.tui.cli.cluster.status_connectors import with_members
 
     return await with_members(seen, cluster, snapshot, dated)
 
 
 def _strict_verdict(wrong: ProblemsView, groups: GroupsView) -> Exit:
-    """Of groups whose broker does not answer nobody knows whether one is stuck; who may not see some is not ill."""
+    """Return the exit code for `--strict`: UNHEALTHY for any critical problem.
+
+    If a broker does not respond, its groups may be stuck, so the code is NO_CONNECTION. Missing permission to
+    see some groups does not count.
+    """
     from ktui.adapters.groups.jobs import JobKind
 
     if wrong.has_red:
@@ -85,14 +98,14 @@ def _strict_verdict(wrong: ProblemsView, groups: GroupsView) -> Exit:
 
 
 def worst_code(codes: Collection[Exit]) -> Exit:
-    """What is known to be ill counts more than what is not known."""
+    """Return the most serious exit code. A cluster that is known to be unhealthy outranks an unknown state."""
     return Exit.UNHEALTHY if Exit.UNHEALTHY in codes else max(codes)
 
 
 def verdict(snapshot: ClusterSnapshot, wrong: ProblemsView | None = None) -> Exit:
     """Return the exit code without `--strict`. An incomplete snapshot can only prove that the cluster is unhealthy.
 
-    `wrong` is the list of problems that is printed, so what the profile ignores does not count.
+    `wrong` is the list of problems that is printed, so problems that the profile ignores do not count.
     """
     from ktui.adapters.live.problems import ProblemWatch
     from ktui.adapters.problems.model import Kind
@@ -107,7 +120,9 @@ def verdict(snapshot: ClusterSnapshot, wrong: ProblemsView | None = None) -> Exi
 
 
 def unreachable_listeners(wrong: ProblemsView) -> Problem | None:
-    """Return the problem that no broker is reachable at its advertised address, if it is listed."""
+    """Return the problem that reports that no broker is reachable at its advertised address, or None if there
+    is none.
+    """
     from ktui.adapters.problems.model import Act
 
     return next((problem for problem in wrong.problems if problem.next is Act.CHECK_LISTENERS), None)

@@ -1,4 +1,4 @@
-"""The picture of `ktui status` for people."""
+"""Formats the cluster details of `ktui status` as text."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ _MODES = {
 
 
 def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: bool = False) -> list[str]:
-    """The lines; `limit` is the most problems among them (None: all)."""
+    """Return the lines that describe the cluster, brokers, partitions and read failures.
+
+    At most `limit` unhealthy partitions are listed, or all if it is None.
+    """
     lines = [*_cluster(snapshot, is_replay=is_replay), "", *_brokers(snapshot), "", *_partitions(snapshot)]
     lines += list(_problems(snapshot, limit))
     if snapshot.is_partial:
@@ -49,11 +52,13 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
 
 
 def _faults(title: str, faults: Sequence[Fault]) -> list[str]:
+    """Return a titled section that lists the faults, or no lines if there are none."""
     told = [f"  {safe(f.what)} ({safe(f.where)}): {safe(f.reason)}" for f in faults]
     return ["", title, *told] if told else []
 
 
 def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
+    """Yield the lines for the cluster ID, data source, controller, quorum and migration."""
     version = f", metadata version {snapshot.metadata_version}" if snapshot.metadata_version else ""
     yield f"Cluster     {safe(snapshot.cluster_id or '?')}  {_MODES[snapshot.mode]}{version}"
     source = told_by(snapshot, is_replay=is_replay)
@@ -80,6 +85,7 @@ def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
 
 
 def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
+    """Yield the number of brokers that are up, followed by one line per broker."""
     if not snapshot.brokers_loaded:
         yield "Brokers     unknown"
         return
@@ -106,12 +112,14 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
 
 
 def _state(broker: Broker, snapshot: ClusterSnapshot) -> str:
+    """Return the broker's state as text. A broker that is registered as up may be "unreachable" or "no response"."""
     if snapshot.listener_fault and broker.state is BrokerState.UP:
         return "unreachable"
     return "no response" if snapshot.is_unanswered and broker.state is BrokerState.UP else str(broker.state)
 
 
 def _partitions(snapshot: ClusterSnapshot) -> Iterator[str]:
+    """Yield the total number of partitions and the count for each health class."""
     if not snapshot.knows_topics:
         yield "Partitions  unknown"
         return
@@ -126,6 +134,7 @@ def _partitions(snapshot: ClusterSnapshot) -> Iterator[str]:
 
 
 def _problems(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
+    """Yield a section with the `limit` worst unhealthy partitions, or nothing if there are none."""
     total = problems_total(snapshot)
     if not total:
         return
@@ -136,6 +145,7 @@ def _problems(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
 
 
 def _problem(problem: Problem) -> str:
+    """Format an unhealthy partition with its leader, replicas, ISR and min ISR."""
     topic, partition, which = problem
     leader = partition.leader if partition.leader >= 0 else "none"
     minimum = "?" if topic.settings.min_isr is None else topic.settings.min_isr
@@ -154,4 +164,5 @@ def _address(broker: Broker) -> str:
 
 
 def _number(value: int | None) -> str:
+    """Return the number as text, or "?" if it is unknown."""
     return "?" if value is None else str(value)

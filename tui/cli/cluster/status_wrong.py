@@ -1,4 +1,4 @@
-"""What is wrong, worst first: how the text of `ktui status` begins, and the part of its JSON that says the same."""
+"""Formats the problem list of `ktui status`, worst first, for the start of the text output and for the JSON output."""
 
 from __future__ import annotations
 
@@ -20,7 +20,11 @@ _TITLES: Final = ("", "PROBLEM", "DURATION", "IMPACT", "NEXT")
 
 
 def wrong_document(view: ProblemsView, not_looked_at: Sequence[str]) -> dict[str, Any]:
-    """`not_known`: what was looked at in vain, so that an empty list is not taken for a healthy cluster."""
+    """Return the JSON fields that list the problems and the areas that were not checked.
+
+    `not_known` lists the areas whose check failed, so that an empty problem list is not mistaken for a healthy
+    cluster.
+    """
     return {
         "wrong": list(map(problem_document, view.problems)),
         "not_looked_at": list(not_looked_at),
@@ -36,7 +40,7 @@ def wrong_lines(
     not_looked_at: Sequence[str] = (),
     passes: bool = True,
 ) -> Iterator[str]:
-    """Yield the headline, at most `limit` problems and an empty line. `passes`: whether the exit code is 0."""
+    """Yield the headline, at most `limit` problems and an empty line. `passes` says whether the exit code is 0."""
     yield _headline(view, not_looked_at, passes=passes)
     shown = view.problems[:limit]
     if shown:
@@ -54,6 +58,7 @@ def wrong_lines(
 
 
 def _headline(view: ProblemsView, not_looked_at: Sequence[str], *, passes: bool) -> str:
+    """Return the first line of the output, which summarises the problems and the areas that are unknown."""
     if (unreachable := unreachable_listeners(view)) is not None:
         return f"Cluster unreachable: {safe(unreachable.reason or '')}"
     not_known = [part for part in view.not_known if part not in not_looked_at]
@@ -67,7 +72,7 @@ def _headline(view: ProblemsView, not_looked_at: Sequence[str], *, passes: bool)
 
 
 def _row(problem: Problem, now: float) -> tuple[str, ...]:
-    """What another problem explains stands further in, below it."""
+    """Return the table cells for a problem. A problem that another one explains is indented below it."""
     does = effect_words(problem.effect)
     reason = "" if problem.reason is None else safe(problem.reason)
     if problem.next is Act.CHECK_LISTENERS:  # The headline has the reason.
@@ -82,7 +87,7 @@ def _row(problem: Problem, now: float) -> tuple[str, ...]:
 
 
 def duration(problem: Problem, now: float) -> str:
-    """Empty where nobody knows more than that it is there now."""
+    """Format how long a problem has lasted, or return an empty string if that is unknown."""
     seconds = now - (problem.since or now)
     if problem.is_at_least:
         return f"{age(seconds)} or longer" if seconds >= 1 else ""

@@ -1,4 +1,4 @@
-"""Changes of one connector; `--json` tells how it is afterwards, as `ktui connector list` does."""
+"""Applies changes to a connector. With `--json`, prints its resulting state in the format of `ktui connector list`."""
 
 from __future__ import annotations
 
@@ -24,13 +24,17 @@ from ktui.tui.cli.printing import print_json
 
 
 def change_as_given(operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
-    """What was typed is read before any worker is asked whether it has the connector."""
+    """Run a connector change command with the parsed options, and exit the process.
+
+    The options are validated before any worker is queried for the connector.
+    """
     workers = workers_of(with_connect(target, given["connect"]))
     is_new = operation.change is CreateConnector
     change = operation.asked({**values_given(operation, given), "worker": workers[0]})
     name, confirmed = change.connector, given.get(CONFIRMED)
 
     async def run() -> int:
+        """Find the worker that is responsible for the connector, and apply the change there."""
         worker = await (worker_for_new(workers) if is_new else worker_with(workers, name, note))
         there = replace(change, worker=worker)
         return await change_connector(
@@ -49,7 +53,10 @@ async def change_connector(
     confirmed: str | None,
     as_json: bool,
 ) -> int:
-    """The exit code is that of the change, whatever can be told afterwards."""
+    """Apply a change to a connector, and print its resulting state if `as_json` is set.
+
+    Returns the exit code of the change, even if the state cannot be read afterwards.
+    """
     if not as_json:
         return await change_service(target, change, worker=worker, confirmed=confirmed)
     try:

@@ -1,4 +1,4 @@
-"""`ktui connector`: what there is, what it does, its configuration and its offsets."""
+"""The `ktui connector` commands, which list, inspect and change Kafka Connect connectors and their offsets."""
 
 from __future__ import annotations
 
@@ -92,15 +92,17 @@ def connector_offsets(target: ConnectionConfig, name: str, *, connect: str | Non
 
 
 class _ConnectorChange(ChangeCommand):
-    """The worker is asked, so the cluster need not be named."""
+    """A change command that talks to a Connect worker, so it needs no cluster address."""
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
+        """Apply the change through the connector's worker."""
         from ktui.tui.cli.connectors.changing import change_as_given
 
         change_as_given(operation, target, given)
 
 
 def _change(name: str, operation: str, text: str) -> click.Command:
+    """Create a connector change command with `--kafka-connect` and `--json`, and add it to the `connector` group."""
     afterwards = click.option(
         "--json",
         "as_json",

@@ -1,4 +1,4 @@
-"""What `ktui connector validate` and `offsets` ask and print."""
+"""The implementation of `ktui connector validate` and `ktui connector offsets`."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from ktui.tui.text.sanitise import safe
 
 
 async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: bool) -> int:
+    """Have a worker validate a connector config file, print the errors and return the exit code."""
     values = read_config(file)
     worker = await worker_for_new(workers_of(target))
     known = await _known(worker, name, values)
@@ -31,7 +32,11 @@ async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: b
 
 
 async def _known(worker: Worker, name: str, values: Values) -> Configuration:
-    """Of the connector with this name: in a file that was made from it *** is what it has."""
+    """Return the connector's current config, or the config that the worker declares for `values` if it does not
+    exist.
+
+    In a file that was exported from a connector, `***` stands for the current value.
+    """
     try:
         return await worker.configuration(name)
     except RequestError as refused:
@@ -41,6 +46,7 @@ async def _known(worker: Worker, name: str, values: Values) -> Configuration:
 
 
 async def show_offsets(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
+    """Fetch and print a connector's offsets."""
     worker = await worker_with(workers_of(target), name, note)
     offsets = await worker.offsets(name)
     if as_json:
