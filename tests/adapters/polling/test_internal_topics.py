@@ -12,7 +12,7 @@ from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
 from ktui.tui.cli.cluster.doctor import _run_doctor
-from ktui.tui.cli.cluster.status import _status
+from ktui.tui.cli.cluster.status import _run_status
 from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.why import why_group
 from tests.adapters.polling.poll_states import state
@@ -52,7 +52,7 @@ async def test_status_reports_only_what_is_proven(
     server: Foreign, capsys: pytest.CaptureFixture[str], factor: str, error: int, is_problem: bool
 ) -> None:
     server.configs["offsets.topic.replication.factor"], server.topic_errors[OFFSETS] = factor, error
-    code = await _status(target_of(server), as_json=True, limit=None, watch_s=None, is_strict=True)
+    code = await _run_status(target_of(server), as_json=True, limit=None, watch_s=None, is_strict=True)
     severities = {each["key"]: each["severity"] for each in json.loads(capsys.readouterr().out)["wrong"]}
     assert severities.get(f"internal-topic-missing:{OFFSETS}") == ("red" if is_problem else None)
     assert severities[f"internal-topic-missing:{TRANSACTIONS}"] == "note"
@@ -61,7 +61,7 @@ async def test_status_reports_only_what_is_proven(
 
 async def test_commands_name_the_setting(server: Foreign, capsys: pytest.CaptureFixture[str]) -> None:
     target = target_of(server)
-    await _status(target, as_json=False, limit=None, watch_s=None)
+    await _run_status(target, as_json=False, limit=None, watch_s=None)
     assert CAUSE in capsys.readouterr().out
     assert await list_groups(target, with_lag=False, as_json=False) == 0
     assert CAUSE in capsys.readouterr().err

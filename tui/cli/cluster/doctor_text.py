@@ -39,10 +39,10 @@ def installation_lines() -> Iterator[str]:
     """Yield lines that describe ktui's version, its libraries, the terminal, and the config and log files."""
     python = f"Python {platform.python_version()}"
     yield f"ktui {__version__}, {python}, {platform.system()} {platform.release()} {platform.machine()}"
-    yield "  libraries  " + ", ".join(f"{name} {_version(name)}" for name in LIBRARIES)
+    yield "  libraries  " + ", ".join(f"{name} {_package_version(name)}" for name in LIBRARIES)
     extras = (
-        f"{name} {'yes' if all(_version(part) != 'missing' for part in parts) else 'no'}"
-        for name, parts in EXTRAS.items()
+        f"{name} {'yes' if all(_package_version(package) != 'missing' for package in packages) else 'no'}"
+        for name, packages in EXTRAS.items()
     )
     yield "  extras     " + ", ".join(extras)
     size = shutil.get_terminal_size()
@@ -53,33 +53,33 @@ def installation_lines() -> Iterator[str]:
         f"{locale.getpreferredencoding(False)}"
         + ("" if sys.stdin.isatty() else ", standard input is not a terminal")
     )
-    yield f"  config     {_settings()}"
-    yield f"  log        {_writable(default_log_path())}"
+    yield f"  config     {_describe_config_file()}"
+    yield f"  log        {_describe_log_path(default_log_path())}"
 
 
 def guard_lines(target: ConnectionConfig) -> Iterator[str]:
     """Yield lines that describe a profile's safeguards, with hints for patterns that match less than they appear to."""
     if target.name is None:
         return
-    named = f"environment {safe(target.environment)}" if target.environment else "no environment set"
-    how = (
+    environment = f"environment {safe(target.environment)}" if target.environment else "no environment set"
+    change_mode = (
         "disabled (read-only mode)"
         if target.is_read_only
-        else f"locked until you unlock them ({named})"
+        else f"locked until you unlock them ({environment})"
         if target.is_locked
-        else f"not locked ({'allow_writes' if target.allows_writes else named})"
+        else f"not locked ({'allow_writes' if target.allows_writes else environment})"
     )
-    yield f"  changes    {how}"
-    for word, patterns in (
+    yield f"  changes    {change_mode}"
+    for label, patterns in (
         ("protected", target.protected_topics),
         ("masked", tuple(dict.fromkeys(rule.topic for rule in target.mask_rules))),
     ):
         if patterns:
-            yield f"  {word:<10} {', '.join(patterns)}"
+            yield f"  {label:<10} {', '.join(patterns)}"
         yield from (f"  {'':<10} {hint}" for hint in map(hint_of, patterns) if hint)
 
 
-def _version(name: str) -> str:
+def _package_version(name: str) -> str:
     """Return the installed version of a package, or "missing"."""
     try:
         return importlib.metadata.version(name)
@@ -87,7 +87,7 @@ def _version(name: str) -> str:
         return "missing"
 
 
-def _settings() -> str:
+def _describe_config_file() -> str:
     """Return the path of `config.toml` and its number of profiles, or the reason why it cannot be read."""
     path = config_path()
     try:
@@ -99,19 +99,19 @@ def _settings() -> str:
     return f"{path}: {counted(len(config.profiles), 'profile')}"
 
 
-def _writable(path: Path) -> str:
+def _describe_log_path(path: Path) -> str:
     """Return the path as text, with a remark if its directory is not writable."""
-    folder = next(parent for parent in path.parents if parent.exists())
-    return f"{path}" + ("" if os.access(folder, os.W_OK) else " (not writable)")
+    directory = next(parent for parent in path.parents if parent.exists())
+    return f"{path}" + ("" if os.access(directory, os.W_OK) else " (not writable)")
 
 
 def finding_lines(finding: Finding, *, is_coloured: bool) -> Iterator[str]:
     """Yield the lines for one finding: a connection attempt, the client certificate or the cluster permissions."""
     if isinstance(finding, Reached):
-        yield from _reached_lines(finding, is_coloured)
+        yield from _connection_lines(finding, is_coloured)
         return
     if isinstance(finding, OwnCertificate):
-        yield f"  {'client':<10} {_certificate(finding.lifetime, is_coloured)}"
+        yield f"  {'client':<10} {_format_certificate(finding.lifetime, is_coloured)}"
         return
     if finding.reason is not None:
         yield toned(f"  cluster    {safe(finding.reason)}", Tone.BAD, is_coloured=is_coloured)
@@ -120,45 +120,47 @@ def finding_lines(finding: Finding, *, is_coloured: bool) -> Iterator[str]:
     if finding.operations is None:
         yield "  access     unknown: the brokers do not report this principal's permissions"
     else:
-        told = ", ".join(sorted(finding.operations)) or "unknown (requires Describe on Cluster)"
-        yield f"  access     cluster permissions: {told}"
+        permissions = ", ".join(sorted(finding.operations)) or "unknown (requires Describe on Cluster)"
+        yield f"  access     cluster permissions: {permissions}"
         for grant in ENOUGH_TO_SEE:
             if grant.kind is ResourceKind.CLUSTER and grant.operation not in finding.operations:
-                lost = ", ".join(use.what for use in SEEING if grant in use.needs)
+                features = ", ".join(use.what for use in SEEING if grant in use.needs)
                 yield toned(
-                    f"  {'':<10} missing {grant.text}, required for: {lost}",
+                    f"  {'':<10} missing {grant.text}, required for: {features}",
                     Tone.WARN,
                     is_coloured=is_coloured,
                 )
 
 
-def _reached_lines(reached: Reached, is_coloured: bool) -> Iterator[str]:
+def _connection_lines(attempt: Reached, is_coloured: bool) -> Iterator[str]:
     """Yield the result of each step of a connection attempt, with a hint if a step failed."""
-    what = f"  {reached.what:<10} {safe(str(reached.address))}"
-    steps = ", ".join(f"{step} ok" for step in reached.steps)
-    if (mismatch := reached.mismatch) is not None:
-        yield f"{what}: {steps}, but {toned(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
-        yield f"  {'':<10} hint: {advice(mismatch.step, mismatch.reason, is_advertised=reached.is_advertised)}"
+    prefix = f"  {attempt.what:<10} {safe(str(attempt.address))}"
+    steps = ", ".join(f"{step} ok" for step in attempt.steps)
+    if (mismatch := attempt.mismatch) is not None:
+        yield f"{prefix}: {steps}, but {toned(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
+        yield f"  {'':<10} hint: {advice(mismatch.step, mismatch.reason, is_advertised=attempt.is_advertised)}"
         return
-    if reached.is_well:
-        kind = f", Kafka {reached.release}" if reached.release else ""
-        mode = f", {MODE_WORD[reached.mode]}" if reached.mode is not Mode.UNKNOWN else ""
-        yield f"{what}: {steps} in {reached.seconds * 1000:.0f} ms{kind}{mode}"
-        if reached.certificate is not None:
-            yield f"  {'':<10} {_certificate(reached.certificate, is_coloured)}"
+    if attempt.is_well:
+        release = f", Kafka {attempt.release}" if attempt.release else ""
+        mode = f", {MODE_WORD[attempt.mode]}" if attempt.mode is not Mode.UNKNOWN else ""
+        yield f"{prefix}: {steps} in {attempt.seconds * 1000:.0f} ms{release}{mode}"
+        if attempt.certificate is not None:
+            yield f"  {'':<10} {_format_certificate(attempt.certificate, is_coloured)}"
         return
-    before = f"{steps}, " if steps else ""
+    passed = f"{steps}, " if steps else ""
     failed = toned(
-        f"{reached.failed} failed: {safe(reached.reason or '')}", Tone.BAD, is_coloured=is_coloured
+        f"{attempt.failed} failed: {safe(attempt.reason or '')}", Tone.BAD, is_coloured=is_coloured
     )
-    yield f"{what}: {before}{failed}"
-    if reached.failed is not None:
-        helps = advice(reached.failed, reached.reason or "", is_advertised=reached.is_advertised)
-        yield f"  {'':<10} hint: {helps}"
+    yield f"{prefix}: {passed}{failed}"
+    if attempt.failed is not None:
+        hint = advice(attempt.failed, attempt.reason or "", is_advertised=attempt.is_advertised)
+        yield f"  {'':<10} hint: {hint}"
 
 
-def _certificate(life: Lifetime, is_coloured: bool) -> str:
+def _format_certificate(lifetime: Lifetime, is_coloured: bool) -> str:
     """Describe a certificate's validity period, coloured if it is invalid or expires soon."""
     now = time.time()
-    tone = Tone.BAD if not life.is_good(now) else Tone.WARN if life.is_nearly_over(now) else Tone.NORMAL
-    return toned(f"certificate {life.sentence(now)}", tone, is_coloured=is_coloured)
+    tone = (
+        Tone.BAD if not lifetime.is_good(now) else Tone.WARN if lifetime.is_nearly_over(now) else Tone.NORMAL
+    )
+    return toned(f"certificate {lifetime.sentence(now)}", tone, is_coloured=is_coloured)

@@ -34,7 +34,7 @@ async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) ->
     pool = verified_pool(target)
     try:
         try:
-            reasons = await _uncreatable(pool, target.timeout_s)
+            reasons = await _find_uncreatable_topics(pool, target.timeout_s)
         except AdapterError as error:
             reasons = {}
             tell(f"  internal   topics were not checked: {safe(str(error))}")
@@ -45,7 +45,7 @@ async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) ->
             )
         if target.protected_topics or target.mask_rules:
             try:
-                for line in pattern_lines(target, await _topic_names(pool, target.timeout_s)):
+                for line in pattern_lines(target, await _fetch_topic_names(pool, target.timeout_s)):
                     tell(line)
             except AdapterError as error:
                 tell(f"  patterns   the number of matching topics is unknown: {safe(str(error))}")
@@ -75,7 +75,7 @@ def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[s
             yield toned(line, tone, is_coloured=takes_colour())
 
 
-async def _uncreatable(pool: BrokerPool, timeout_s: float) -> Mapping[str, str]:
+async def _find_uncreatable_topics(pool: BrokerPool, timeout_s: float) -> Mapping[str, str]:
     """Return the reason for each internal topic that the cluster cannot create. Raises AdapterError if no
     broker is active.
     """
@@ -89,7 +89,7 @@ async def _uncreatable(pool: BrokerPool, timeout_s: float) -> Mapping[str, str]:
     )
 
 
-async def _topic_names(pool: BrokerPool, timeout_s: float) -> list[str]:
+async def _fetch_topic_names(pool: BrokerPool, timeout_s: float) -> list[str]:
     client = KafkaClient(pool, timeout_s=timeout_s)
     raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, None), is_large=True)
     return [topic.name for topic in (await in_steps(MetadataDecoder().whole(raw))).changed]

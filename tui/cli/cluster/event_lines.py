@@ -35,23 +35,23 @@ class RawLines:
 
     def __init__(self, timeline: Timeline) -> None:
         self._parts: deque[Part] = deque()
-        self._has_come = asyncio.Event()
-        timeline.listen(self._take)
+        self._has_new_entries = asyncio.Event()
+        timeline.listen(self._enqueue)
 
-    def _take(self, part: Part) -> None:
+    def _enqueue(self, part: Part) -> None:
         self._parts.append(part)
-        self._has_come.set()
+        self._has_new_entries.set()
 
     async def write(self, output: EventWriter) -> None:
         """Write entries to `output` as they arrive, until cancelled."""
         while True:
-            await self._has_come.wait()
-            self._has_come.clear()
-            entries = self._entries()
-            while some := [entry_line(entry) for entry in islice(entries, AT_ONCE)]:
-                await output.write(iter(some))
+            await self._has_new_entries.wait()
+            self._has_new_entries.clear()
+            entries = self._drain_entries()
+            while batch := [entry_line(entry) for entry in islice(entries, AT_ONCE)]:
+                await output.write(iter(batch))
 
-    def _entries(self) -> Iterator[Entry]:
+    def _drain_entries(self) -> Iterator[Entry]:
         """Yield the queued entries, removing them from the queue."""
         while self._parts:
             part = self._parts.popleft()
@@ -64,42 +64,42 @@ class FoldedLines:
 
     def __init__(self, timeline: Timeline) -> None:
         self._timeline = timeline
-        self._told: dict[int, Story] = {}
-        self._has_come = asyncio.Event()
+        self._printed: dict[int, Story] = {}
+        self._has_new_entries = asyncio.Event()
         self._is_coloured = takes_colour()
-        timeline.listen(lambda part: self._has_come.set())
+        timeline.listen(lambda part: self._has_new_entries.set())
 
     async def write(self, output: EventWriter) -> None:
         """Write new and changed event groups to `output`, until cancelled."""
         while True:
-            await self._has_come.wait()
-            await self._calm()
-            await output.write(iter(list(self._fresh())))
+            await self._has_new_entries.wait()
+            await self._wait_until_quiet()
+            await output.write(iter(list(self._changed_lines())))
 
-    async def _calm(self) -> None:
+    async def _wait_until_quiet(self) -> None:
         """Wait until entries stop arriving, but no longer than the maximum delay."""
         for _ in range(round(STORM_S / CALM_S)):
-            self._has_come.clear()
+            self._has_new_entries.clear()
             await asyncio.sleep(CALM_S)
-            if not self._has_come.is_set():
+            if not self._has_new_entries.is_set():
                 return
 
-    def _fresh(self) -> Iterator[str]:
+    def _changed_lines(self) -> Iterator[str]:
         """Yield a line for each event group that is new or whose text has changed since it was printed."""
-        stories = self._timeline.view.stories
-        for story in stories:
-            told = self._told.get(story.id)
-            if told is story:
+        groups = self._timeline.view.stories
+        for group in groups:
+            previous = self._printed.get(group.id)
+            if previous is group:
                 continue
-            self._told[story.id] = story
-            if told is None or folded(told) != folded(story):
-                yield self._line(story)
-        held = {story.id for story in stories}
-        self._told = {key: story for key, story in self._told.items() if key in held}
+            self._printed[group.id] = group
+            if previous is None or folded(previous) != folded(group):
+                yield self._format_group(group)
+        current_ids = {group.id for group in groups}
+        self._printed = {key: group for key, group in self._printed.items() if key in current_ids}
 
-    def _line(self, story: Story) -> str:
+    def _format_group(self, group: Story) -> str:
         """Format an event group as one line with its start time."""
-        at = iso_utc(round(story.started_at * 1000))
-        mark = OBSERVED if story.is_observed else " "
-        tone = story_tone(story)
-        return f"{at}{mark} {toned(folded(story), tone, is_coloured=self._is_coloured and tone is not Tone.NORMAL)}"
+        timestamp = iso_utc(round(group.started_at * 1000))
+        mark = OBSERVED if group.is_observed else " "
+        tone = story_tone(group)
+        return f"{timestamp}{mark} {toned(folded(group), tone, is_coloured=self._is_coloured and tone is not Tone.NORMAL)}"

@@ -28,10 +28,10 @@ def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> N
     """
     require_address(target)
     target = with_connect(target, connect)
-    run_command(lambda: _events(target, as_json=as_json))
+    run_command(lambda: _stream_events(target, as_json=as_json))
 
 
-async def _events(target: ConnectionConfig, *, as_json: bool) -> int:
+async def _stream_events(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print cluster events until the command is interrupted or standard output is closed."""
     from ktui.adapters.live.one_round import open_cluster
     from ktui.tui.cli.cluster.event_lines import FoldedLines, RawLines
@@ -40,14 +40,16 @@ async def _events(target: ConnectionConfig, *, as_json: bool) -> int:
         target, with_settings=True, with_connectors=True, follows_replacement=True
     ) as cluster:
         output = Output()
-        lines = RawLines(cluster.timeline) if as_json else FoldedLines(cluster.timeline)
-        tasks = [asyncio.create_task(lines.write(output)), asyncio.create_task(output.gone())]
+        printer = RawLines(cluster.timeline) if as_json else FoldedLines(cluster.timeline)
+        tasks = [asyncio.create_task(printer.write(output)), asyncio.create_task(output.gone())]
         try:
             snapshot = await cluster.connected()
             if not as_json:
                 watched = counted(len(snapshot.brokers), "broker")
-                late = "" if snapshot.is_loaded else ". Topic changes will appear once all topics are loaded"
-                complain(f"watching {watched} for changes{late}")
+                loading_note = (
+                    "" if snapshot.is_loaded else ". Topic changes will appear once all topics are loaded"
+                )
+                complain(f"watching {watched} for changes{loading_note}")
             done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             for task in done:
                 task.result()

@@ -33,14 +33,14 @@ PROBLEMS_PRINTED: Final = 20
 GROUPS_S: Final = "30"
 
 
-def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
+def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     """Wrap the command so that `--all-profiles` is handled before the options become a target.
 
     Otherwise the profile in KTUI_PROFILE would be opened, and might prompt for its password.
     """
 
     @wraps(command)
-    def one_or_all(*, all_profiles: bool, **given: Any) -> None:
+    def dispatch(*, all_profiles: bool, **given: Any) -> None:
         """Check all profiles if `--all-profiles` is set, or else run the wrapped command."""
         if all_profiles:
             from ktui.tui.cli.cluster.status_all import status_of_all
@@ -48,7 +48,7 @@ def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
             status_of_all(given)
         command(**given)
 
-    return one_or_all
+    return dispatch
 
 
 @click.command(cls=Command)
@@ -83,7 +83,7 @@ def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     help="Check every cluster in config.toml and print one line each, worst first.",
 )
 @connect_option
-@_or_all_profiles
+@_handle_all_profiles
 @connection_options
 def status(
     target: ConnectionConfig,
@@ -110,7 +110,7 @@ def status(
     target = with_connect(require_address(target), connect)
     limit = None if is_all else PROBLEMS_SHOWN
     given = {"watch_s": watch_s, "groups_s": groups_s}
-    run_command(lambda: _status(target, as_json=as_json, limit=limit, is_strict=is_strict, **given))
+    run_command(lambda: _run_status(target, as_json=as_json, limit=limit, is_strict=is_strict, **given))
 
 
 def print_status(
@@ -124,10 +124,10 @@ def print_status(
     from ktui.tui.cli.console import target_of
 
     target = with_connect(target_of(bootstrap_servers, bootstrap_controllers, zookeeper), kafka_connect)
-    return asyncio.run(_status(target, as_json=False, limit=PROBLEMS_SHOWN, watch_s=None))
+    return asyncio.run(_run_status(target, as_json=False, limit=PROBLEMS_SHOWN, watch_s=None))
 
 
-async def _status(
+async def _run_status(
     target: ConnectionConfig,
     *,
     as_json: bool,
@@ -149,38 +149,44 @@ async def _status(
     is_watching = watch_s is not None
     async with open_cluster(target, counts_hidden=True, ahead=ahead, with_timeline=is_watching) as cluster:
         while True:
-            look = await look_at(target, cluster, watch, dated, groups_s)
-            code = look.code(is_strict=is_strict)
+            report = await look_at(target, cluster, watch, dated, groups_s)
+            code = report.code(is_strict=is_strict)
             if watch_s is not None and (silence := cluster.silence) is not None:
                 complain(with_advice(silence))
             else:
-                has_connectors = look.connectors is not None
-                left_out = _left_out(look.snapshot, groups=groups_s is not None, connectors=has_connectors)
-                _print(look, code, left_out, as_json=as_json, limit=limit)
+                has_connectors = report.connectors is not None
+                unchecked = _unchecked_areas(
+                    report.snapshot, groups=groups_s is not None, connectors=has_connectors
+                )
+                _print_report(report, code, unchecked, as_json=as_json, limit=limit)
             if watch_s is None or not is_read():
                 return code
             await asyncio.sleep(watch_s)
 
 
-def _left_out(snapshot: ClusterSnapshot, **looked_at: bool) -> Sequence[str]:
+def _unchecked_areas(snapshot: ClusterSnapshot, **looked_at: bool) -> Sequence[str]:
     """Return the areas that were not checked, because they were not requested or the brokers do not report them."""
     looked_at["disks"] = bool(snapshot.sizes.directories)
-    return [part for part, is_seen in looked_at.items() if not is_seen]
+    return [area for area, is_checked in looked_at.items() if not is_checked]
 
 
-def _print(look: Look, code: Exit, left_out: Sequence[str], *, as_json: bool, limit: int | None) -> None:
+def _print_report(
+    report: Look, code: Exit, unchecked: Sequence[str], *, as_json: bool, limit: int | None
+) -> None:
     """Print a status report as text or JSON."""
     from ktui.tui.cli.cluster.status_json import status_document
     from ktui.tui.cli.cluster.status_text import status_lines
     from ktui.tui.cli.cluster.status_wrong import wrong_document, wrong_lines
     from ktui.tui.cli.printing import print_json, print_lines
 
-    snapshot, seen, wrong = look.snapshot, look.connectors, look.wrong
+    snapshot, connectors, problems = report.snapshot, report.connectors, report.wrong
     if as_json:
-        document = {**status_document(snapshot, limit=limit), **wrong_document(wrong, left_out)}
-        print_json({**document, "connectors": None if seen is None else seen.document()})
+        document = {**status_document(snapshot, limit=limit), **wrong_document(problems, unchecked)}
+        print_json({**document, "connectors": None if connectors is None else connectors.document()})
     else:
-        most = PROBLEMS_PRINTED if limit is not None else None
-        first = wrong_lines(wrong, time.time(), limit=most, not_looked_at=left_out, passes=code is Exit.DONE)
-        lines = status_lines(snapshot, limit=most)
-        print_lines([*first, *lines, *(() if seen is None else seen.lines())])
+        text_limit = PROBLEMS_PRINTED if limit is not None else None
+        problem_lines = wrong_lines(
+            problems, time.time(), limit=text_limit, not_looked_at=unchecked, passes=code is Exit.DONE
+        )
+        lines = status_lines(snapshot, limit=text_limit)
+        print_lines([*problem_lines, *lines, *(() if connectors is None else connectors.lines())])

@@ -47,7 +47,7 @@ from ktui.widgets.text.cells import Tone
 
 log = logging.getLogger(__name__)
 
-_OF_ONE: Final = (*NO_ADDRESS, *OF_ONE_CLUSTER, "profile", "connect")
+_SINGLE_CLUSTER_OPTIONS: Final = (*NO_ADDRESS, *OF_ONE_CLUSTER, "profile", "connect")
 _TITLES: Final = (
     "PROFILE",
     "ENVIRONMENT",
@@ -92,8 +92,8 @@ class Asked:
         worst = None if self.look is None else self.look.wrong.worst
         if worst is None or not worst.is_at_least:
             return worst
-        told = began(read_day(self.profile.name), time.time(), State(worst.severity), worst.key)
-        return worst if told is None else replace(worst, since=told[0], is_at_least=told[1])
+        start = began(read_day(self.profile.name), time.time(), State(worst.severity), worst.key)
+        return worst if start is None else replace(worst, since=start[0], is_at_least=start[1])
 
     @property
     def state(self) -> str:
@@ -114,7 +114,7 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
     """
     context = click.get_current_context()
     for option in context.command.params:
-        if option.name in _OF_ONE and is_typed(str(option.name)):
+        if option.name in _SINGLE_CLUSTER_OPTIONS and is_typed(str(option.name)):
             raise click.UsageError(
                 f"{option.opts[-1]} applies to a single cluster and cannot be used with --all-profiles"
             )
@@ -126,36 +126,41 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
     profiles = (profile for profile in config.profiles.values() if profile.is_in_all_clusters)
     clusters = [Asked(profile, is_strict=given["is_strict"]) for profile in profiles]
     if not clusters:
-        why = (
+        reason = (
             "every profile sets all_clusters = false"
             if config.profiles
             else "no profiles are defined. Run ktui without options to create a profile"
         )
-        raise ConfigError(f"--all-profiles: {config.file}: {why}")
-    run_command(partial(_status, clusters, given))
+        raise ConfigError(f"--all-profiles: {config.file}: {reason}")
+    run_command(partial(_report_all, clusters, given))
 
 
-async def _status(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
+async def _report_all(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
     """Check all clusters concurrently, print the results and return the exit code.
 
     With `--watch`, only the first output waits for the clusters to respond.
     """
     watch_s = given["watch_s"]
-    tasks: list[asyncio.Task[Any]] = [asyncio.create_task(_ask(asked, given)) for asked in clusters]
+    tasks: list[asyncio.Task[Any]] = [
+        asyncio.create_task(_check_profile(status, given)) for status in clusters
+    ]
     try:
-        told = [asyncio.create_task(asked.is_told.wait()) for asked in clusters]
-        tasks += told
-        await asyncio.wait(told, timeout=watch_s)
+        first_results = [asyncio.create_task(status.is_told.wait()) for status in clusters]
+        tasks += first_results
+        await asyncio.wait(first_results, timeout=watch_s)
         while True:
-            ordered = sorted(clusters, key=lambda asked: (_STATES.index(asked.state), asked.profile.name))
+            ordered = sorted(clusters, key=lambda status: (_STATES.index(status.state), status.profile.name))
             if given["as_json"]:
-                print_json({"clusters": list(map(_document, ordered))})
+                print_json({"clusters": list(map(_profile_document, ordered))})
             else:
                 print_lines(
-                    [*_lines(ordered, with_groups=given["groups_s"] is not None), *[""] * bool(watch_s)]
+                    [
+                        *_status_table_lines(ordered, with_groups=given["groups_s"] is not None),
+                        *[""] * bool(watch_s),
+                    ]
                 )
             if watch_s is None or not is_read():
-                return _code(clusters, is_strict=given["is_strict"])
+                return _overall_exit_code(clusters, is_strict=given["is_strict"])
             await asyncio.sleep(watch_s)
     finally:
         for task in tasks:
@@ -163,106 +168,108 @@ async def _status(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
         await asyncio.wait(tasks, timeout=1.0)
 
 
-async def _ask(asked: Asked, given: dict[str, Any]) -> None:
+async def _check_profile(status: Asked, given: dict[str, Any]) -> None:
     """Connect to a profile's cluster and check it, storing the results or the error in `status`."""
     try:
-        target = await daemon_thread.start(partial(unattended_target, asked.profile), "open a profile")
+        target = await daemon_thread.start(partial(unattended_target, status.profile), "open a profile")
         if isinstance(target, Exception):
             raise target
         target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
         async with open_cluster(target, counts_hidden=True, with_timeline=is_watching) as cluster:
-            await _look_on(asked, cluster, given["groups_s"], given["watch_s"])
+            await _poll_cluster(status, cluster, given["groups_s"], given["watch_s"])
     except AdapterError as error:
-        asked.tell(None, _why(error))
+        status.tell(None, _failure_reason(error))
     except Exception as error:  # The other clusters are still reported.
-        log.exception("could not check %s", asked.profile.name)
-        asked.tell(
-            None, f"unexpected {type(error).__name__}. Run ktui status -p {asked.profile.name} for details"
+        log.exception("could not check %s", status.profile.name)
+        status.tell(
+            None, f"unexpected {type(error).__name__}. Run ktui status -p {status.profile.name} for details"
         )
 
 
-async def _look_on(asked: Asked, cluster: OpenCluster, groups_s: float | None, watch_s: float | None) -> None:
+async def _poll_cluster(
+    status: Asked, cluster: OpenCluster, groups_s: float | None, watch_s: float | None
+) -> None:
     """Check an open cluster once, or every `watch_s` seconds, and store each result in `status`."""
     watch = ProblemWatch()
     watch.limits = cluster.target.limits
     dated: Dated = {}
     while True:
         try:
-            look = await look_at(cluster.target, cluster, watch, dated, groups_s)
+            report = await look_at(cluster.target, cluster, watch, dated, groups_s)
         except AdapterError as error:
-            asked.tell(None, _why(error, cluster.target))
+            status.tell(None, _failure_reason(error, cluster.target))
         else:
             if (silence := cluster.silence) is not None:
-                asked.tell(None, _why(silence, cluster.target))
-            elif (unreachable := unreachable_listeners(look.wrong)) is not None:
-                asked.tell(None, f"{unreachable.reason}; try: {shell_step(unreachable)}")
+                status.tell(None, _failure_reason(silence, cluster.target))
+            elif (unreachable := unreachable_listeners(report.wrong)) is not None:
+                status.tell(None, f"{unreachable.reason}; try: {shell_step(unreachable)}")
             else:
-                asked.tell(look)
+                status.tell(report)
         if watch_s is None:
             return
         await asyncio.sleep(watch_s)
 
 
-def _why(error: AdapterError, target: ConnectionConfig | None = None) -> str:
+def _failure_reason(error: AdapterError, target: ConnectionConfig | None = None) -> str:
     """Return the message for a failed check, with advice or a note that an interactive login is required."""
     needs_person = target is not None and target.via is not None and target.via.needs_person
     return NEEDS_LOGIN if needs_person or isinstance(error, NeedsLogin) else with_advice(error)
 
 
-def _code(clusters: Sequence[Asked], *, is_strict: bool) -> Exit:
+def _overall_exit_code(clusters: Sequence[Asked], *, is_strict: bool) -> Exit:
     """Return the worst exit code of all clusters, or NO_CONNECTION if any cluster is unreachable."""
-    codes = [asked.look.code(is_strict=is_strict) for asked in clusters if asked.look is not None]
+    codes = [status.look.code(is_strict=is_strict) for status in clusters if status.look is not None]
     return worst_code(codes) if len(codes) == len(clusters) else Exit.NO_CONNECTION
 
 
-def _brokers(snapshot: ClusterSnapshot) -> dict[str, int]:
+def _broker_counts(snapshot: ClusterSnapshot) -> dict[str, int]:
     """Return the number of brokers that are up and the number that are known."""
     return {
-        "up": sum(one.state is BrokerState.UP for one in snapshot.brokers),
+        "up": sum(broker.state is BrokerState.UP for broker in snapshot.brokers),
         "known": len(snapshot.brokers),
     }
 
 
-def _document(asked: Asked) -> dict[str, Any]:
+def _profile_document(status: Asked) -> dict[str, Any]:
     """Return the JSON representation of one profile's status."""
-    look, worst = asked.look, asked.worst
+    report, worst = status.look, status.worst
     return {
-        "profile": asked.profile.name,
-        "environment": asked.profile.environment,
+        "profile": status.profile.name,
+        "environment": status.profile.environment,
         "worst": worst and problem_document(worst),
-        "brokers": look and _brokers(look.snapshot),
-        "controller": look and controller_document(look.snapshot),
-        "counts": look and counts(look.snapshot),
-        "not_known": look and list(look.wrong.not_known),
-        "age_s": None if asked.seen_at is None else round(time.monotonic() - asked.seen_at, 1),
-        "error": asked.error,
+        "brokers": report and _broker_counts(report.snapshot),
+        "controller": report and controller_document(report.snapshot),
+        "counts": report and counts(report.snapshot),
+        "not_known": report and list(report.wrong.not_known),
+        "age_s": None if status.seen_at is None else round(time.monotonic() - status.seen_at, 1),
+        "error": status.error,
     }
 
 
-def _lines(clusters: Sequence[Asked], *, with_groups: bool) -> Iterator[str]:
+def _status_table_lines(clusters: Sequence[Asked], *, with_groups: bool) -> Iterator[str]:
     """Yield the table with one row per cluster, and a note if groups were not checked."""
-    tones = [SEVERITY_TONE[worst.severity] if (worst := one.worst) else Tone.NORMAL for one in clusters]
-    rows = list(map(_row, clusters))
+    tones = [SEVERITY_TONE[worst.severity] if (worst := status.worst) else Tone.NORMAL for status in clusters]
+    rows = list(map(_status_row, clusters))
     yield from table_lines(_TITLES, rows, right=_TITLES[3:6], tones=tones, is_coloured=takes_colour())
     if not with_groups:
         yield "Not checked: groups (--groups)"
 
 
-def _row(asked: Asked) -> tuple[str, ...]:
+def _status_row(status: Asked) -> tuple[str, ...]:
     """Return the table cells for one profile's status."""
-    first = (safe(asked.profile.name), safe(asked.profile.environment or "-"), asked.state)
-    if asked.look is None:
-        return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(asked.error or ""))
-    snapshot, wrong, worst = asked.look.snapshot, asked.look.wrong, asked.worst
-    told = [] if worst is None else [": ".join(filter(None, (what(worst), effect_words(worst.effect))))]
-    told += [f"{counted(len(wrong.wrong) - 1, 'more problem')}"] if len(wrong.wrong) > 1 else []
-    told += [f"unknown: {gaps(wrong)}"] if wrong.not_known else []
-    nobody = "none" if snapshot.has_no_controller else UNKNOWN
+    first = (safe(status.profile.name), safe(status.profile.environment or "-"), status.state)
+    if status.look is None:
+        return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(status.error or ""))
+    snapshot, problems, worst = status.look.snapshot, status.look.wrong, status.worst
+    summary = [] if worst is None else [": ".join(filter(None, (what(worst), effect_words(worst.effect))))]
+    summary += [f"{counted(len(problems.wrong) - 1, 'more problem')}"] if len(problems.wrong) > 1 else []
+    summary += [f"unknown: {gaps(problems)}"] if problems.not_known else []
+    no_controller = "none" if snapshot.has_no_controller else UNKNOWN
     return (
         *first,
-        "{up}/{known}".format_map(_brokers(snapshot)),
-        nobody if snapshot.controller is None else str(snapshot.controller.id),
+        "{up}/{known}".format_map(_broker_counts(snapshot)),
+        no_controller if snapshot.controller is None else str(snapshot.controller.id),
         number(counts(snapshot)["partitions"]),
         "" if worst is None else duration(worst, time.time()),
-        "; ".join(told),
+        "; ".join(summary),
     )

@@ -38,13 +38,13 @@ class ConnectorsSeen:
     @property
     def failed(self) -> list[Connector]:
         """Return the connectors that have failed, worst first."""
-        return sorted((each for each in self.connectors if each.has_failed), key=worst_first)
+        return sorted((connector for connector in self.connectors if connector.has_failed), key=worst_first)
 
     @property
     def view(self) -> ConnectorsView:
         """Return the connectors as a snapshot for problem detection."""
-        is_told = self.reason is None or self.connectors
-        return ConnectorsView(self.connectors if is_told else None, self.reason)
+        is_known = self.reason is None or self.connectors
+        return ConnectorsView(self.connectors if is_known else None, self.reason)
 
     @property
     def verdict(self) -> Exit:
@@ -61,9 +61,9 @@ class ConnectorsSeen:
         if self.reason is None or self.connectors:
             yield f"Connectors  {len(self.failed)} of {len(self.connectors)} failed"
         for connector in self.failed:
-            for who, trace in failures(connector):
+            for component, trace in failures(connector):
                 cause = cause_of(trace) or NO_CAUSE
-                yield f"  {safe(connector.key)}: {who} failed: {safe(cause)}"
+                yield f"  {safe(connector.key)}: {component} failed: {safe(cause)}"
 
     def document(self) -> dict[str, Any]:
         """Return the `connectors` section of the JSON output."""
@@ -92,22 +92,28 @@ async def with_members(
     so `dated` caches the results between checks and is updated in place.
     """
     members = ConnectMembers(cluster.pool, lambda: snapshot)
-    failed = [each for each in seen.connectors if each.can_restart]
-    before = {} if dated is None else dated
-    known = {each.key: before[each.key] for each in failed if before.get(each.key, (None,))[0] == each}
-    new = [each for each in failed if each.key not in known]
-    told = await with_states_since(cluster.pool, snapshot.topics, new)
-    known |= {each.key: (each, found) for each, found in zip(new, told, strict=True)}
-    before.clear()
-    before |= known
-    connectors = [known[each.key][1] if each.key in known else each for each in seen.connectors]
+    failed = [connector for connector in seen.connectors if connector.can_restart]
+    cache = {} if dated is None else dated
+    known = {
+        connector.key: cache[connector.key]
+        for connector in failed
+        if cache.get(connector.key, (None,))[0] == connector
+    }
+    new = [connector for connector in failed if connector.key not in known]
+    with_times = await with_states_since(cluster.pool, snapshot.topics, new)
+    known |= {connector.key: (connector, updated) for connector, updated in zip(new, with_times, strict=True)}
+    cache.clear()
+    cache |= known
+    connectors = [
+        known[connector.key][1] if connector.key in known else connector for connector in seen.connectors
+    ]
     return replace(seen, connectors=await members.marked(connectors))
 
 
 async def look_at_connectors(target: ConnectionConfig) -> ConnectorsSeen:
     """Fetch the connectors from all Connect workers. An error becomes the report's `reason`."""
     try:
-        told = await ask_all(workers_of(target))
-        return ConnectorsSeen(told.connectors, told.reason)
+        result = await ask_all(workers_of(target))
+        return ConnectorsSeen(result.connectors, result.reason)
     except AdapterError as error:
         return ConnectorsSeen(reason=str(error))

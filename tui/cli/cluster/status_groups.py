@@ -20,11 +20,11 @@ if TYPE_CHECKING:
 
 USUAL_S: Final = 30.0
 """The default time to observe lagging groups. Less than 20 seconds is too short to judge them."""
-_DATING_S: Final = 5.0
+_LAST_ACTIVE_BUDGET_S: Final = 5.0
 """The maximum time spent looking up when stopped groups were last active."""
 
 
-def _is_unsure(detail: GroupDetail) -> bool:
+def _needs_observation(detail: GroupDetail) -> bool:
     """Return whether one sample is not enough to judge the group, as when it has consumers and is lagging."""
     if detail.status is LagStatus.OK or (detail.manned_at is None and detail.status is LagStatus.STOPPED):
         return bool(detail.lost)
@@ -42,12 +42,12 @@ async def look_at_groups(
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)
     by_name = await reader.list_all()
     details = dict(await reader.details(list(by_name.values())))
-    late = [by_name[name] for name, detail in details.items() if _is_unsure(detail)]
-    if late:
-        details |= await reader.details(late, over_s=seconds)
-    until = time.monotonic() + _DATING_S
+    lagging = [by_name[name] for name, detail in details.items() if _needs_observation(detail)]
+    if lagging:
+        details |= await reader.details(lagging, over_s=seconds)
+    deadline = time.monotonic() + _LAST_ACTIVE_BUDGET_S
     for detail in list(filter(has_stopped_unseen, details.values()))[:MOST_STOPPED]:
-        is_due = detail.stopped_at is None and time.monotonic() < until
+        is_due = detail.stopped_at is None and time.monotonic() < deadline
         if is_due and (active := (await habits(detail.name)).last_active) is not None:
             details[detail.name] = replace(detail, stopped_at=active.at, assigned_topics=active.topics)
     return GroupsView(

@@ -28,26 +28,26 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         "metadata_version": snapshot.metadata_version,
         "sources": list(snapshot.sources),
         "controller": controller_document(snapshot),
-        "quorum": _quorum(snapshot),
-        **_migration(snapshot),
-        "brokers": [_broker(broker, snapshot) for broker in snapshot.brokers],
+        "quorum": _quorum_document(snapshot),
+        **_migration_fields(snapshot),
+        "brokers": [_broker_document(broker, snapshot) for broker in snapshot.brokers],
         "counts": counts(snapshot),
-        "problems": [_problem(snapshot, *problem) for problem in problems],
+        "problems": [_partition_document(snapshot, *problem) for problem in problems],
         "problems_total": problems_total(snapshot) if snapshot.knows_topics else None,
-        "faults": [*_no_controller(snapshot), *map(_fault, snapshot.faults)],
+        "faults": [*_controller_faults(snapshot), *map(_fault_document, snapshot.faults)],
     }
 
 
 def fault_documents(faults: Iterable[Fault]) -> list[Json]:
     """Return the JSON representation of read failures, in the format that all commands use."""
-    return list(map(_fault, faults))
+    return list(map(_fault_document, faults))
 
 
-def _fault(fault: Fault) -> Json:
+def _fault_document(fault: Fault) -> Json:
     return {"what": fault.what, "where": fault.where, "reason": fault.reason, "since": iso(fault.since)}
 
 
-def _no_controller(snapshot: ClusterSnapshot) -> list[Json]:
+def _controller_faults(snapshot: ClusterSnapshot) -> list[Json]:
     """Return a `faults` entry that explains why the controller is null, if the reason is known. Its start time
     is unknown.
     """
@@ -72,7 +72,7 @@ def counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
     knows_isr = knows_states and snapshot.knows_replicas
     knows_min_isr = knows_isr and snapshot.knows_min_isr_counts
     are_listed = all(fault.what != REASSIGNMENTS for fault in snapshot.faults)
-    found = {
+    candidates = {
         "topics": (len(snapshot.topics), knows_topics),
         "partitions": (snapshot.topics.partition_count, knows_topics),
         "offline": (health.offline, knows_states or health.offline > 0),
@@ -82,7 +82,7 @@ def counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
         "not_preferred_leader": (health.not_preferred_leader, knows_isr),
         "moving": (health.moving, (knows_topics and are_listed) or health.moving > 0),
     }
-    return {name: count if is_known else None for name, (count, is_known) in found.items()}
+    return {name: count if is_known else None for name, (count, is_known) in candidates.items()}
 
 
 Problem = tuple[Topic, Partition, PartitionClass]
@@ -95,10 +95,12 @@ def problems_total(snapshot: ClusterSnapshot) -> int:
 
 def worst_first(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Yield every partition that is not OK, ordered by severity, then by topic and index."""
-    return chain.from_iterable(_of_class(snapshot, which) for which in SEVERITY)
+    return chain.from_iterable(
+        _partitions_in_class(snapshot, partition_class) for partition_class in SEVERITY
+    )
 
 
-def _of_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> Iterator[Problem]:
+def _partitions_in_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> Iterator[Problem]:
     """Yield the partitions of one health class.
 
     An incident can affect 100,000 partitions, so only chunks and topics that contain the class are scanned.
@@ -106,17 +108,19 @@ def _of_class(snapshot: ClusterSnapshot, wanted: PartitionClass) -> Iterator[Pro
     for chunk in snapshot.topics.chunks:
         for topic in chunk.topics if chunk.health.of_class(wanted) else ():
             if topic.health.of_class(wanted):
-                for index, which in topic.troubles():
-                    if which is wanted:
-                        yield topic, partition_at(topic.table, index), which
+                for index, partition_class in topic.troubles():
+                    if partition_class is wanted:
+                        yield topic, partition_at(topic.table, index), partition_class
 
 
-def _problem(snapshot: ClusterSnapshot, topic: Topic, partition: Partition, which: PartitionClass) -> Json:
+def _partition_document(
+    snapshot: ClusterSnapshot, topic: Topic, partition: Partition, partition_class: PartitionClass
+) -> Json:
     """Return the JSON representation of an unhealthy partition."""
     return {
         "topic": topic.name,
         "partition": partition.index,
-        "class": str(which),
+        "class": str(partition_class),
         "leader": partition.leader if partition.leader >= 0 else None,
         "replicas": list(partition.replicas),
         "isr": list(partition.isr),
@@ -127,13 +131,18 @@ def _problem(snapshot: ClusterSnapshot, topic: Topic, partition: Partition, whic
 
 def controller_document(snapshot: ClusterSnapshot) -> Json | None:
     """Return the JSON representation of the active controller, or None if it is unknown."""
-    held = snapshot.controller
-    if held is None:
+    controller = snapshot.controller
+    if controller is None:
         return None
-    return {"id": held.id, "epoch": held.epoch, "source": held.source, "endpoint": held.endpoint}
+    return {
+        "id": controller.id,
+        "epoch": controller.epoch,
+        "source": controller.source,
+        "endpoint": controller.endpoint,
+    }
 
 
-def _quorum(snapshot: ClusterSnapshot) -> Json | None:
+def _quorum_document(snapshot: ClusterSnapshot) -> Json | None:
     """Return the JSON representation of the KRaft quorum, or None if it is unknown."""
     quorum = snapshot.quorum
     if quorum is None:
@@ -142,28 +151,28 @@ def _quorum(snapshot: ClusterSnapshot) -> Json | None:
         "leader_id": quorum.leader_id,
         "leader_epoch": quorum.leader_epoch,
         "high_watermark": quorum.high_watermark,
-        "voters": [_replica(voter) for voter in quorum.voters],
-        "observers": [_replica(observer) for observer in quorum.observers],
+        "voters": [_quorum_replica_document(voter) for voter in quorum.voters],
+        "observers": [_quorum_replica_document(observer) for observer in quorum.observers],
     }
 
 
-def _migration(snapshot: ClusterSnapshot) -> Json:
+def _migration_fields(snapshot: ClusterSnapshot) -> Json:
     """Return the `migration` field, or an empty dict unless the cluster is migrating and ZooKeeper is readable."""
-    held = snapshot.migration
-    if held is None:
+    migration = snapshot.migration
+    if migration is None:
         return {}
     return {
         "migration": {
-            "controller_id": held.controller_id,
-            "controller_epoch": held.controller_epoch,
-            "copied_offset": held.copied_offset,
-            "copied_at": iso(held.copied_at),
-            "zookeeper_brokers": list(held.zookeeper_brokers),
+            "controller_id": migration.controller_id,
+            "controller_epoch": migration.controller_epoch,
+            "copied_offset": migration.copied_offset,
+            "copied_at": iso(migration.copied_at),
+            "zookeeper_brokers": list(migration.zookeeper_brokers),
         }
     }
 
 
-def _replica(replica: QuorumReplica) -> Json:
+def _quorum_replica_document(replica: QuorumReplica) -> Json:
     return {
         "id": replica.id,
         "log_end_offset": replica.log_end_offset,
@@ -172,7 +181,7 @@ def _replica(replica: QuorumReplica) -> Json:
     }
 
 
-def _broker(broker: Broker, snapshot: ClusterSnapshot) -> Json:
+def _broker_document(broker: Broker, snapshot: ClusterSnapshot) -> Json:
     """Return the JSON representation of a broker, with its leader and replica counts."""
     share = snapshot.shares.get(broker.id, BrokerShare()) if snapshot.knows_topics else None
     return {

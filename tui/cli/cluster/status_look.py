@@ -36,7 +36,7 @@ class Look(NamedTuple):
         codes = {verdict(self.snapshot, self.wrong)}
         if self.connectors is not None and self.connectors.reason is not None:
             codes.add(Exit.NO_CONNECTION)
-        return worst_code(codes | ({_strict_verdict(self.wrong, self.groups)} if is_strict else set()))
+        return worst_code(codes | ({_strict_exit_code(self.wrong, self.groups)} if is_strict else set()))
 
 
 async def look_at(
@@ -50,40 +50,44 @@ async def look_at(
     from ktui.adapters.connectors.model import NOT_ASKED
     from ktui.adapters.groups.view import EMPTY_GROUPS
 
-    asking = None if not target.connect else asyncio.create_task(_connectors(target))
+    connectors_task = None if not target.connect else asyncio.create_task(_fetch_connectors(target))
     snapshot = await cluster.as_reached(await cluster.snapshot())
     if snapshot.listener_fault is None:
         snapshot = await cluster.with_internal_topics(snapshot)
-    seen = None if asking is None else await _with_members(await asking, cluster, snapshot, dated)
-    connectors = NOT_ASKED if seen is None else seen.view
-    groups = EMPTY_GROUPS if groups_s is None else await _groups(cluster, snapshot, groups_s)
-    return Look(snapshot, seen, groups, watch.look(snapshot, groups, connectors, now=time.time()))
+    connector_report = (
+        None
+        if connectors_task is None
+        else await _add_cluster_details(await connectors_task, cluster, snapshot, dated)
+    )
+    connectors = NOT_ASKED if connector_report is None else connector_report.view
+    groups = EMPTY_GROUPS if groups_s is None else await _check_groups(cluster, snapshot, groups_s)
+    return Look(snapshot, connector_report, groups, watch.look(snapshot, groups, connectors, now=time.time()))
 
 
-async def _connectors(target: ConnectionConfig) -> ConnectorsSeen:
+async def _fetch_connectors(target: ConnectionConfig) -> ConnectorsSeen:
     """Fetch the connector report, importing the connector code only when it is needed."""
     from ktui.tui.cli.cluster.status_connectors import look_at_connectors
 
     return await look_at_connectors(target)
 
 
-async def _groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsView:
+async def _check_groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsView:
     """Check the consumer groups, importing the group code only when it is needed."""
     from ktui.tui.cli.cluster.status_groups import look_at_groups
 
     return await look_at_groups(cluster, snapshot, seconds)
 
 
-async def _with_members(
-    seen: ConnectorsSeen, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: Dated
+async def _add_cluster_details(
+    report: ConnectorsSeen, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: Dated
 ) -> ConnectorsSeen:
     """Add departed workers and failure times to the connector report, importing that code only when it is needed."""
     from ktui.tui.cli.cluster.status_connectors import with_members
 
-    return await with_members(seen, cluster, snapshot, dated)
+    return await with_members(report, cluster, snapshot, dated)
 
 
-def _strict_verdict(wrong: ProblemsView, groups: GroupsView) -> Exit:
+def _strict_exit_code(problems: ProblemsView, groups: GroupsView) -> Exit:
     """Return the exit code for `--strict`: UNHEALTHY for any critical problem.
 
     If a broker does not respond, its groups may be stuck, so the code is NO_CONNECTION. Missing permission to
@@ -91,7 +95,7 @@ def _strict_verdict(wrong: ProblemsView, groups: GroupsView) -> Exit:
     """
     from ktui.adapters.groups.jobs import JobKind
 
-    if wrong.has_red:
+    if problems.has_red:
         return Exit.UNHEALTHY
     unanswered = frozenset(JobKind)
     return Exit.NO_CONNECTION if any(fault.what in unanswered for fault in groups.faults) else Exit.DONE

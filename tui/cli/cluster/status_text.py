@@ -34,47 +34,53 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
 
     At most `limit` unhealthy partitions are listed, or all if it is None.
     """
-    lines = [*_cluster(snapshot, is_replay=is_replay), "", *_brokers(snapshot), "", *_partitions(snapshot)]
-    lines += list(_problems(snapshot, limit))
+    lines = [
+        *_cluster_lines(snapshot, is_replay=is_replay),
+        "",
+        *_broker_lines(snapshot),
+        "",
+        *_partition_count_lines(snapshot),
+    ]
+    lines += list(_unhealthy_partition_lines(snapshot, limit))
     if snapshot.is_partial:
         lines += ["", "INCOMPLETE: timed out before all data was read. Try a longer --timeout."]
     warnings = [fault for fault in snapshot.faults if fault.what == CERTIFICATE]
-    left = [fault for fault in snapshot.faults if fault.what == THROTTLE]
+    throttles = [fault for fault in snapshot.faults if fault.what == THROTTLE]
     not_read = [
         fault for fault in snapshot.faults if fault.what not in (CERTIFICATE, THROTTLE, INTERNAL_TOPIC)
     ]
     return [
         *lines,
-        *_faults("Certificate warnings", warnings),
-        *_faults("Leftover throttles", left),
-        *_faults("Could not read", not_read),
+        *_fault_section("Certificate warnings", warnings),
+        *_fault_section("Leftover throttles", throttles),
+        *_fault_section("Could not read", not_read),
     ]
 
 
-def _faults(title: str, faults: Sequence[Fault]) -> list[str]:
+def _fault_section(title: str, faults: Sequence[Fault]) -> list[str]:
     """Return a titled section that lists the faults, or no lines if there are none."""
-    told = [f"  {safe(f.what)} ({safe(f.where)}): {safe(f.reason)}" for f in faults]
-    return ["", title, *told] if told else []
+    lines = [f"  {safe(fault.what)} ({safe(fault.where)}): {safe(fault.reason)}" for fault in faults]
+    return ["", title, *lines] if lines else []
 
 
-def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
+def _cluster_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
     """Yield the lines for the cluster ID, data source, controller, quorum and migration."""
     version = f", metadata version {snapshot.metadata_version}" if snapshot.metadata_version else ""
     yield f"Cluster     {safe(snapshot.cluster_id or '?')}  {_MODES[snapshot.mode]}{version}"
     source = told_by(snapshot, is_replay=is_replay)
     if source is not None:
         yield f"Source      {source}"
-    held = snapshot.controller
-    if held is None:
+    controller = snapshot.controller
+    if controller is None:
         yield f"Controller  unknown: {safe(snapshot.controller_reason or 'not reported by any node')}"
     else:
-        epoch = "?" if held.epoch is None else held.epoch
-        where = f" at {safe(held.endpoint)}" if held.endpoint else ""
-        yield f"Controller  {held.id}  epoch {epoch}{where}  (source: {held.source})"
+        epoch = "?" if controller.epoch is None else controller.epoch
+        endpoint = f" at {safe(controller.endpoint)}" if controller.endpoint else ""
+        yield f"Controller  {controller.id}  epoch {epoch}{endpoint}  (source: {controller.source})"
     quorum = snapshot.quorum
     if quorum is not None:
         voters = ", ".join(
-            f"{v.id} {'leader' if v.id == quorum.leader_id else f'lag {_number(v.lag_records)}'}"
+            f"{v.id} {'leader' if v.id == quorum.leader_id else f'lag {_format_count(v.lag_records)}'}"
             for v in quorum.voters
         )
         yield f"Quorum      {voters}"
@@ -84,7 +90,7 @@ def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
         yield f"            {sides_words(snapshot, snapshot.migration)}"
 
 
-def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
+def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
     """Yield the number of brokers that are up, followed by one line per broker."""
     if not snapshot.brokers_loaded:
         yield "Brokers     unknown"
@@ -97,7 +103,7 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
     else:
         unreachable = ", none reachable at its advertised address" if snapshot.listener_fault else ""
         yield f"Brokers     {up} of {len(snapshot.brokers)} up{unreachable}"
-    width = max((len(_address(broker)) for broker in snapshot.brokers), default=0)
+    width = max((len(_format_address(broker)) for broker in snapshot.brokers), default=0)
     for broker in snapshot.brokers:
         share = snapshot.shares.get(broker.id, BrokerShare())
         replicas, in_sync = (share.replicas, share.in_sync) if snapshot.knows_replicas else ("?", "?")
@@ -108,17 +114,17 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
         )
         version = f"  {broker.version}" if broker.version else ""
         rack = f"  rack {safe(broker.rack)}" if broker.rack else ""
-        yield f"  {broker.id:>5}  {_address(broker):<{width}}  {_state(broker, snapshot):<13}  {numbers}{version}{rack}"
+        yield f"  {broker.id:>5}  {_format_address(broker):<{width}}  {_broker_state_text(broker, snapshot):<13}  {numbers}{version}{rack}"
 
 
-def _state(broker: Broker, snapshot: ClusterSnapshot) -> str:
+def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot) -> str:
     """Return the broker's state as text. A broker that is registered as up may be "unreachable" or "no response"."""
     if snapshot.listener_fault and broker.state is BrokerState.UP:
         return "unreachable"
     return "no response" if snapshot.is_unanswered and broker.state is BrokerState.UP else str(broker.state)
 
 
-def _partitions(snapshot: ClusterSnapshot) -> Iterator[str]:
+def _partition_count_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
     """Yield the total number of partitions and the count for each health class."""
     if not snapshot.knows_topics:
         yield "Partitions  unknown"
@@ -130,10 +136,10 @@ def _partitions(snapshot: ClusterSnapshot) -> Iterator[str]:
         "  offline {offline}  under min ISR {under_min_isr}  at min ISR {at_min_isr}"
         "  under-replicated {under_replicated}  non-preferred leader {not_preferred_leader}"
         "  reassigning {moving}"
-    ).format_map({name: _number(count) for name, count in counts(snapshot).items()})
+    ).format_map({name: _format_count(count) for name, count in counts(snapshot).items()})
 
 
-def _problems(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
+def _unhealthy_partition_lines(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
     """Yield a section with the `limit` worst unhealthy partitions, or nothing if there are none."""
     total = problems_total(snapshot)
     if not total:
@@ -141,28 +147,28 @@ def _problems(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
     shown = list(islice(worst_first(snapshot), limit))
     yield ""
     yield f"Problems    {total}" + (f", showing the worst {len(shown)}" if len(shown) < total else "")
-    yield from (_problem(problem) for problem in shown)
+    yield from (_format_partition(problem) for problem in shown)
 
 
-def _problem(problem: Problem) -> str:
+def _format_partition(problem: Problem) -> str:
     """Format an unhealthy partition with its leader, replicas, ISR and min ISR."""
-    topic, partition, which = problem
+    topic, partition, partition_class = problem
     leader = partition.leader if partition.leader >= 0 else "none"
     minimum = "?" if topic.settings.min_isr is None else topic.settings.min_isr
     return (
-        f"  {which:<16}  {safe(topic.name)}-{partition.index}  leader {leader}"
-        f"  replicas {_ids(partition.replicas)}  ISR {_ids(partition.isr) or 'empty'}  min ISR {minimum}"
+        f"  {partition_class:<16}  {safe(topic.name)}-{partition.index}  leader {leader}"
+        f"  replicas {_format_ids(partition.replicas)}  ISR {_format_ids(partition.isr) or 'empty'}  min ISR {minimum}"
     )
 
 
-def _ids(brokers: tuple[int, ...]) -> str:
+def _format_ids(brokers: tuple[int, ...]) -> str:
     return ",".join(map(str, brokers))
 
 
-def _address(broker: Broker) -> str:
+def _format_address(broker: Broker) -> str:
     return f"{safe(broker.host)}:{broker.port}" if broker.host else "?"
 
 
-def _number(value: int | None) -> str:
+def _format_count(value: int | None) -> str:
     """Return the number as text, or "?" if it is unknown."""
     return "?" if value is None else str(value)

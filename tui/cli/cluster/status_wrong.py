@@ -15,7 +15,7 @@ from ktui.tui.problems.words import SEVERITY_TONE, effect_words, shell_step, wha
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
-_ASKED_FOR_BY: Final = {"groups": "groups (--groups)", "connectors": "connectors (--kafka-connect URL)"}
+_AREA_LABELS: Final = {"groups": "groups (--groups)", "connectors": "connectors (--kafka-connect URL)"}
 _TITLES: Final = ("", "PROBLEM", "DURATION", "IMPACT", "NEXT")
 
 
@@ -44,16 +44,16 @@ def wrong_lines(
     yield _headline(view, not_looked_at, passes=passes)
     shown = view.problems[:limit]
     if shown:
-        title, *rows = table_lines(_TITLES, [_row(problem, now) for problem in shown])
+        title, *rows = table_lines(_TITLES, [_problem_row(problem, now) for problem in shown])
         yield f"  {title}"
         is_coloured = takes_colour()
         for problem, row in zip(shown, rows, strict=True):
-            word = str(problem.severity)
-            yield f"  {toned(word, SEVERITY_TONE[problem.severity], is_coloured=is_coloured)}{row[len(word) :]}"
+            severity = str(problem.severity)
+            yield f"  {toned(severity, SEVERITY_TONE[problem.severity], is_coloured=is_coloured)}{row[len(severity) :]}"
     if len(shown) < len(view.problems):
         yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
     if not_looked_at:
-        yield f"Not checked: {', '.join(_ASKED_FOR_BY.get(part, part) for part in not_looked_at)}"
+        yield f"Not checked: {', '.join(_AREA_LABELS.get(area, area) for area in not_looked_at)}"
     yield ""
 
 
@@ -61,19 +61,19 @@ def _headline(view: ProblemsView, not_looked_at: Sequence[str], *, passes: bool)
     """Return the first line of the output, which summarises the problems and the areas that are unknown."""
     if (unreachable := unreachable_listeners(view)) is not None:
         return f"Cluster unreachable: {safe(unreachable.reason or '')}"
-    not_known = [part for part in view.not_known if part not in not_looked_at]
-    rest = f"; unknown: {', '.join(map(safe, not_known))}" if not_known else ""
+    not_known = [area for area in view.not_known if area not in not_looked_at]
+    unknown_suffix = f"; unknown: {', '.join(map(safe, not_known))}" if not_known else ""
     if not view.wrong and not passes:
-        return f"Health could not be confirmed{rest}"
+        return f"Health could not be confirmed{unknown_suffix}"
     if not view.wrong:
-        return f"No problems found{' in the available data' if rest else ''}{rest}"
-    many = len(view.wrong) > 1
-    return f"{counted(len(view.wrong), 'problem')}{', worst first' if many else ''}{rest}"
+        return f"No problems found{' in the available data' if unknown_suffix else ''}{unknown_suffix}"
+    has_several = len(view.wrong) > 1
+    return f"{counted(len(view.wrong), 'problem')}{', worst first' if has_several else ''}{unknown_suffix}"
 
 
-def _row(problem: Problem, now: float) -> tuple[str, ...]:
+def _problem_row(problem: Problem, now: float) -> tuple[str, ...]:
     """Return the table cells for a problem. A problem that another one explains is indented below it."""
-    does = effect_words(problem.effect)
+    impact = effect_words(problem.effect)
     reason = "" if problem.reason is None else safe(problem.reason)
     if problem.next is Act.CHECK_LISTENERS:  # The headline has the reason.
         reason = "clients on this machine cannot produce or consume"
@@ -81,7 +81,7 @@ def _row(problem: Problem, now: float) -> tuple[str, ...]:
         str(problem.severity),
         f"{'' if problem.explained_by is None else '  '}{what(problem)}",
         duration(problem, now),
-        f"{does} ({reason})" if does and reason else does or reason,
+        f"{impact} ({reason})" if impact and reason else impact or reason,
         safe(shell_step(problem)),
     )
 

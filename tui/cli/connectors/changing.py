@@ -36,9 +36,9 @@ def change_as_given(operation: Operation[Any], target: ConnectionConfig, given: 
     async def run() -> int:
         """Find the worker that is responsible for the connector, and apply the change there."""
         worker = await (worker_for_new(workers) if is_new else worker_with(workers, name, note))
-        there = replace(change, worker=worker)
+        change_on_worker = replace(change, worker=worker)
         return await change_connector(
-            target, worker, name, there, confirmed=confirmed, as_json=given["as_json"]
+            target, worker, name, change_on_worker, confirmed=confirmed, as_json=given["as_json"]
         )
 
     run_command(run)
@@ -64,11 +64,11 @@ async def change_connector(
     except NothingToDo as nothing:
         complain(str(nothing))
         code = Exit.DONE
-    found, faults = [], []
+    documents, faults = [], []
     try:
-        found.append(summary(await worker.connector(name), {}))
+        documents.append(summary(await worker.connector(name), {}))
     except AdapterError as error:
         if not isinstance(error, RequestError) or error.code != NOT_FOUND:
             faults.append(Fault("connectors", worker.url, str(error), time.time()))
-    print_json({"connectors": found, "faults": fault_documents(faults)})
+    print_json({"connectors": documents, "faults": fault_documents(faults)})
     return code

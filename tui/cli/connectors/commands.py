@@ -91,7 +91,7 @@ def connector_offsets(target: ConnectionConfig, name: str, *, connect: str | Non
     run_command(lambda: show_offsets(target, name, as_json=as_json))
 
 
-class _ConnectorChange(ChangeCommand):
+class _ConnectorChangeCommand(ChangeCommand):
     """A change command that talks to a Connect worker, so it needs no cluster address."""
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
@@ -101,30 +101,32 @@ class _ConnectorChange(ChangeCommand):
         change_as_given(operation, target, given)
 
 
-def _change(name: str, operation: str, text: str) -> click.Command:
+def _add_change_command(name: str, operation: str, text: str) -> click.Command:
     """Create a connector change command with `--kafka-connect` and `--json`, and add it to the `connector` group."""
-    afterwards = click.option(
+    json_option = click.option(
         "--json",
         "as_json",
         is_flag=True,
         help="Print the connector's resulting state as JSON, in the same format as `list`.",
     )
-    command = afterwards(connect_option(_ConnectorChange(name, operation, text)))
+    command = json_option(connect_option(_ConnectorChangeCommand(name, operation, text)))
     connector.add_command(command)
     return command
 
 
-restart_connector = _change(
+restart_connector = _add_change_command(
     "restart", "restart-connector", "Restart a failed connector and its failed tasks."
 )
-pause_connector = _change("pause", "pause-connector", "Pause a connector and its tasks.")
-resume_connector = _change("resume", "resume-connector", "Resume a paused or stopped connector.")
-stop_connector = _change("stop", "stop-connector", "Stop a connector and shut down its tasks.")
-delete_connector = _change(
+pause_connector = _add_change_command("pause", "pause-connector", "Pause a connector and its tasks.")
+resume_connector = _add_change_command("resume", "resume-connector", "Resume a paused or stopped connector.")
+stop_connector = _add_change_command("stop", "stop-connector", "Stop a connector and shut down its tasks.")
+delete_connector = _add_change_command(
     "delete", "delete-connector", "Delete a connector and its config, but keep its offsets."
 )
-create_connector = _change("create", "create-connector", "Create a connector from a JSON or properties file.")
-edit_connector = _change(
+create_connector = _add_change_command(
+    "create", "create-connector", "Create a connector from a JSON or properties file."
+)
+edit_connector = _add_change_command(
     "edit",
     "edit-connector",
     """Update a connector's config.
@@ -132,7 +134,7 @@ edit_connector = _change(
     Configs that you omit or set to *** keep their current values.
     """,
 )
-set_connector_offsets = _change(
+set_connector_offsets = _add_change_command(
     "set-offsets",
     "set-connector-offsets",
     """Set the offsets of a stopped connector.
@@ -140,7 +142,7 @@ set_connector_offsets = _change(
     FILE is in the format that `ktui connector offsets --json` prints. Offsets that you omit are unchanged.
     """,
 )
-reset_connector_offsets = _change(
+reset_connector_offsets = _add_change_command(
     "reset-offsets",
     "reset-connector-offsets",
     """Reset the offsets of a stopped connector.

@@ -19,19 +19,21 @@ async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: b
     """Have a worker validate a connector config file, print the errors and return the exit code."""
     values = read_config(file)
     worker = await worker_for_new(workers_of(target))
-    known = await _known(worker, name, values)
-    wrong = [each for each in await worker.check(name, known.meant(values)) if each.complaint is not None]
+    known = await _current_configuration(worker, name, values)
+    invalid = [
+        setting for setting in await worker.check(name, known.meant(values)) if setting.complaint is not None
+    ]
     if as_json:
-        errors = [{"setting": each.name, "reason": each.complaint} for each in wrong]
-        print_json({"name": name, "connect": worker.url, "valid": not wrong, "errors": errors})
-    elif wrong:
-        print_lines(safe(f"{each.name}: {each.complaint}") for each in wrong)
+        errors = [{"setting": setting.name, "reason": setting.complaint} for setting in invalid]
+        print_json({"name": name, "connect": worker.url, "valid": not invalid, "errors": errors})
+    elif invalid:
+        print_lines(safe(f"{setting.name}: {setting.complaint}") for setting in invalid)
     else:
         print_lines((safe(f"{file} is a valid config for {name} (validated by {worker.url})."),))
-    return Exit.REFUSED if wrong else Exit.DONE
+    return Exit.REFUSED if invalid else Exit.DONE
 
 
-async def _known(worker: Worker, name: str, values: Values) -> Configuration:
+async def _current_configuration(worker: Worker, name: str, values: Values) -> Configuration:
     """Return the connector's current config, or the config that the worker declares for `values` if it does not
     exist.
 
@@ -39,8 +41,8 @@ async def _known(worker: Worker, name: str, values: Values) -> Configuration:
     """
     try:
         return await worker.configuration(name)
-    except RequestError as refused:
-        if refused.code != NOT_FOUND:
+    except RequestError as error:
+        if error.code != NOT_FOUND:
             raise
         return await worker.declared(values)
 
@@ -55,6 +57,6 @@ async def show_offsets(target: ConnectionConfig, name: str, *, as_json: bool) ->
     if not offsets:
         complain(f"{safe(name)} has no offsets yet.")
         return Exit.DONE
-    rows = [(safe(each.where), safe(each.told)) for each in offsets]
+    rows = [(safe(offset.where), safe(offset.told)) for offset in offsets]
     print_lines(table_lines(("PARTITION", "OFFSET"), rows))
     return Exit.DONE

@@ -12,7 +12,7 @@ import pytest
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import WrongCluster
-from ktui.tui.cli.cluster.status import _status
+from ktui.tui.cli.cluster.status import _run_status
 from ktui.tui.cli.exits import Exit
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.network.strangers import black_hole
@@ -32,9 +32,9 @@ def closed_port() -> Iterator[int]:
 async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tuple[int, dict[str, Any], str]:
     """Exit code, document and text."""
     target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
-    code = await _status(target, as_json=True, limit=None, watch_s=None)
+    code = await _run_status(target, as_json=True, limit=None, watch_s=None)
     document = json.loads(capsys.readouterr().out)
-    assert await _status(target, as_json=False, limit=None, watch_s=None) == code
+    assert await _run_status(target, as_json=False, limit=None, watch_s=None) == code
     return code, document, capsys.readouterr().out
 
 
@@ -68,7 +68,7 @@ async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.
     with black_hole() as hole, refusing(INVALID_REQUEST) as server:
         server.elsewhere.update(dict.fromkeys((1, 2, 3), int(hole.address.rpartition(":")[2])))
         target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=2)
-        code = await _status(target, as_json=False, limit=None, watch_s=None, is_strict=True)
+        code = await _run_status(target, as_json=False, limit=None, watch_s=None, is_strict=True)
         assert hole.address in capsys.readouterr().out.splitlines()[0]
     assert code == Exit.NO_CONNECTION
 
@@ -112,4 +112,4 @@ async def test_one_advertised_address_of_another_cluster_fails_the_check() -> No
         server.elsewhere[2] = other.address.port
         target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
         with pytest.raises(WrongCluster, match=f"{other.address}.* cluster other, not {server.cluster_id}"):
-            await _status(target, as_json=False, limit=None, watch_s=None)
+            await _run_status(target, as_json=False, limit=None, watch_s=None)

@@ -20,7 +20,7 @@ from ktui.adapters.live.one_round import OpenCluster
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.book import ProblemsView
 from ktui.tui.cli.cluster import status_groups
-from ktui.tui.cli.cluster.status import _status, status
+from ktui.tui.cli.cluster.status import _run_status, status
 from ktui.tui.cli.cluster.status_groups import USUAL_S
 from ktui.tui.cli.cluster.status_wrong import wrong_lines
 from tests.tui.builders import NOW, kraft, partition, small, topic, without_broker_2
@@ -106,7 +106,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("failed_disk")
 async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[str]) -> None:
     target = ConnectionConfig()
-    assert await _status(target, as_json=True, limit=None, watch_s=None) == 0
+    assert await _run_status(target, as_json=True, limit=None, watch_s=None) == 0
     document = json.loads(capsys.readouterr().out)
     assert [(each["key"], each["severity"]) for each in document["wrong"]] == [
         ("log-directory-failed:1:/a", "red")
@@ -114,7 +114,7 @@ async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[
     assert document["not_looked_at"] == ["groups", "connectors"]
     assert document["not_known"] == []
     assert document["problems"] == []
-    assert await _status(target, as_json=False, limit=None, watch_s=None, is_strict=True) == 1
+    assert await _run_status(target, as_json=False, limit=None, watch_s=None, is_strict=True) == 1
     first, *rest = capsys.readouterr().out.splitlines()
     assert first == "1 problem"
     assert "Not checked: groups (--groups), connectors (--kafka-connect URL)" in rest
@@ -132,7 +132,7 @@ async def test_groups_are_looked_at_for_as_long_as_was_said(
         return EMPTY_GROUPS
 
     monkeypatch.setattr(status_groups, "look_at_groups", look_at_groups)
-    assert await _status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
+    assert await _run_status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
     assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
     assert asked_s == [45.0]
 
@@ -151,7 +151,7 @@ async def test_strict_calls_nothing_well_that_no_broker_tells(
     monkeypatch.setattr(ProblemsView, "has_red", False)
     for is_strict, expected in ((True, code), (False, 0)):
         given = {"as_json": True, "limit": None, "watch_s": None, "groups_s": 1.0}
-        assert await _status(ConnectionConfig(), **given, is_strict=is_strict) == expected
+        assert await _run_status(ConnectionConfig(), **given, is_strict=is_strict) == expected
 
 
 @pytest.mark.parametrize(

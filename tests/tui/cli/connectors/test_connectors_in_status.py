@@ -17,7 +17,7 @@ from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import one_round
 from ktui.tui.cli.cluster import status_connectors
-from ktui.tui.cli.cluster.status import _status
+from ktui.tui.cli.cluster.status import _run_status
 from tests.adapters.changes.answering_link import AnsweringLink
 from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
@@ -62,7 +62,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
 
 async def status(url: str | None, *, as_json: bool = False) -> int:
     target = ConnectionConfig(connect=() if url is None else parse_web_addresses((url,), ""), timeout_s=0.5)
-    return await _status(target, as_json=as_json, limit=None, watch_s=None)
+    return await _run_status(target, as_json=as_json, limit=None, watch_s=None)
 
 
 async def test_a_failed_task_is_named_and_makes_it_unhealthy(
@@ -151,6 +151,6 @@ async def test_connectors_of_one_name_are_told_apart(
             worker.put("to-s3", "FAILED")
         other.put("more", "RUNNING")
         target = ConnectionConfig(connect=parse_web_addresses((stub.url, other.url), ""), timeout_s=0.5)
-        assert await _status(target, as_json=False, limit=None, watch_s=None) == 1
+        assert await _run_status(target, as_json=False, limit=None, watch_s=None) == 1
     out = capsys.readouterr().out
     assert all(f"  to-s3 at {worker.url}: task 0 failed" in out for worker in (stub, other))
