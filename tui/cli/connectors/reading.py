@@ -1,4 +1,4 @@
-"""What `ktui connector list` and `describe` ask and print."""
+"""The implementation of `ktui connector list` and `ktui connector describe`."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ Lags = Mapping[str, GroupDetail]
 
 
 async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
-    """Print all connectors."""
+    """Print all connectors, worst first. Returns NO_CONNECTION if any worker did not respond."""
     workers = workers_of(target)
     told = await ask_all(workers)
     lags, connectors = await _with_cluster(target, told.connectors)
@@ -54,7 +54,7 @@ async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
 
 
 async def describe_connector(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
-    """Print one."""
+    """Print a connector's tasks, config and stack traces."""
     worker = await worker_with(workers_of(target), name, note)
     lags, (found,) = await _with_cluster(target, [await worker.connector(name)])
     if as_json:
@@ -72,9 +72,10 @@ async def describe_connector(target: ConnectionConfig, name: str, *, as_json: bo
 async def _with_cluster(
     target: ConnectionConfig, connectors: Sequence[Connector]
 ) -> tuple[Lags, Sequence[Connector]]:
-    """With the lag of sinks and the moments from which states hold, where the cluster was named too.
+    """Return the lag of the sinks, and the connectors with the start times of their states, if the target has a
+    cluster.
 
-    What cannot be read is told and holds nothing up.
+    A read failure is printed as a note and does not fail the command.
     """
     if not connectors or not has_address(target):
         return {}, connectors
@@ -95,7 +96,11 @@ async def _with_cluster(
 
 
 def summary(connector: Connector, lags: Lags) -> dict[str, Any]:
-    """`state` is Kafka's word for the connector itself; `lag` and `behind_s` are null where they are not known."""
+    """Return the JSON summary of a connector.
+
+    `state` is Kafka Connect's state for the connector itself. `lag` and `behind_s` are null if they are
+    unknown.
+    """
     lag = lags.get(connector.group or "")
     return {
         "name": connector.name,
@@ -115,11 +120,12 @@ def summary(connector: Connector, lags: Lags) -> dict[str, Any]:
 
 
 def _has_committed(detail: GroupDetail) -> bool:
+    """Return whether the group has committed an offset for any partition."""
     return any(part.committed is not None for part in detail.parts or ())
 
 
 def description(connector: Connector, lags: Lags) -> dict[str, Any]:
-    """As in the list, with the tasks in place of their numbers."""
+    """Return the full JSON description of a connector: its summary with its tasks, errors and config."""
     return summary(connector, lags) | {
         "worker": connector.worker,
         "cause": cause_of(connector.trace),
@@ -140,6 +146,7 @@ def description(connector: Connector, lags: Lags) -> dict[str, Any]:
 
 
 def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: bool) -> None:
+    """Print the connectors as a table. `names_connect` adds a column for the Connect cluster."""
     has_times = any(each.worst_since is not None for each in connectors)
     more = [*(["LAG", "TIME LAG"] if lags else []), *(["SINCE"] if has_times else [])]
     titles = [
@@ -174,6 +181,6 @@ def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: 
 
 
 def lag_texts(detail: GroupDetail | None) -> tuple[str, str]:
-    """Records to read and their age; nothing where nothing was committed."""
+    """Return the text of the LAG and TIME LAG cells, or placeholders if the group has committed nothing."""
     lag = NONE if detail is None else lag_cell(detail).text
     return lag, NONE if lag == NONE else behind_cell(detail).text

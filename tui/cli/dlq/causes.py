@@ -1,4 +1,4 @@
-"""What `ktui dlq causes` reads and prints."""
+"""The implementation of `ktui dlq causes`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _TITLES: Final = ("ID", "COUNT", "SENT BACK", "SOURCE", "FIRST", "LAST", "CAUSE"
 
 
 async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> int:
-    """Print them, the most frequent first."""
+    """Count the records in a dead-letter topic by cause, and print the causes, most frequent first."""
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
         operator = cluster.operator
@@ -38,7 +38,7 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) ->
 
 
 def causes_document(causes: Causes) -> dict[str, Any]:
-    """What the headers do not say is null."""
+    """Return the JSON representation of the causes. Values that the headers do not contain are null."""
     return {
         "causes": [_document(each) for each in causes.causes],
         "read": {"partitions": causes.partitions, "records": causes.records, "complete": causes.is_complete},
@@ -46,6 +46,7 @@ def causes_document(causes: Causes) -> dict[str, Any]:
 
 
 def _document(counted: CauseCount) -> dict[str, Any]:
+    """Return the JSON representation of one cause and its counts."""
     partition, offset, _ = counted.newest[0].id
     return {
         **counted.cause._asdict(),

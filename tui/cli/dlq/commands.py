@@ -1,4 +1,4 @@
-"""`ktui dlq`: causes, send-back."""
+"""The `ktui dlq` commands, which group dead letters by cause and send them back."""
 
 from __future__ import annotations
 

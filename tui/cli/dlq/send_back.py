@@ -1,4 +1,4 @@
-"""What `ktui dlq send-back` shows and does."""
+"""The implementation of `ktui dlq send-back`."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _PROGRESS_S: Final = 5.0
 
 
 def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
-    """Show the plan, or carry it out."""
+    """Run `ktui dlq send-back` with the parsed options, and exit the process."""
     executes, as_json = given.pop("executes"), given.pop("as_json")
     operation = BY_NAME["send-back"]
     change = operation.asked(values_given(operation, given))
@@ -30,6 +30,7 @@ def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
 
 
 async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bool, as_json: bool) -> int:
+    """Show the plan for sending dead letters back, or apply it if `executes` is set, and return the exit code."""
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.snapshot()
         operator = cluster.operator
@@ -53,7 +54,7 @@ async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bo
 
 
 def _document(asked: SendBack, plan: Plan | None, outcome: Outcome | None) -> dict[str, Any]:
-    """Without a plan there is nothing to send."""
+    """Return the JSON representation of the plan and its outcome. Without a plan, there is nothing to send."""
     change = asked if plan is None else plan.change
     assert isinstance(change, SendBack)
     choice = change.choice
@@ -76,12 +77,13 @@ def _document(asked: SendBack, plan: Plan | None, outcome: Outcome | None) -> di
 
 
 class _Progress:
-    """A line now and then, and not one for each batch."""
+    """A progress printer that prints a line every few seconds instead of one per batch."""
 
     def __init__(self) -> None:
         self._told_at = -inf
 
     def report(self, progress: ChangeProgress) -> None:
+        """Print the progress if the interval has passed. Lost responses and interruptions are always printed."""
         report_lost(progress)
         if progress.stage is ChangeStage.SENT:
             self._told_at = time.monotonic()

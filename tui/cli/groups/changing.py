@@ -1,4 +1,4 @@
-"""What `ktui group reset` does with the offsets that its options name."""
+"""The implementation of `ktui group reset`, which previews, applies and exports offset resets."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ from ktui.tui.text.sanitise import safe
 
 
 def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
-    """Show or set the offsets that the options name, or write those of now."""
+    """Run `ktui group reset` with the parsed options, and exit the process.
+
+    With only `--export`, it prints the current offsets. Otherwise it shows or applies the reset.
+    """
     groups = tuple(dict.fromkeys(given.pop("groups")))
     exports, executes = given.pop("exports"), given.pop("executes")
     if exports and not executes and not has_aim(given):
@@ -34,12 +37,15 @@ def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
 
 
 def has_aim(given: Mapping[str, Any]) -> bool:
-    """Whether an option says where to."""
+    """Return whether an option specifies the position to reset to."""
     return any(is_given(given[aim.value.replace("-", "_")]) for aim in ResetTarget)
 
 
 def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
-    """One for each group; a file is read once for all of them. UsageError, ConfigError."""
+    """Build one offset reset per group from the options, reading `--from-file` only once.
+
+    Raises UsageError or ConfigError if the options or the file are invalid.
+    """
     operation = BY_NAME["reset-offsets"]
     values = values_given(operation, {"group": groups[0], **given})
     changes: list[ResetOffsets] = [operation.asked({**values, "group": group}) for group in groups]
@@ -56,7 +62,10 @@ def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
 async def reset_groups(
     target: ConnectionConfig, changes: Sequence[ResetOffsets], *, exports: bool, executes: bool
 ) -> int:
-    """One after the other; none when one of them would be refused."""
+    """Show, export or apply the resets one after another, and return the exit code.
+
+    If any reset would be blocked, none is applied.
+    """
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         operator = cluster.operator
@@ -66,7 +75,7 @@ async def reset_groups(
             if not executes:
                 return Exit.DONE
         if executes:
-            tells = complain if exports else tell_change  # A file of offsets must hold nothing else.
+            tells = complain if exports else tell_change  # The exported CSV must contain only offsets.
             return await _set_all(operator, sorted(plans, key=lambda plan: not plan.refusals), tells)
         codes = []
         for change in changes:
@@ -77,7 +86,10 @@ async def reset_groups(
 
 
 async def _set_all(operator: Operator, plans: Sequence[Plan], tells: Callable[[str], None]) -> int:
-    """The first one that fails ends it: the guards refuse what stands first before anything else is sent."""
+    """Apply the plans in order. After an error, stop and report the groups that were not changed.
+
+    The caller puts blocked plans first, so that the guards reject them before any request is sent.
+    """
     codes, left = [], list(plans)
     try:
         while left:
@@ -89,6 +101,7 @@ async def _set_all(operator: Operator, plans: Sequence[Plan], tells: Callable[[s
 
 
 def _print_planned(plans: Sequence[Plan], *, with_notes: bool) -> None:
+    """Print the offsets that the plans would commit as CSV, and optionally the plans' warnings."""
     found = {}
     for plan in plans:
         assert isinstance(plan.change, ResetOffsets)
@@ -99,7 +112,7 @@ def _print_planned(plans: Sequence[Plan], *, with_notes: bool) -> None:
 
 
 async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics: Sequence[str]) -> int:
-    """Those that are committed now, also of groups with members."""
+    """Print the committed offsets of the groups as CSV, including groups that have active members."""
     only = [parse_only(text) for text in topics]
     named = {topic for topic, _ in only}
     async with open_cluster(target, for_change=True) as cluster:

@@ -1,4 +1,4 @@
-"""`ktui group`: list, describe, set offsets, delete."""
+"""The `ktui group` commands, which list, describe, diagnose, reset and delete consumer groups."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`ktui group history`."""
+"""The implementation of `ktui group history`."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _WIDTH: Final = 100
 
 
 def moment_of(text: str) -> int:
-    """UsageError for what is not a moment."""
+    """Parse the value of `--since` into a timestamp in milliseconds. Raises UsageError if it is not a valid time."""
     try:
         return read_moment(text, round(time.time() * 1000), UTC)
     except ValueError as error:
@@ -39,7 +39,7 @@ def moment_of(text: str) -> int:
 
 
 async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, as_json: bool) -> int:
-    """Print it; refused when nothing of the past can be read."""
+    """Read and print a group's history, and return the exit code, which is nonzero if no history was found."""
     async with open_cluster(target) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         history = await read_history(cluster.pool, snapshot.topics, group, since_ms)
@@ -58,7 +58,7 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
 
 
 def history_lines(history: GroupHistory, width: int) -> Iterator[str]:
-    """The verdict, the curve, and a line for each event."""
+    """Yield the summary, the lag chart and a table of events for a group's history."""
     times = Times(is_utc=True)
     yield from map(_plain, rows.facts(history, times))
     yield from map(_plain, rows.curve(history, times, rows.CurveSize(width, _CHART_ROWS)))
@@ -71,11 +71,12 @@ def history_lines(history: GroupHistory, width: int) -> Iterator[str]:
 
 
 def _plain(line: Line) -> str:
+    """Return the text of a styled line, without styles or trailing spaces."""
     return "".join(run.text for run in line).rstrip()
 
 
 def history_document(history: GroupHistory) -> Json:
-    """Times as text in UTC; what is not known is null."""
+    """Return the JSON representation of a group's history. Times are ISO 8601 in UTC, and unknown values are null."""
     past = history.past
     return {
         "group": past.group,

@@ -1,4 +1,4 @@
-"""The JSON documents of `ktui group list` and `ktui group describe`. What is not known or not asked for is null."""
+"""Builds the JSON output of `ktui group list` and `ktui group describe`. Unknown or unrequested values are null."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ Json = dict[str, Any]
 def list_document(
     groups: Iterable[GroupListed], details: Mapping[str, GroupDetail] | None, faults: Iterable[Fault]
 ) -> Json:
-    """`{"groups": […], "faults": […]}`; `members` is their number."""
+    """Return the JSON output of `ktui group list`, in which `members` is a count."""
     return {
         "groups": [
             _summary(group, (details or {}).get(group.name))
@@ -29,7 +29,7 @@ def list_document(
 def describe_document(
     groups: Iterable[GroupListed], details: Mapping[str, GroupDetail], faults: Iterable[Fault]
 ) -> Json:
-    """As the list, with the members in place of their number, and the partitions."""
+    """Return the JSON output of `ktui group describe`, which adds each group's members and partitions to the summary."""
     return {
         "groups": [_described(group, details.get(group.name)) for group in groups],
         "faults": fault_documents(faults),
@@ -37,6 +37,7 @@ def describe_document(
 
 
 def _summary(group: GroupListed, detail: GroupDetail | None) -> Json:
+    """Return the JSON fields that `list` and `describe` share."""
     seen = None if detail is None else detail.seen
     return {
         "name": group.name,
@@ -55,14 +56,17 @@ def _summary(group: GroupListed, detail: GroupDetail | None) -> Json:
 
 
 def _rounded(value: float | None) -> float | None:
+    """Round the value to three decimals, or return None if it is None."""
     return None if value is None else round(value, 3)
 
 
 def _count(detail: GroupDetail | None) -> int | None:
+    """Return the number of members in the group, or None if it is unknown."""
     return None if detail is None or detail.seen is None else len(detail.seen.members)
 
 
 def _described(group: GroupListed, detail: GroupDetail | None) -> Json:
+    """Return the JSON description of a group, with its assignor, members and partitions."""
     seen = None if detail is None else detail.seen
     parts = None if detail is None else detail.parts
     return _summary(group, detail) | {
@@ -84,6 +88,7 @@ def _member(member: Member) -> Json:
 
 
 def _part(part: GroupPart) -> Json:
+    """Return the JSON representation of a group's offsets and lag on one partition."""
     return {
         "topic": part.topic,
         "partition": part.index,

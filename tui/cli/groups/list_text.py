@@ -1,4 +1,4 @@
-"""`ktui group list` for people."""
+"""Formats the output of `ktui group list` as text."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _LAG_TITLES: Final = ("MEMBERS", "LAG", "TIME LAG")
 def list_lines(
     groups: Sequence[GroupListed], details: Mapping[str, GroupDetail] | None, *, is_coloured: bool
 ) -> Iterator[str]:
-    """A line a group; members and lag where they were asked for."""
+    """Yield a table with one row per group. Members and lag are included if `details` is given."""
     titles = (*_TITLES[:-1], *(() if details is None else _LAG_TITLES), _TITLES[-1])
     found = [(group, None if details is None else details.get(group.name)) for group in groups]
     states = [state_cell(state_of(group, detail)) for group, detail in found]
@@ -45,12 +45,14 @@ def list_lines(
 
 
 def _lag(detail: GroupDetail | None) -> str:
-    """There is no column for the status here."""
+    """Return the text of the LAG cell. It also shows an offset beyond the log end, because the table has no
+    status column.
+    """
     if detail is not None and detail.status is LagStatus.BEYOND_END:
         return LagStatus.BEYOND_END.value
     return settled_text(lag_cell(detail).text)
 
 
 def settled_text(words: str) -> str:
-    """Nothing is awaited any more when a command prints."""
+    """Replace the loading placeholder with the unknown symbol, because no more data arrives once a command prints."""
     return UNKNOWN if words == READING else words

@@ -1,4 +1,4 @@
-"""`ktui group list`."""
+"""The implementation of `ktui group list`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ktui.tui.text.internal_topics import why_no_groups
 
 
 async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> int:
-    """Print all groups."""
+    """Fetch and print all consumer groups, optionally with their lag."""
     async with open_cluster(target, with_timeline=False) as cluster:
         snapshot = await cluster.snapshot()
         if with_lag:
@@ -46,6 +46,7 @@ async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool
 
 
 async def _list(lister: GroupLister) -> list[GroupListed]:
+    """Return all groups. Raises NoResponseError if none was found and a broker failed."""
     groups = list((await lister.list_all()).values())
     require_response(lister.faults, groups)
     return groups
@@ -54,6 +55,7 @@ async def _list(lister: GroupLister) -> list[GroupListed]:
 async def _list_with_lag(
     pool: LinkPool, snapshot: ClusterSnapshot, timeout_s: float
 ) -> tuple[list[GroupListed], Mapping[str, GroupDetail], Sequence[Fault]]:
+    """Return all groups, their details including lag, and the read failures."""
     from ktui.adapters.groups.one_look import GroupReader
 
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s)
@@ -62,6 +64,6 @@ async def _list_with_lag(
 
 
 def require_response(faults: Sequence[Fault], groups: Sequence[object]) -> None:
-    """Raise NoResponseError if there are only faults, which must not be printed as an empty list."""
+    """Raise NoResponseError if there are read failures and no groups, which must not be printed as an empty list."""
     if not groups and faults:
         raise NoResponseError("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))

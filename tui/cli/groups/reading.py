@@ -1,4 +1,4 @@
-"""`ktui group describe`."""
+"""The implementation of `ktui group describe`."""
 
 from __future__ import annotations
 
@@ -24,7 +24,11 @@ from ktui.tui.text.sanitise import safe
 async def describe_groups(
     target: ConnectionConfig, names: Sequence[str], *, over_s: float | None, as_json: bool
 ) -> int:
-    """Print the groups that there are, complain of those that there are not, or whose lag may not be told."""
+    """Describe the named groups and return the exit code.
+
+    The code is nonzero if a group does not exist, its coordinator is offline, or a missing permission hides
+    part of its lag.
+    """
     asked = list(dict.fromkeys(names))
     async with open_cluster(target, with_timeline=False) as cluster:
         snapshot = with_topics(await cluster.snapshot())

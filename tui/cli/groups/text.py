@@ -1,4 +1,4 @@
-"""`ktui group describe` for people."""
+"""Formats the output of `ktui group describe` as text."""
 
 from __future__ import annotations
 
@@ -26,9 +26,10 @@ def describe_lines(
     *,
     is_coloured: bool,
 ) -> Iterator[str]:
-    """The group, its partitions, its members. `settings`: of its topics."""
+    """Yield a group's summary, partition table and member table. `settings` holds the configs of its topics."""
 
     def kept_for(topic: str) -> float | None:
+        """Return the topic's retention time in seconds, or None if it has none or it is unknown."""
         return kept_s(settings.get(topic, UNKNOWN_SETTINGS))
 
     facts = rows.facts(group, detail, kept_for)
@@ -45,6 +46,7 @@ def describe_lines(
 
 
 def _table(columns: Sequence[ColumnSpec], made: Sequence[Row], *, is_coloured: bool) -> Iterator[str]:
+    """Format the columns and rows of a console screen as an indented text table."""
     titles = [column.title for column in columns]
     right = [column.title for column in columns if column.align == "right"]
     table = [tuple(settled_text(plain(cell)) for cell in row.cells) for row in made]

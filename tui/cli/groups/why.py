@@ -1,4 +1,6 @@
-"""`ktui group why`: looks at a group until nothing more is to be decided, and says what holds it up."""
+"""The implementation of `ktui group why`, which observes a group until the diagnosis is settled and reports why
+it lags.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +41,10 @@ _LEAST_WIDTH: Final = 40
 
 
 async def why_group(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> int:
-    """Print the causes, or that there is none; refused where a missing right keeps that from being told."""
+    """Observe a group and print the causes of its lag, or that none was found.
+
+    Returns REFUSED if a missing permission prevents the diagnosis.
+    """
     longest_s = LONGEST_S if most_s is None else most_s
     async with open_cluster(target) as cluster:
         snapshot = await cluster.with_internal_topics(with_topics(await cluster.snapshot()))
@@ -60,7 +65,9 @@ async def why_group(target: ConnectionConfig, name: str, *, most_s: float | None
 
 
 def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
-    """What scripts rely on; what does not apply or is not known is null."""
+    """Return the JSON representation of a lag diagnosis. Scripts rely on its fields. Unknown or inapplicable
+    values are null.
+    """
     doubts = () if found else filter(None, [doubt(facts)])
     return {
         "group": facts.name,
@@ -84,12 +91,13 @@ def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
 
 
 def _transaction_status(finding: Finding) -> str | None:
+    """Return the status of the open transaction that blocks the group, or None if the finding has another cause."""
     held_up = finding.evidence
     return str(held_up.transaction.verdict.status) if isinstance(held_up, HeldUp) else None
 
 
 def why_lines(facts: GroupFacts, found: Sequence[Finding], width: int | None = None) -> Iterator[str]:
-    """Two lines a cause, or more where they have to fit into a width."""
+    """Yield a title and the evidence for each cause of lag, wrapping the evidence to `width` if it is given."""
     began = began_at(facts, found)
     since = "" if began is None else f"  since {_moment(began)}"
     yield f"{safe(facts.name)}{since}"

@@ -1,4 +1,6 @@
-"""What `ktui partition elect`, `reassign` and `cancel` do: through the operator, as the console does."""
+"""The implementation of `ktui partition elect`, `reassign` and `cancel`, which use the same change executor as
+the console.
+"""
 
 from __future__ import annotations
 
@@ -26,23 +28,28 @@ from ktui.tui.cli.exits import Exit, complain, note, run_command
 
 
 def elect_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+    """Run `ktui partition elect` with the parsed options, and exit the process."""
     named = _named(given, "--all-topic-partitions")
     run_command(lambda: elect(target, named))
 
 
 def cancel_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+    """Run `ktui partition cancel` with the parsed options, and exit the process."""
     named = _named(given, "--all")
     run_command(lambda: cancel(target, named))
 
 
 def _named(given: dict[str, Any], for_all: str) -> tuple[str, ...]:
+    """Return the partition arguments. Raises UsageError unless exactly one of them and the `all_flag` option
+    was given.
+    """
     if bool(given["partitions"]) == given["is_all"]:
         raise click.UsageError(f"Specify either a list of partitions or {for_all}.")
     return tuple(given["partitions"])
 
 
 async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
-    """Those named, or all that are off when none is."""
+    """Elect the preferred leaders of the named partitions, or of all partitions that need it if none is named."""
     asked = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
         snapshot = with_topics(await cluster.snapshot())
@@ -57,6 +64,7 @@ async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
 
 
 def reassign_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+    """Run `ktui partition reassign` with the parsed options, and exit the process."""
     operation = ReassignOperation()
     change = operation.asked(values_given(operation, given))
     is_real, waits = given["is_real"], not given["no_wait"]
@@ -68,7 +76,9 @@ def reassign_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
 async def reassign(
     target: ConnectionConfig, wanted: WantedMoves, *, throttle: int | None, is_real: bool, waits: bool
 ) -> int:
-    """Shown, or done and waited for."""
+    """Show the reassignment plan, or start the reassignment if `is_real` is set. With `waits`, wait until it
+    finishes.
+    """
     moves = wanted.told(note)
     async with open_cluster(target, for_change=True) as cluster:
         snapshot = with_topics(await cluster.snapshot())
@@ -90,7 +100,7 @@ async def reassign(
 
 
 async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
-    """Those named, or all that are running when none is."""
+    """Cancel the reassignments of the named partitions, or all running reassignments if none is named."""
     asked = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
@@ -105,14 +115,14 @@ async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
 
 
 async def clear_throttle(target: ConnectionConfig) -> int:
-    """Of all brokers and topics."""
+    """Remove the replication throttle from all brokers and topics."""
     async with open_cluster(target, for_change=True) as cluster:
         with_topics(await cluster.snapshot())
         return await carry_out(cluster.operator, ClearThrottle())
 
 
 def _with_all(asked: ChosenPartitions, keys: Iterable[TopicPartition]) -> ChosenPartitions:
-    """A topic without indexes stands for all of its partitions among these."""
+    """Return the selection, with every partition in `keys` added whose topic was not given explicit indexes."""
     chosen = {topic: indexes for topic, indexes in asked.items() if indexes}
     for topic, index in keys:
         if not asked.get(topic):

@@ -1,4 +1,4 @@
-"""`ktui partition`: leaders elected, partitions moved, moves watched and cancelled."""
+"""The `ktui partition` commands, which elect leaders and start, monitor and cancel reassignments."""
 
 from __future__ import annotations
 
@@ -49,6 +49,10 @@ partition.add_command(reassign)
 
 
 class _Reassignments(StrictCommand):
+    """The `reassignments` command, which rejects repeated options only when it changes the cluster
+    (`--clear-throttle`).
+    """
+
     def is_strict(self, ctx: click.Context) -> bool:
         return bool(ctx.params["clear_throttle"])
 

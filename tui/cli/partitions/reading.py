@@ -1,4 +1,4 @@
-"""What `ktui partition reassignments` prints."""
+"""The implementation of `ktui partition reassignments`."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from ktui.tui.text.sanitise import safe
 
 
 async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
+    """Print the progress of running reassignments and the replication throttles."""
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
         admin = cluster.operator.admin
@@ -37,7 +38,7 @@ async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
 
 
 def throttle_notes(throttled: Throttled, *, is_moving: bool) -> Iterator[str]:
-    """What is throttled, what cannot be known of it, and what to do where it was left behind."""
+    """Yield notes on which brokers are throttled, which could not be checked, and how to remove a leftover throttle."""
     for broker, rate in sorted(throttled.brokers.items()):
         to = "an unknown rate" if rate is None else f"{rate:,} bytes per second"
         yield f"broker {broker} is throttled to {to}"
@@ -55,7 +56,9 @@ def throttle_notes(throttled: Throttled, *, is_moving: bool) -> Iterator[str]:
 
 
 def document(moves: Sequence[Moving], throttled: Throttled) -> Mapping[str, object]:
-    """Bytes and rates are null where brokers do not tell them."""
+    """Return the JSON representation of the reassignments and throttles. Sizes and rates that brokers do not
+    report are null.
+    """
     return {
         "reassignments": [
             {
@@ -75,6 +78,7 @@ def document(moves: Sequence[Moving], throttled: Throttled) -> Mapping[str, obje
 
 
 def _row(move: Moving) -> tuple[str, ...]:
+    """Return the table cells for one running reassignment."""
     copied, total = move.copied_bytes, move.total_bytes
     return (
         safe(f"{move.topic}-{move.partition}"),

@@ -1,1 +1,4 @@
-"""`ktui quota`."""
+"""The `ktui quota` commands.
+
+Start with `commands.py`, which defines them. `reading.py` implements `list`.
+"""

@@ -1,4 +1,4 @@
-"""`ktui quota`: list, set, delete."""
+"""The `ktui quota` commands, which list, set and delete client quotas."""
 
 from __future__ import annotations
 

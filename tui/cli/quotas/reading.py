@@ -1,4 +1,4 @@
-"""What `ktui quota list` asks and prints."""
+"""The implementation of `ktui quota list`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ktui.tui.views.quotas.rows import QUOTA_COLUMNS, quota_rows
 
 
 async def list_quotas(target: ConnectionConfig, *, as_json: bool) -> int:
-    """Print entities and limits."""
+    """Fetch and print all client quotas."""
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
         quotas = await fetch_quotas(cluster.pool, timeout_s=target.timeout_s)
@@ -27,5 +27,5 @@ async def list_quotas(target: ConnectionConfig, *, as_json: bool) -> int:
 
 
 def quota_document(quota: Quota) -> dict[str, Any]:
-    """A name that is null is the default of its type."""
+    """Return the JSON representation of a quota. A null entity name stands for the default of that entity type."""
     return {"entity": dict(quota.entity), "limits": dict(quota.limits)}

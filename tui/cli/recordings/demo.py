@@ -1,4 +1,4 @@
-"""`ktui demo`: the recording of an incident that ships with the program; needs nothing installed."""
+"""The `ktui demo` command, which replays a bundled recording of an incident and needs no cluster or download."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ WORDS: Final = (
     "recover. Keys: ! next problem, p pause, < > speed, ? help, q quit."
 )
 SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "connectors"))
-"""Its cluster has neither."""
+"""The screens that the demo has data for. Its cluster has no groups or connectors."""
 
 
 @click.command(cls=Command)

@@ -1,4 +1,4 @@
-"""`ktui record`: what the console would show, into a file or a folder, for as long as it is wanted."""
+"""The `ktui record` command, which records the cluster state that the console shows to a file or a directory."""
 
 from __future__ import annotations
 
@@ -33,6 +33,7 @@ FILE_BYTES: Final = "1G"
 
 
 def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None:
+    """Parse `--max-size` into bytes. Raises BadParameter if it is invalid or too small."""
     if text is None:
         return None
     try:
@@ -98,6 +99,10 @@ def record(
 
 
 def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None) -> Store:
+    """Return a recording directory or a recording file, depending on the path.
+
+    Raises UsageError if `--keep` is used with a file.
+    """
     from ktui.adapters.recordings.folders.places import folder_in
     from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
     from ktui.adapters.recordings.writer import RecordingFile
@@ -115,6 +120,7 @@ def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None)
 
 
 async def _record(target: ConnectionConfig, file: Store, name: str, for_s: float | None) -> int:
+    """Record the cluster until `for_s` has passed or the command is interrupted, and print progress."""
     from ktui.adapters.recordings.session import recording_session
 
     started = time.monotonic()
@@ -137,7 +143,7 @@ async def _record(target: ConnectionConfig, file: Store, name: str, for_s: float
 
 
 class _Herald:
-    """Says what has changed: once an hour how far it is, and at once what goes wrong."""
+    """A progress reporter that prints the recording's size once an hour, and errors as soon as they occur."""
 
     def __init__(self, file: Store) -> None:
         self._file = file
@@ -146,6 +152,7 @@ class _Herald:
         self._has_given_up = False
 
     def second(self, progress: Progress, error: str | None, *, has_given_up: bool = False) -> None:
+        """Print any change in the error state, and the size if a report is due. Called once per second."""
         trouble = f"cannot write the recording: {progress.failed}" if progress.failed else error
         if (trouble is None) is not (self._trouble is None):
             _say(f"{trouble}; retrying" if trouble else "recording resumed")
@@ -162,6 +169,7 @@ class _Herald:
 
 
 def _beginning(snapshot: ClusterSnapshot, file: Store, for_s: float | None) -> str:
+    """Return the message that says which cluster is recorded, where to and for how long."""
     brokers = counted(len(snapshot.brokers), "broker")
     how = "recording to" if file.earlier_ends_at is None else "appending to"
     cluster = f"cluster {snapshot.cluster_id or 'with unknown ID'} ({MODE_WORD[snapshot.mode]}, {brokers})"
@@ -170,6 +178,7 @@ def _beginning(snapshot: ClusterSnapshot, file: Store, for_s: float | None) -> s
 
 
 def _end(file: Store, seconds: float) -> str:
+    """Return the message that gives the recording's duration and size, and the command to replay it."""
     minutes, rest = divmod(int(seconds), 60)
     hours, minutes = divmod(minutes, 60)
     return (
@@ -186,5 +195,6 @@ def _bytes(size: int) -> str:
 
 
 def _say(sentence: str) -> None:
+    """Print a message to standard error, prefixed with the current time in UTC."""
     stamp = time.strftime("%H:%M:%SZ", time.gmtime())
     write_error(f"{stamp} {safe(sentence)}\n")
