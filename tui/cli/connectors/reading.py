@@ -37,39 +37,41 @@ Lags = Mapping[str, GroupDetail]
 async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print all connectors, worst first. Returns NO_CONNECTION if any worker did not respond."""
     workers = workers_of(target)
-    told = await ask_all(workers)
-    lags, connectors = await _with_cluster(target, told.connectors)
-    connectors = sorted(connectors, key=lambda each: by_trouble(each, lags.get(each.group or "")))
+    result = await ask_all(workers)
+    lags, connectors = await _add_cluster_details(target, result.connectors)
+    connectors = sorted(
+        connectors, key=lambda connector: by_trouble(connector, lags.get(connector.group or ""))
+    )
     if as_json:
-        faults = [Fault("connectors", worker.url, str(error), time.time()) for worker, error in told.silent]
-        documents = [summary(each, lags) for each in connectors]
+        faults = [Fault("connectors", worker.url, str(error), time.time()) for worker, error in result.silent]
+        documents = [summary(connector, lags) for connector in connectors]
         print_json({"connectors": documents, "faults": fault_documents(faults)})
     else:
         _print_table(connectors, lags, names_connect=len(workers) > 1)
-    for _, error in told.silent:
+    for _, error in result.silent:
         complain(f"note: {safe(str(error))}")
     if not connectors and not as_json:
         complain(f"No connectors found at {safe(' or '.join(worker.url for worker in workers))}.")
-    return Exit.NO_CONNECTION if told.silent else Exit.DONE
+    return Exit.NO_CONNECTION if result.silent else Exit.DONE
 
 
 async def describe_connector(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
     """Print a connector's tasks, config and stack traces."""
     worker = await worker_with(workers_of(target), name, note)
-    lags, (found,) = await _with_cluster(target, [await worker.connector(name)])
+    lags, (connector,) = await _add_cluster_details(target, [await worker.connector(name)])
     if as_json:
-        print_json({"connectors": [description(found, lags)]})
+        print_json({"connectors": [description(connector, lags)]})
         return Exit.DONE
     lines: Iterable[Line] = (
-        *connector_lines.detail_lines(found, lambda at: iso(at) or ""),
-        *connector_lines.config_lines(found),
-        *connector_lines.trace_lines(found),
+        *connector_lines.detail_lines(connector, lambda at: iso(at) or ""),
+        *connector_lines.config_lines(connector),
+        *connector_lines.trace_lines(connector),
     )
-    print_lines([safe(found.name), *(plain(line) for line in lines)])
+    print_lines([safe(connector.name), *(plain(line) for line in lines)])
     return Exit.DONE
 
 
-async def _with_cluster(
+async def _add_cluster_details(
     target: ConnectionConfig, connectors: Sequence[Connector]
 ) -> tuple[Lags, Sequence[Connector]]:
     """Return the lag of the sinks, and the connectors with the start times of their states, if the target has a
@@ -79,17 +81,17 @@ async def _with_cluster(
     """
     if not connectors or not has_address(target):
         return {}, connectors
-    wanted = {connector.group for connector in connectors}
+    group_names = {connector.group for connector in connectors}
     try:
         async with open_cluster(target) as cluster:
             snapshot = with_topics(await cluster.snapshot())
             reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s)
-            listed = [group for name, group in (await reader.list_all()).items() if name in wanted]
-            lags, dated = await asyncio.gather(
+            listed = [group for name, group in (await reader.list_all()).items() if name in group_names]
+            lags, with_times = await asyncio.gather(
                 reader.details(listed), with_states_since(cluster.pool, snapshot.topics, connectors)
             )
             members = ConnectMembers(cluster.pool, lambda: snapshot)
-            return lags, await members.marked(dated)
+            return lags, await members.marked(with_times)
     except AdapterError as error:
         complain(f"note: the lag is unknown: {safe(str(error))}")
         return {}, connectors
@@ -147,8 +149,8 @@ def description(connector: Connector, lags: Lags) -> dict[str, Any]:
 
 def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: bool) -> None:
     """Print the connectors as a table. `names_connect` adds a column for the Connect cluster."""
-    has_times = any(each.worst_since is not None for each in connectors)
-    more = [*(["LAG", "TIME LAG"] if lags else []), *(["SINCE"] if has_times else [])]
+    has_times = any(connector.worst_since is not None for connector in connectors)
+    optional_titles = [*(["LAG", "TIME LAG"] if lags else []), *(["SINCE"] if has_times else [])]
     titles = [
         "CONNECTOR",
         *(["CONNECT"] if names_connect else []),
@@ -156,23 +158,23 @@ def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: 
         "TASKS",
         "WORKER",
         "TOPICS",
-        *more,
+        *optional_titles,
         "STATE",
     ]
-    states = [connector_lines.state_cell(each) for each in connectors]
+    states = [connector_lines.state_cell(connector) for connector in connectors]
     table = [
         (
-            safe(each.name),
-            *((safe(each.connect),) if names_connect else ()),
-            safe(each.kind),
-            connector_lines.tasks_cell(each).text,
-            safe(each.worker),
-            connector_lines.topics_text(each),
-            *(lag_texts(lags.get(each.group or "")) if lags else ()),
-            *((iso(each.worst_since) or UNKNOWN,) if has_times else ()),
+            safe(connector.name),
+            *((safe(connector.connect),) if names_connect else ()),
+            safe(connector.kind),
+            connector_lines.tasks_cell(connector).text,
+            safe(connector.worker),
+            connector_lines.topics_text(connector),
+            *(lag_texts(lags.get(connector.group or "")) if lags else ()),
+            *((iso(connector.worst_since) or UNKNOWN,) if has_times else ()),
             state.text,
         )
-        for each, state in zip(connectors, states, strict=True)
+        for connector, state in zip(connectors, states, strict=True)
     ]
     tones = [state.tone for state in states]
     print_lines(

@@ -23,13 +23,13 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) ->
     """Count the records in a dead-letter topic by cause, and print the causes, most frequent first."""
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
-        operator = cluster.operator
-        identity = await operator.admin.identity()
-        causes = await CauseCounter(topic).step(operator.admin, operator.state_folder, identity.cluster_id)
+        executor = cluster.operator
+        identity = await executor.admin.identity()
+        causes = await CauseCounter(topic).step(executor.admin, executor.state_folder, identity.cluster_id)
     if as_json:
         print_json(causes_document(causes))
     elif causes.causes:
-        print_lines(_lines(causes))
+        print_lines(_cause_table_lines(causes))
     elif causes.is_complete:
         complain(f"{topic} contains no records.")
     for fault in causes.faults:
@@ -40,43 +40,43 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) ->
 def causes_document(causes: Causes) -> dict[str, Any]:
     """Return the JSON representation of the causes. Values that the headers do not contain are null."""
     return {
-        "causes": [_document(each) for each in causes.causes],
+        "causes": [_cause_document(entry) for entry in causes.causes],
         "read": {"partitions": causes.partitions, "records": causes.records, "complete": causes.is_complete},
     }
 
 
-def _document(counted: CauseCount) -> dict[str, Any]:
+def _cause_document(entry: CauseCount) -> dict[str, Any]:
     """Return the JSON representation of one cause and its counts."""
-    partition, offset, _ = counted.newest[0].id
+    partition, offset, _ = entry.newest[0].id
     return {
-        **counted.cause._asdict(),
-        "outer_id": counted.cause.outer_id,
-        "count": counted.count,
-        "first": _time(counted.first_ms),
-        "last": _time(counted.last_ms),
+        **entry.cause._asdict(),
+        "outer_id": entry.cause.outer_id,
+        "count": entry.count,
+        "first": _format_time(entry.first_ms),
+        "last": _format_time(entry.last_ms),
         "example": {"partition": partition, "offset": offset},
-        "sent_back": counted.sent_back,
-        "sent_to": dict(counted.sent_to),
-        "came_back": counted.came_back,
-        "written_by": counted.writer,
+        "sent_back": entry.sent_back,
+        "sent_to": dict(entry.sent_to),
+        "came_back": entry.came_back,
+        "written_by": entry.writer,
     }
 
 
-def _time(at_ms: int | None) -> str | None:
+def _format_time(at_ms: int | None) -> str | None:
     return None if at_ms is None else iso(at_ms / 1000)
 
 
-def _lines(causes: Causes) -> Iterator[str]:
+def _cause_table_lines(causes: Causes) -> Iterator[str]:
     rows = [
         (
-            each.cause.id,
-            number(each.count),
-            number(each.sent_back),
-            safe(each.cause.topic or "?"),
-            _time(each.first_ms) or "-",
-            _time(each.last_ms) or "-",
-            cause_text(each.cause),
+            entry.cause.id,
+            number(entry.count),
+            number(entry.sent_back),
+            safe(entry.cause.topic or "?"),
+            _format_time(entry.first_ms) or "-",
+            _format_time(entry.last_ms) or "-",
+            cause_text(entry.cause),
         )
-        for each in causes.causes
+        for entry in causes.causes
     ]
     return table_lines(_TITLES, rows, right=("COUNT", "SENT BACK"))

@@ -17,7 +17,7 @@ from ktui.tui.cli.changes.run_change import report_lost, show_plan, tell
 from ktui.tui.cli.exits import Exit, complain, note, run_command
 from ktui.tui.cli.printing import print_json, tell_change
 
-_PROGRESS_S: Final = 5.0
+_PROGRESS_INTERVAL_S: Final = 5.0
 
 
 def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
@@ -33,29 +33,31 @@ async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bo
     """Show the plan for sending dead letters back, or apply it if `executes` is set, and return the exit code."""
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.snapshot()
-        operator = cluster.operator
+        executor = cluster.operator
         if not executes and not as_json:
-            return await show_plan(operator, change, then="add --execute to send the records.")
+            return await show_plan(executor, change, then="add --execute to send the records.")
         try:
-            plan = await operator.plan(change)
+            plan = await executor.plan(change)
         except NothingToDo:
             if as_json:
-                print_json(_document(change, None, None))
+                print_json(_result_document(change, None, None))
             raise
         if not executes:
-            print_json(_document(change, plan, None))
+            print_json(_result_document(change, plan, None))
             return Exit.DONE
-        for sentence in () if plan.refusals else (*plan.facts, *plan.warnings):
-            note(sentence)
-        outcome = await operator.apply(plan, typed=plan.confirmation.expected, report=_Progress().report)
+        for message in () if plan.refusals else (*plan.facts, *plan.warnings):
+            note(message)
+        outcome = await executor.apply(
+            plan, typed=plan.confirmation.expected, report=_ThrottledProgress().report
+        )
     if as_json:
-        print_json(_document(change, plan, outcome))
+        print_json(_result_document(change, plan, outcome))
     return tell(outcome, complain if as_json else tell_change)
 
 
-def _document(asked: SendBack, plan: Plan | None, outcome: Outcome | None) -> dict[str, Any]:
+def _result_document(requested: SendBack, plan: Plan | None, outcome: Outcome | None) -> dict[str, Any]:
     """Return the JSON representation of the plan and its outcome. Without a plan, there is nothing to send."""
-    change = asked if plan is None else plan.change
+    change = requested if plan is None else plan.change
     assert isinstance(change, SendBack)
     choice = change.choice
     return {
@@ -65,7 +67,7 @@ def _document(asked: SendBack, plan: Plan | None, outcome: Outcome | None) -> di
         "sent": change.tally.sent,
         "left": []
         if choice is None
-        else [{"reason": why, "count": n} for why, n in choice.left.most_common()],
+        else [{"reason": reason, "count": count} for reason, count in choice.left.most_common()],
         "payloads_from": {} if choice is None else dict(choice.payloads_from),
         "differ": None if choice is None else choice.comparison.different,
         "not_compared": None if choice is None else choice.comparison.unavailable + choice.comparison.skipped,
@@ -76,17 +78,20 @@ def _document(asked: SendBack, plan: Plan | None, outcome: Outcome | None) -> di
     }
 
 
-class _Progress:
+class _ThrottledProgress:
     """A progress printer that prints a line every few seconds instead of one per batch."""
 
     def __init__(self) -> None:
-        self._told_at = -inf
+        self._reported_at = -inf
 
     def report(self, progress: ChangeProgress) -> None:
         """Print the progress if the interval has passed. Lost responses and interruptions are always printed."""
         report_lost(progress)
         if progress.stage is ChangeStage.SENT:
-            self._told_at = time.monotonic()
-        elif progress.stage is ChangeStage.WAITING and time.monotonic() - self._told_at >= _PROGRESS_S:
-            self._told_at = time.monotonic()
+            self._reported_at = time.monotonic()
+        elif (
+            progress.stage is ChangeStage.WAITING
+            and time.monotonic() - self._reported_at >= _PROGRESS_INTERVAL_S
+        ):
+            self._reported_at = time.monotonic()
             complain(progress.sentence)

@@ -38,7 +38,7 @@ def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
 
 def has_aim(given: Mapping[str, Any]) -> bool:
     """Return whether an option specifies the position to reset to."""
-    return any(is_given(given[aim.value.replace("-", "_")]) for aim in ResetTarget)
+    return any(is_given(given[reset_target.value.replace("-", "_")]) for reset_target in ResetTarget)
 
 
 def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
@@ -68,74 +68,79 @@ async def reset_groups(
     """
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
-        operator = cluster.operator
-        plans = [await operator.plan(change) for change in changes] if exports or executes else []
+        executor = cluster.operator
+        plans = [await executor.plan(change) for change in changes] if exports or executes else []
         if exports:
-            _print_planned(plans, with_notes=not executes)
+            _print_planned_offsets(plans, with_notes=not executes)
             if not executes:
                 return Exit.DONE
         if executes:
-            tells = complain if exports else tell_change  # The exported CSV must contain only offsets.
-            return await _set_all(operator, sorted(plans, key=lambda plan: not plan.refusals), tells)
+            print_result = complain if exports else tell_change  # The exported CSV must contain only offsets.
+            return await _apply_plans(
+                executor, sorted(plans, key=lambda plan: not plan.refusals), print_result
+            )
         codes = []
         for change in changes:
             if len(changes) > 1:
                 print_lines((f"{safe(change.group)}:",))
-            codes.append(await show_plan(operator, change, then="add --execute to reset the offsets."))
+            codes.append(await show_plan(executor, change, then="add --execute to reset the offsets."))
         return max(codes)
 
 
-async def _set_all(operator: Operator, plans: Sequence[Plan], tells: Callable[[str], None]) -> int:
+async def _apply_plans(executor: Operator, plans: Sequence[Plan], tells: Callable[[str], None]) -> int:
     """Apply the plans in order. After an error, stop and report the groups that were not changed.
 
     The caller puts blocked plans first, so that the guards reject them before any request is sent.
     """
-    codes, left = [], list(plans)
+    codes, remaining = [], list(plans)
     try:
-        while left:
-            codes.append(await carry_out(operator, left.pop(0), tells=tells))
+        while remaining:
+            codes.append(await carry_out(executor, remaining.pop(0), tells=tells))
     finally:
-        if left:
-            complain(f"not changed: {safe(', '.join(plan.name for plan in left))}")
+        if remaining:
+            complain(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")
     return max(codes)
 
 
-def _print_planned(plans: Sequence[Plan], *, with_notes: bool) -> None:
+def _print_planned_offsets(plans: Sequence[Plan], *, with_notes: bool) -> None:
     """Print the offsets that the plans would commit as CSV, and optionally the plans' warnings."""
-    found = {}
+    by_group = {}
     for plan in plans:
         assert isinstance(plan.change, ResetOffsets)
         for warning in plan.warnings if with_notes else ():
             complain(f"note: {safe(warning)}")
-        found[plan.change.group] = plan.change.offsets
-    print_lines(map(safe, offsets_text(found).split("\n")[:-1]))
+        by_group[plan.change.group] = plan.change.offsets
+    print_lines(map(safe, offsets_text(by_group).split("\n")[:-1]))
 
 
 async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics: Sequence[str]) -> int:
     """Print the committed offsets of the groups as CSV, including groups that have active members."""
     only = [parse_only(text) for text in topics]
-    named = {topic for topic, _ in only}
+    selected_topics = {topic for topic, _ in only}
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
-        found = {}
+        by_group = {}
         code = Exit.DONE
         admin = cluster.operator.admin
         for group in groups:
-            there = await group_there(admin, group)
-            await refuse_hidden(admin, there, named, f"The offsets of {group} were not exported")
-            if there.unseen is not None and not only:
-                complain(f"note: some offsets of {safe(group)} are unknown: {safe(there.unseen)}")
+            description = await group_there(admin, group)
+            await refuse_hidden(
+                admin, description, selected_topics, f"The offsets of {group} were not exported"
+            )
+            if description.unseen is not None and not only:
+                complain(f"note: some offsets of {safe(group)} are unknown: {safe(description.unseen)}")
                 code = Exit.REFUSED
-            elif not only and await may_have_more(admin, there):
+            elif not only and await may_have_more(admin, description):
                 note(
                     f"if {group} has offsets on topics that you are not authorized to describe, they are not included"
                 )
-            found[group] = {
+            by_group[group] = {
                 (topic, index): offset
-                for (topic, index), offset in there.offsets.items()
-                if not only or any(name == topic and (some is None or index in some) for name, some in only)
+                for (topic, index), offset in description.offsets.items()
+                if not only
+                or any(name == topic and (indexes is None or index in indexes) for name, indexes in only)
             }
-    print_lines(map(safe, offsets_text(found).split("\n")[:-1]))
+    print_lines(map(safe, offsets_text(by_group).split("\n")[:-1]))
     return code
 
 

@@ -27,7 +27,7 @@ from ktui.widgets.text.cells import Line
 
 Json = dict[str, Any]
 _CHART_ROWS: Final = 10
-_WIDTH: Final = 100
+_MAX_WIDTH: Final = 100
 
 
 def moment_of(text: str) -> int:
@@ -44,15 +44,15 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
         snapshot = with_topics(await cluster.snapshot())
         history = await read_history(cluster.pool, snapshot.topics, group, since_ms)
     past = history.past
-    is_told = bool(past.commits or past.generations)
+    has_history = bool(past.commits or past.generations)
     if as_json:
         print_json(history_document(history))
-    elif is_told:
-        print_lines(history_lines(history, min(_WIDTH, shutil.get_terminal_size().columns)))
+    elif has_history:
+        print_lines(history_lines(history, min(_MAX_WIDTH, shutil.get_terminal_size().columns)))
     else:
-        why = past.reason or "the group does not appear in its coordinator's log"
-        complain(f"No history found for group {safe(group)}: {safe(why)}.")
-    if is_told:
+        reason = past.reason or "the group does not appear in its coordinator's log"
+        complain(f"No history found for group {safe(group)}: {safe(reason)}.")
+    if has_history:
         return Exit.DONE
     return Exit.NO_CONNECTION if Availability(snapshot).is_offline(group) else Exit.REFUSED
 
@@ -60,17 +60,17 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
 def history_lines(history: GroupHistory, width: int) -> Iterator[str]:
     """Yield the summary, the lag chart and a table of events for a group's history."""
     times = Times(is_utc=True)
-    yield from map(_plain, rows.facts(history, times))
-    yield from map(_plain, rows.curve(history, times, rows.CurveSize(width, _CHART_ROWS)))
+    yield from map(_plain_text, rows.facts(history, times))
+    yield from map(_plain_text, rows.curve(history, times, rows.CurveSize(width, _CHART_ROWS)))
     table = [
-        (iso_utc(event.at_ms), rows.members(history, event).text, _plain(rows.words(event)))
+        (iso_utc(event.at_ms), rows.members(history, event).text, _plain_text(rows.words(event)))
         for event in events_of(history)
     ]
     if table:
         yield from table_lines([column.title for column in rows.COLUMNS], table, right=("MEMBERS",))
 
 
-def _plain(line: Line) -> str:
+def _plain_text(line: Line) -> str:
     """Return the text of a styled line, without styles or trailing spaces."""
     return "".join(run.text for run in line).rstrip()
 
@@ -80,24 +80,24 @@ def history_document(history: GroupHistory) -> Json:
     past = history.past
     return {
         "group": past.group,
-        "since": _iso(history.since_ms if past.whole_from is not None else None),
-        "until": _iso(past.read_at),
-        "whole_from": _iso(past.whole_from),
+        "since": _format_time(history.since_ms if past.whole_from is not None else None),
+        "until": _format_time(past.read_at),
+        "whole_from": _format_time(past.whole_from),
         "reason": past.reason,
         "errors": list(history.errors),
         "doubts": list(history.doubts),
         "behind": [
             {
-                "since": _iso(behind.began_ms),
-                "until": _iso(behind.ended_ms),
+                "since": _format_time(behind.began_ms),
+                "until": _format_time(behind.ended_ms),
                 "peak_lag": behind.peak.lag,
-                "peak_at": _iso(behind.peak.at_ms),
+                "peak_at": _format_time(behind.peak.at_ms),
             }
             for behind in history.behind
         ],
         "lag": [
             {
-                "at": _iso(point.at_ms),
+                "at": _format_time(point.at_ms),
                 "lag": None if history.errors else point.lag,
                 "members": members_at(past.generations, point.at_ms),
                 "partitions": [
@@ -107,25 +107,25 @@ def history_document(history: GroupHistory) -> Json:
             }
             for point in history.points
         ],
-        "events": [_event(event) for event in events_of(history)],
+        "events": [_event_document(event) for event in events_of(history)],
     }
 
 
-def _event(event: PastEvent) -> Json:
+def _event_document(event: PastEvent) -> Json:
     return {
-        "at": _iso(event.at_ms),
+        "at": _format_time(event.at_ms),
         "kind": event.kind.value,
         "generation": event.generation,
         "members": event.members,
-        "joined": [_member(member) for member in event.joined],
-        "left": [_member(member) for member in event.left],
+        "joined": [_member_document(member) for member in event.joined],
+        "left": [_member_document(member) for member in event.left],
         "lag": event.lag,
     }
 
 
-def _member(member: Member) -> Json:
+def _member_document(member: Member) -> Json:
     return {"id": member.id, "client_id": member.client_id, "host": member.host}
 
 
-def _iso(at_ms: int | None) -> str | None:
+def _format_time(at_ms: int | None) -> str | None:
     return None if at_ms is None else iso_utc(at_ms)

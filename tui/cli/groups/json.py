@@ -18,8 +18,8 @@ def list_document(
     """Return the JSON output of `ktui group list`, in which `members` is a count."""
     return {
         "groups": [
-            _summary(group, (details or {}).get(group.name))
-            | {"members": _count((details or {}).get(group.name))}
+            _group_summary(group, (details or {}).get(group.name))
+            | {"members": _member_count((details or {}).get(group.name))}
             for group in groups
         ],
         "faults": fault_documents(faults),
@@ -31,52 +31,54 @@ def describe_document(
 ) -> Json:
     """Return the JSON output of `ktui group describe`, which adds each group's members and partitions to the summary."""
     return {
-        "groups": [_described(group, details.get(group.name)) for group in groups],
+        "groups": [_group_document(group, details.get(group.name)) for group in groups],
         "faults": fault_documents(faults),
     }
 
 
-def _summary(group: GroupListed, detail: GroupDetail | None) -> Json:
+def _group_summary(group: GroupListed, detail: GroupDetail | None) -> Json:
     """Return the JSON fields that `list` and `describe` share."""
-    seen = None if detail is None else detail.seen
+    description = None if detail is None else detail.seen
     return {
         "name": group.name,
         "type": None if group.type is None else group.type.value,
         "protocol": group.protocol,
-        "state": group.state if seen is None else seen.state,
+        "state": group.state if description is None else description.state,
         "coordinator": group.coordinator,
         "lag": None if detail is None else detail.lag,
         "lost": None if detail is None else detail.lost,
-        "behind_s": None if detail is None else _rounded(detail.behind_s),
-        "trend_per_s": None if detail is None else _rounded(detail.trend),
-        "catch_up_s": None if detail is None else _rounded(detail.catch_up_s),
+        "behind_s": None if detail is None else _round_optional(detail.behind_s),
+        "trend_per_s": None if detail is None else _round_optional(detail.trend),
+        "catch_up_s": None if detail is None else _round_optional(detail.catch_up_s),
         "status": None if detail is None or detail.status is None else detail.status.value,
         "reason": None if detail is None else detail.reason,
     }
 
 
-def _rounded(value: float | None) -> float | None:
+def _round_optional(value: float | None) -> float | None:
     """Round the value to three decimals, or return None if it is None."""
     return None if value is None else round(value, 3)
 
 
-def _count(detail: GroupDetail | None) -> int | None:
+def _member_count(detail: GroupDetail | None) -> int | None:
     """Return the number of members in the group, or None if it is unknown."""
     return None if detail is None or detail.seen is None else len(detail.seen.members)
 
 
-def _described(group: GroupListed, detail: GroupDetail | None) -> Json:
+def _group_document(group: GroupListed, detail: GroupDetail | None) -> Json:
     """Return the JSON description of a group, with its assignor, members and partitions."""
-    seen = None if detail is None else detail.seen
+    description = None if detail is None else detail.seen
     parts = None if detail is None else detail.parts
-    return _summary(group, detail) | {
-        "assignor": None if seen is None else seen.assignor or None,
-        "members": None if seen is None else [_member(member) for member in seen.members],
-        "partitions": None if parts is None else [_part(part) for part in parts],
+    return _group_summary(group, detail) | {
+        "assignor": None if description is None else description.assignor or None,
+        "members": None
+        if description is None
+        else [_member_document(member) for member in description.members],
+        "partitions": None if parts is None else [_partition_document(part) for part in parts],
     }
 
 
-def _member(member: Member) -> Json:
+def _member_document(member: Member) -> Json:
     assigned = member.assigned
     return {
         "id": member.id,
@@ -87,7 +89,7 @@ def _member(member: Member) -> Json:
     }
 
 
-def _part(part: GroupPart) -> Json:
+def _partition_document(part: GroupPart) -> Json:
     """Return the JSON representation of a group's offsets and lag on one partition."""
     return {
         "topic": part.topic,
@@ -97,8 +99,8 @@ def _part(part: GroupPart) -> Json:
         "start": part.start,
         "lag": part.lag,
         "lost": part.lost,
-        "behind_s": _rounded(part.behind_s),
-        "trend_per_s": _rounded(part.trend),
+        "behind_s": _round_optional(part.behind_s),
+        "trend_per_s": _round_optional(part.trend),
         "status": None if part.status is None else part.status.value,
         "member": None if part.member is None else part.member.id,
     }

@@ -22,8 +22,8 @@ def list_lines(
 ) -> Iterator[str]:
     """Yield a table with one row per group. Members and lag are included if `details` is given."""
     titles = (*_TITLES[:-1], *(() if details is None else _LAG_TITLES), _TITLES[-1])
-    found = [(group, None if details is None else details.get(group.name)) for group in groups]
-    states = [state_cell(state_of(group, detail)) for group, detail in found]
+    with_details = [(group, None if details is None else details.get(group.name)) for group in groups]
+    states = [state_cell(state_of(group, detail)) for group, detail in with_details]
     table = [
         (
             safe(exact(group.name)),
@@ -32,11 +32,11 @@ def list_lines(
             *(
                 ()
                 if details is None
-                else (settled_text(members_cell(detail).text), _lag(detail), behind_cell(detail).text)
+                else (settled_text(members_cell(detail).text), _lag_text(detail), behind_cell(detail).text)
             ),
             state.text,
         )
-        for (group, detail), state in zip(found, states, strict=True)
+        for (group, detail), state in zip(with_details, states, strict=True)
     ]
     right = ("COORDINATOR", *_LAG_TITLES)
     yield from table_lines(
@@ -44,7 +44,7 @@ def list_lines(
     )
 
 
-def _lag(detail: GroupDetail | None) -> str:
+def _lag_text(detail: GroupDetail | None) -> str:
     """Return the text of the LAG cell. It also shows an offset beyond the log end, because the table has no
     status column.
     """

@@ -24,42 +24,42 @@ async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool
     async with open_cluster(target, with_timeline=False) as cluster:
         snapshot = await cluster.snapshot()
         if with_lag:
-            groups, details, faults = await _list_with_lag(
+            groups, details, faults = await _fetch_groups_with_lag(
                 cluster.pool, with_topics(snapshot), target.timeout_s
             )
         else:
             lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s)
-            groups, details, faults = await _list(lister), None, lister.faults
-        why = None if groups else why_no_groups(await cluster.with_internal_topics(snapshot))
+            groups, details, faults = await _fetch_groups(lister), None, lister.faults
+        reason = None if groups else why_no_groups(await cluster.with_internal_topics(snapshot))
     if as_json:
         print_json(list_document(groups, details, faults))
     else:
         print_lines(list_lines(groups, details, is_coloured=takes_colour()))
         tell_faults(faults)
-        if not groups and why is None:
+        if not groups and reason is None:
             complain(
                 "No consumer groups found. Groups that you are not authorized to describe are not listed."
             )
-    if why is not None:
-        complain(f"No consumer groups found. {why}")
+    if reason is not None:
+        complain(f"No consumer groups found. {reason}")
     return Exit.DONE
 
 
-async def _list(lister: GroupLister) -> list[GroupListed]:
+async def _fetch_groups(lister: GroupLister) -> list[GroupListed]:
     """Return all groups. Raises NoResponseError if none was found and a broker failed."""
     groups = list((await lister.list_all()).values())
     require_response(lister.faults, groups)
     return groups
 
 
-async def _list_with_lag(
+async def _fetch_groups_with_lag(
     pool: LinkPool, snapshot: ClusterSnapshot, timeout_s: float
 ) -> tuple[list[GroupListed], Mapping[str, GroupDetail], Sequence[Fault]]:
     """Return all groups, their details including lag, and the read failures."""
     from ktui.adapters.groups.one_look import GroupReader
 
     reader = GroupReader(pool, snapshot, timeout_s=timeout_s)
-    groups = await _list(reader)
+    groups = await _fetch_groups(reader)
     return groups, await reader.details(groups), reader.faults
 
 

@@ -29,20 +29,22 @@ async def describe_groups(
     The code is nonzero if a group does not exist, its coordinator is offline, or a missing permission hides
     part of its lag.
     """
-    asked = list(dict.fromkeys(names))
+    requested = list(dict.fromkeys(names))
     async with open_cluster(target, with_timeline=False) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         habits = HabitReader(cluster.pool, lambda: snapshot)
         reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s, read_habits=habits)
         known = await reader.list_all()
-        groups = [known[name] for name in asked if name in known]
-        offline = [name for name in asked if name not in known and Availability(snapshot).is_offline(name)]
+        groups = [known[name] for name in requested if name in known]
+        offline = [
+            name for name in requested if name not in known and Availability(snapshot).is_offline(name)
+        ]
         if offline and not groups:
             raise NoResponseError("; ".join(map(offline_group, offline)))
         require_response([fault for fault in reader.faults if (fault.what, fault.where) != FAULT], groups)
         details = await reader.details(groups, over_s=over_s)
         settings = {} if as_json else await reader.settings_of(details.values())
-        why = None if known else why_no_groups(await cluster.with_internal_topics(snapshot))
+        reason = None if known else why_no_groups(await cluster.with_internal_topics(snapshot))
     if as_json:
         print_json(describe_document(groups, details, reader.faults))
     else:
@@ -50,7 +52,7 @@ async def describe_groups(
             detail = details.get(group.name)
             print_lines(describe_lines(group, detail, settings, is_coloured=takes_colour()))
         tell_faults(reader.faults)
-    missing = [name for name in asked if name not in known]
+    missing = [name for name in requested if name not in known]
     for name in offline:
         complain(safe(offline_group(name)))
     if absent := [name for name in missing if name not in offline]:
@@ -58,8 +60,8 @@ async def describe_groups(
 
         for message in missing_messages("Group", absent, known):
             complain(message)
-    if why is not None:
-        complain(why)
+    if reason is not None:
+        complain(reason)
     if offline:
         return Exit.NO_CONNECTION
     is_hidden = any(detail.is_partial for detail in details.values())

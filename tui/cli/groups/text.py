@@ -28,32 +28,36 @@ def describe_lines(
 ) -> Iterator[str]:
     """Yield a group's summary, partition table and member table. `settings` holds the configs of its topics."""
 
-    def kept_for(topic: str) -> float | None:
+    def retention_s(topic: str) -> float | None:
         """Return the topic's retention time in seconds, or None if it has none or it is unknown."""
         return kept_s(settings.get(topic, UNKNOWN_SETTINGS))
 
-    facts = rows.facts(group, detail, kept_for)
+    facts = rows.facts(group, detail, retention_s)
     first, *others = ("".join(settled_text(run.text) for run in line) for line in facts)
     yield f"{safe(exact(group.name))}  {type_word(group)}  {first}"
     yield from (f"  {line}" for line in others)
     parts = () if detail is None else detail.parts or ()
     if detail is not None and parts:
-        made = rows.partition_rows(parts, _all, is_empty=not has_members(detail))
-        yield from _table(rows.PARTITION_COLUMNS, made, is_coloured=is_coloured)
+        partition_rows = rows.partition_rows(parts, _match_all, is_empty=not has_members(detail))
+        yield from _indented_table(rows.PARTITION_COLUMNS, partition_rows, is_coloured=is_coloured)
     members = () if detail is None or detail.seen is None else detail.seen.members
     if members:
-        yield from _table(rows.MEMBER_COLUMNS, rows.member_rows(members, _all), is_coloured=is_coloured)
+        yield from _indented_table(
+            rows.MEMBER_COLUMNS, rows.member_rows(members, _match_all), is_coloured=is_coloured
+        )
 
 
-def _table(columns: Sequence[ColumnSpec], made: Sequence[Row], *, is_coloured: bool) -> Iterator[str]:
+def _indented_table(
+    columns: Sequence[ColumnSpec], table_rows: Sequence[Row], *, is_coloured: bool
+) -> Iterator[str]:
     """Format the columns and rows of a console screen as an indented text table."""
     titles = [column.title for column in columns]
     right = [column.title for column in columns if column.align == "right"]
-    table = [tuple(settled_text(plain(cell)) for cell in row.cells) for row in made]
+    table = [tuple(settled_text(plain(cell)) for cell in row.cells) for row in table_rows]
     yield from (f"  {line}" for line in table_lines(titles, table, right=right, is_coloured=is_coloured))
 
 
-def _all(_: str) -> bool:
+def _match_all(_: str) -> bool:
     return True
 
 

@@ -37,7 +37,7 @@ from ktui.widgets.text.cells import Run, plain
 from ktui.widgets.text.fitting import wrap_line
 
 Json = dict[str, Any]
-_LEAST_WIDTH: Final = 40
+_MIN_WIDTH: Final = 40
 
 
 async def why_group(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> int:
@@ -48,20 +48,20 @@ async def why_group(target: ConnectionConfig, name: str, *, most_s: float | None
     longest_s = LONGEST_S if most_s is None else most_s
     async with open_cluster(target) as cluster:
         snapshot = await cluster.with_internal_topics(with_topics(await cluster.snapshot()))
-        if (why := why_no_groups(snapshot)) is not None:
-            complain(f"Group {safe(name)} cannot start. {why}")
+        if (reason := why_no_groups(snapshot)) is not None:
+            complain(f"Group {safe(name)} cannot start. {reason}")
             return Exit.REFUSED
         inspection = Inspection(cluster.pool, cluster.newest, name, timeout_s=target.timeout_s)
         facts = await inspection.until_settled(
             longest_s, waits=lambda: complain(f"note: watching the group for up to {age(longest_s)}")
         )
-    found = without_masked_keys(judge(facts), Masks(target.mask_rules))
+    findings = without_masked_keys(judge(facts), Masks(target.mask_rules))
     if as_json:
-        print_json(why_document(facts, found))
+        print_json(why_document(facts, findings))
     else:
         width = shutil.get_terminal_size().columns if sys.stdout.isatty() else None
-        print_lines(why_lines(facts, found, width))
-    return Exit.REFUSED if facts.is_partial and not found else Exit.DONE
+        print_lines(why_lines(facts, findings, width))
+    return Exit.REFUSED if facts.is_partial and not findings else Exit.DONE
 
 
 def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
@@ -71,20 +71,20 @@ def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
     doubts = () if found else filter(None, [doubt(facts)])
     return {
         "group": facts.name,
-        "since": _moment(began_at(facts, found)),
+        "since": _format_time(began_at(facts, found)),
         "causes": [
             {
-                "cause": str(one.cause),
-                "topic": one.topic,
-                "partition": one.partition,
-                "offset": one.offset,
-                "key": plain_json(one.key),
-                "producer_id": one.producer_id,
-                "transaction_status": _transaction_status(one),
-                "since": _moment(one.since),
-                "evidence": evidence(one, facts.now),
+                "cause": str(finding.cause),
+                "topic": finding.topic,
+                "partition": finding.partition,
+                "offset": finding.offset,
+                "key": plain_json(finding.key),
+                "producer_id": finding.producer_id,
+                "transaction_status": _transaction_status(finding),
+                "since": _format_time(finding.since),
+                "evidence": evidence(finding, facts.now),
             }
-            for one in found
+            for finding in found
         ],
         "unknown": [*(f"{what}: {reason}" for what, reason in facts.unknown.items()), *doubts],
     }
@@ -99,24 +99,22 @@ def _transaction_status(finding: Finding) -> str | None:
 def why_lines(facts: GroupFacts, found: Sequence[Finding], width: int | None = None) -> Iterator[str]:
     """Yield a title and the evidence for each cause of lag, wrapping the evidence to `width` if it is given."""
     began = began_at(facts, found)
-    since = "" if began is None else f"  since {_moment(began)}"
+    since = "" if began is None else f"  since {_format_time(began)}"
     yield f"{safe(facts.name)}{since}"
-    for one in found:
-        where = place(one)
-        yield f"  {TITLES[one.cause]}{f': {where}' if where else ''}"
-        yield from _fitted(evidence(one, facts.now), 4, width)
+    for finding in found:
+        location = place(finding)
+        yield f"  {TITLES[finding.cause]}{f': {location}' if location else ''}"
+        yield from _wrap_and_indent(evidence(finding, facts.now), 4, width)
     if not found:
-        yield from _fitted(all_is_well(facts), 2, width)
+        yield from _wrap_and_indent(all_is_well(facts), 2, width)
     for what, reason in facts.unknown.items():
         yield f"  unknown: {safe(what)}: {safe(reason)}"
 
 
-def _fitted(text: str, indent: int, width: int | None) -> Iterator[str]:
-    lines = (
-        [text] if width is None else map(plain, wrap_line((Run(text),), max(_LEAST_WIDTH, width - indent)))
-    )
+def _wrap_and_indent(text: str, indent: int, width: int | None) -> Iterator[str]:
+    lines = [text] if width is None else map(plain, wrap_line((Run(text),), max(_MIN_WIDTH, width - indent)))
     yield from (" " * indent + line.rstrip() for line in lines)
 
 
-def _moment(at: float | None) -> str | None:
+def _format_time(at: float | None) -> str | None:
     return None if at is None else iso_utc(round(at * 1000))

@@ -29,31 +29,35 @@ from ktui.tui.cli.exits import Exit, complain, note, run_command
 
 def elect_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition elect` with the parsed options, and exit the process."""
-    named = _named(given, "--all-topic-partitions")
+    named = _partition_args(given, "--all-topic-partitions")
     run_command(lambda: elect(target, named))
 
 
 def cancel_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition cancel` with the parsed options, and exit the process."""
-    named = _named(given, "--all")
+    named = _partition_args(given, "--all")
     run_command(lambda: cancel(target, named))
 
 
-def _named(given: dict[str, Any], for_all: str) -> tuple[str, ...]:
+def _partition_args(given: dict[str, Any], all_flag: str) -> tuple[str, ...]:
     """Return the partition arguments. Raises UsageError unless exactly one of them and the `all_flag` option
     was given.
     """
     if bool(given["partitions"]) == given["is_all"]:
-        raise click.UsageError(f"Specify either a list of partitions or {for_all}.")
+        raise click.UsageError(f"Specify either a list of partitions or {all_flag}.")
     return tuple(given["partitions"])
 
 
 async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
     """Elect the preferred leaders of the named partitions, or of all partitions that need it if none is named."""
-    asked = parse_partitions(named)
+    requested = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
         snapshot = with_topics(await cluster.snapshot())
-        chosen = _with_all(asked, dict(rows_of(snapshot, tuple(asked)))) if asked else not_preferred(snapshot)
+        chosen = (
+            _expand_topics(requested, dict(rows_of(snapshot, tuple(requested))))
+            if requested
+            else not_preferred(snapshot)
+        )
         if not chosen and snapshot.sees_no_topic:
             complain("No topics are visible. Requires Describe on Topic.")
             return Exit.REFUSED
@@ -67,9 +71,9 @@ def reassign_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Run `ktui partition reassign` with the parsed options, and exit the process."""
     operation = ReassignOperation()
     change = operation.asked(values_given(operation, given))
-    is_real, waits = given["is_real"], not given["no_wait"]
+    executes, waits = given["is_real"], not given["no_wait"]
     run_command(
-        lambda: reassign(target, change.wanted, throttle=change.throttle, is_real=is_real, waits=waits)
+        lambda: reassign(target, change.wanted, throttle=change.throttle, is_real=executes, waits=waits)
     )
 
 
@@ -101,13 +105,15 @@ async def reassign(
 
 async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
     """Cancel the reassignments of the named partitions, or all running reassignments if none is named."""
-    asked = parse_partitions(named)
+    requested = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
-        for name in asked:
+        for name in requested:
             await topic_there(cluster.operator.admin, name)
         running = await running_moves(cluster.operator.admin, target.timeout_s)
-        chosen = _with_all(asked, (key for key in sorted(running) if not asked or key[0] in asked))
+        chosen = _expand_topics(
+            requested, (key for key in sorted(running) if not requested or key[0] in requested)
+        )
         if not chosen:
             say("No reassignments are running.")
             return Exit.DONE
@@ -121,11 +127,11 @@ async def clear_throttle(target: ConnectionConfig) -> int:
         return await carry_out(cluster.operator, ClearThrottle())
 
 
-def _with_all(asked: ChosenPartitions, keys: Iterable[TopicPartition]) -> ChosenPartitions:
+def _expand_topics(requested: ChosenPartitions, keys: Iterable[TopicPartition]) -> ChosenPartitions:
     """Return the selection, with every partition in `keys` added whose topic was not given explicit indexes."""
-    chosen = {topic: indexes for topic, indexes in asked.items() if indexes}
+    chosen = {topic: indexes for topic, indexes in requested.items() if indexes}
     for topic, index in keys:
-        if not asked.get(topic):
+        if not requested.get(topic):
             chosen[topic] = (*chosen.get(topic, ()), index)
     return chosen
 

@@ -48,7 +48,7 @@ reassign = ChangeCommand(
 partition.add_command(reassign)
 
 
-class _Reassignments(StrictCommand):
+class _ReassignmentsCommand(StrictCommand):
     """The `reassignments` command, which rejects repeated options only when it changes the cluster
     (`--clear-throttle`).
     """
@@ -57,7 +57,7 @@ class _Reassignments(StrictCommand):
         return bool(ctx.params["clear_throttle"])
 
 
-@partition.command("reassignments", cls=_Reassignments)
+@partition.command("reassignments", cls=_ReassignmentsCommand)
 @click.option("--clear-throttle", is_flag=True, help="Remove a throttle left over from a reassignment.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options

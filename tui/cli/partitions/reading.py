@@ -29,7 +29,11 @@ async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
         return Exit.DONE
     if moves:
         titles = ("PARTITION", "ADDING", "REMOVING", "COPIED", "TOTAL", "DONE")
-        print_lines(table_lines(titles, [_row(move) for move in moves], right=("COPIED", "TOTAL", "DONE")))
+        print_lines(
+            table_lines(
+                titles, [_reassignment_row(move) for move in moves], right=("COPIED", "TOTAL", "DONE")
+            )
+        )
     else:
         say("No reassignments are running.")
     for note in throttle_notes(throttled, is_moving=bool(moves)):
@@ -40,8 +44,8 @@ async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
 def throttle_notes(throttled: Throttled, *, is_moving: bool) -> Iterator[str]:
     """Yield notes on which brokers are throttled, which could not be checked, and how to remove a leftover throttle."""
     for broker, rate in sorted(throttled.brokers.items()):
-        to = "an unknown rate" if rate is None else f"{rate:,} bytes per second"
-        yield f"broker {broker} is throttled to {to}"
+        rate_text = "an unknown rate" if rate is None else f"{rate:,} bytes per second"
+        yield f"broker {broker} is throttled to {rate_text}"
     if throttled.brokers and not is_moving:
         yield f"no reassignments are running. To remove the throttle, run {CLEAR}"
     for broker in throttled.unread:
@@ -77,7 +81,7 @@ def document(moves: Sequence[Moving], throttled: Throttled) -> Mapping[str, obje
     }
 
 
-def _row(move: Moving) -> tuple[str, ...]:
+def _reassignment_row(move: Moving) -> tuple[str, ...]:
     """Return the table cells for one running reassignment."""
     copied, total = move.copied_bytes, move.total_bytes
     return (

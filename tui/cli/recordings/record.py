@@ -32,7 +32,7 @@ LEAST_BYTES: Final = 1_000_000
 FILE_BYTES: Final = "1G"
 
 
-def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None:
+def _parse_max_size(_: click.Context, __: click.Parameter, text: str | None) -> int | None:
     """Parse `--max-size` into bytes. Raises BadParameter if it is invalid or too small."""
     if text is None:
         return None
@@ -50,7 +50,7 @@ def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None
 @click.option(
     "--max-size",
     "limit_bytes",
-    callback=_size,
+    callback=_parse_max_size,
     metavar="SIZE",
     help="Drop the oldest data when the recording exceeds this size.  [default: 1G for a file, 5G for a directory]",
 )
@@ -94,11 +94,11 @@ def record(
     require_address(target)
     target = with_connect(target, connect)
     name = target.name or address_of(target)
-    file = _store(typed, name, limit_bytes, keep_s)
-    run_command(lambda: _record(target, file, name, for_s))
+    file = _create_store(typed, name, limit_bytes, keep_s)
+    run_command(lambda: _run_recording(target, file, name, for_s))
 
 
-def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None) -> Store:
+def _create_store(destination: str, name: str, limit_bytes: int | None, keep_s: float | None) -> Store:
     """Return a recording directory or a recording file, depending on the path.
 
     Raises UsageError if `--keep` is used with a file.
@@ -107,94 +107,99 @@ def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None)
     from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
     from ktui.adapters.recordings.writer import RecordingFile
 
-    if typed.endswith(os.sep) or os.path.isdir(typed):  # noqa: PTH112 - "" is not a folder
-        usual = Keeping()
+    if destination.endswith(os.sep) or os.path.isdir(destination):  # noqa: PTH112 - "" is not a folder
+        defaults = Keeping()
         return RecordingFolder(
-            folder_in(Path(typed), name), Keeping(keep_s or usual.seconds, limit_bytes or usual.bytes)
+            folder_in(Path(destination), name),
+            Keeping(keep_s or defaults.seconds, limit_bytes or defaults.bytes),
         )
     if keep_s is not None:
         raise click.UsageError(
-            f"--keep requires a directory. Use {shlex.quote(typed + os.sep)} (with the trailing slash) to create it"
+            f"--keep requires a directory. Use {shlex.quote(destination + os.sep)} (with the trailing slash) to create it"
         )
-    return RecordingFile(Path(typed), limit_bytes=limit_bytes or size_bytes(FILE_BYTES))
+    return RecordingFile(Path(destination), limit_bytes=limit_bytes or size_bytes(FILE_BYTES))
 
 
-async def _record(target: ConnectionConfig, file: Store, name: str, for_s: float | None) -> int:
+async def _run_recording(target: ConnectionConfig, store: Store, name: str, for_s: float | None) -> int:
     """Record the cluster until `for_s` has passed or the command is interrupted, and print progress."""
     from ktui.adapters.recordings.session import recording_session
 
     started = time.monotonic()
     try:
-        async with recording_session(target, file, name) as session:
+        async with recording_session(target, store, name) as session:
             await session.connect()
-            _say(_beginning(session.snapshot, file, for_s))
-            herald = _Herald(file)
-            until = None if for_s is None else started + for_s
+            _print_timestamped(_start_message(session.snapshot, store, for_s))
+            reporter = _RecordingReporter(store)
+            deadline = None if for_s is None else started + for_s
 
-            def tell() -> None:
-                herald.second(session.progress, session.error, has_given_up=session.has_given_up_login)
+            def report_progress() -> None:
+                reporter.second(session.progress, session.error, has_given_up=session.has_given_up_login)
 
-            await session.record(tell, until=until)
+            await session.record(report_progress, until=deadline)
     finally:
-        file.close()
-        if file.size:
-            _say(_end(file, time.monotonic() - started))
+        store.close()
+        if store.size:
+            _print_timestamped(_end_message(store, time.monotonic() - started))
     return 0
 
 
-class _Herald:
+class _RecordingReporter:
     """A progress reporter that prints the recording's size once an hour, and errors as soon as they occur."""
 
     def __init__(self, file: Store) -> None:
-        self._file = file
-        self._told_at = time.monotonic()
-        self._trouble: str | None = None
+        self._store = file
+        self._reported_at = time.monotonic()
+        self._error: str | None = None
         self._has_given_up = False
 
     def second(self, progress: Progress, error: str | None, *, has_given_up: bool = False) -> None:
         """Print any change in the error state, and the size if a report is due. Called once per second."""
-        trouble = f"cannot write the recording: {progress.failed}" if progress.failed else error
-        if (trouble is None) is not (self._trouble is None):
-            _say(f"{trouble}; retrying" if trouble else "recording resumed")
-        self._trouble = trouble
+        current_error = f"cannot write the recording: {progress.failed}" if progress.failed else error
+        if (current_error is None) is not (self._error is None):
+            _print_timestamped(f"{current_error}; retrying" if current_error else "recording resumed")
+        self._error = current_error
         if has_given_up and not self._has_given_up:
-            _say("authentication failed three times. ktui will retry when the credentials file changes")
-        self._has_given_up = has_given_up
-        if time.monotonic() - self._told_at >= TELL_S:
-            self._told_at = time.monotonic()
-            dropped = (
-                f", {_bytes(progress.dropped_bytes)} of old data dropped" if progress.dropped_bytes else ""
+            _print_timestamped(
+                "authentication failed three times. ktui will retry when the credentials file changes"
             )
-            _say(f"{self._file.path}: {_bytes(progress.bytes)}{dropped}")
+        self._has_given_up = has_given_up
+        if time.monotonic() - self._reported_at >= TELL_S:
+            self._reported_at = time.monotonic()
+            dropped = (
+                f", {_format_size(progress.dropped_bytes)} of old data dropped"
+                if progress.dropped_bytes
+                else ""
+            )
+            _print_timestamped(f"{self._store.path}: {_format_size(progress.bytes)}{dropped}")
 
 
-def _beginning(snapshot: ClusterSnapshot, file: Store, for_s: float | None) -> str:
+def _start_message(snapshot: ClusterSnapshot, store: Store, for_s: float | None) -> str:
     """Return the message that says which cluster is recorded, where to and for how long."""
     brokers = counted(len(snapshot.brokers), "broker")
-    how = "recording to" if file.earlier_ends_at is None else "appending to"
+    verb = "recording to" if store.earlier_ends_at is None else "appending to"
     cluster = f"cluster {snapshot.cluster_id or 'with unknown ID'} ({MODE_WORD[snapshot.mode]}, {brokers})"
     until = "until interrupted" if for_s is None else f"for {duration_text(round(for_s * 1000))}"
-    return f"{cluster}: {how} {file.path}, at most {_bytes(file.limit_bytes)}, {until}"
+    return f"{cluster}: {verb} {store.path}, at most {_format_size(store.limit_bytes)}, {until}"
 
 
-def _end(file: Store, seconds: float) -> str:
+def _end_message(store: Store, seconds: float) -> str:
     """Return the message that gives the recording's duration and size, and the command to replay it."""
     minutes, rest = divmod(int(seconds), 60)
     hours, minutes = divmod(minutes, 60)
     return (
-        f"recorded for {hours}:{minutes:02}:{rest:02} to {file.path} ({_bytes(file.size)}). Play it "
-        f"with: ktui replay {shlex.quote(str(file.path))}"
+        f"recorded for {hours}:{minutes:02}:{rest:02} to {store.path} ({_format_size(store.size)}). Play it "
+        f"with: ktui replay {shlex.quote(str(store.path))}"
     )
 
 
-def _bytes(size: int) -> str:
+def _format_size(size: int) -> str:
     for unit, factor in (("GB", 1e9), ("MB", 1e6), ("kB", 1e3)):
         if size >= factor:
             return f"{size / factor:.1f} {unit}"
     return f"{size} bytes"
 
 
-def _say(sentence: str) -> None:
+def _print_timestamped(message: str) -> None:
     """Print a message to standard error, prefixed with the current time in UTC."""
     stamp = time.strftime("%H:%M:%SZ", time.gmtime())
-    write_error(f"{stamp} {safe(sentence)}\n")
+    write_error(f"{stamp} {safe(message)}\n")

@@ -8,16 +8,16 @@ import pytest
 
 from ktui.adapters.recordings.recorder import Progress
 from ktui.adapters.recordings.writer import RecordingFile
-from ktui.tui.cli.recordings.record import _Herald
+from ktui.tui.cli.recordings.record import _RecordingReporter
 
 
 def test_a_login_that_is_not_tried_again_is_told_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     told: list[str] = []
-    monkeypatch.setattr("ktui.tui.cli.recordings.record._say", told.append)
+    monkeypatch.setattr("ktui.tui.cli.recordings.record._print_timestamped", told.append)
     file = RecordingFile(tmp_path / "r", limit_bytes=1_000_000)
-    herald = _Herald(file)
+    herald = _RecordingReporter(file)
     for _ in range(3):
         herald.second(Progress(0, 0, 0, None), "b1: SASL: refused", has_given_up=True)
     file.close()

@@ -11,7 +11,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Controller
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
-from ktui.tui.cli.recordings.record import _beginning
+from ktui.tui.cli.recordings.record import _start_message
 from tests.adapters.cluster.clusters import broker
 from tests.adapters.recordings.studio import Studio
 from tests.tui.cli.test_output_lost import shell
@@ -195,6 +195,6 @@ def test_the_first_line_of_a_recording_says_when_it_ends(
 ) -> None:
     file = RecordingFile(tmp_path / "new.ktui", limit_bytes=1_000_000_000)
     try:
-        assert _beginning(ClusterSnapshot(), file, for_s).endswith(f"at most 1.0 GB, {until}")
+        assert _start_message(ClusterSnapshot(), file, for_s).endswith(f"at most 1.0 GB, {until}")
     finally:
         file.close()
