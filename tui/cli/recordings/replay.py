@@ -1,4 +1,4 @@
-"""`ktui replay`: a recording, or a folder of the metadata log, through the screens of the console."""
+"""The `ktui replay` command, which plays a recording or a KRaft metadata log directory in the console."""
 
 from __future__ import annotations
 
@@ -26,10 +26,13 @@ if TYPE_CHECKING:
 
 PROBLEMS_PRINTED: Final = 20
 LEAD_S: Final = 5.0
+"""How long before the first problem the demo starts."""
 BEFORE_END_S: Final = 300.0
-"""Where weeks are recorded nobody wants to begin with the first day."""
+"""How long before its end a directory of recordings starts to play. It may span weeks, so its start is rarely
+of interest.
+"""
 OLD_S: Final = 5.0
-"""A picture older than that is not the one of the moment."""
+"""The age at which recorded state no longer counts as the state at the requested time."""
 
 
 @click.command(cls=Command)
@@ -86,6 +89,7 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
 
 
 def _tape(path: Path | None, folder: Path | None) -> Tape:
+    """Open the source to replay: a recording file, a directory of recordings or a metadata log directory."""
     if path is not None and path.is_dir():
         from ktui.adapters.recordings.folders.tape import tape_of
 
@@ -108,9 +112,10 @@ def play(
     greeting: str = "",
     before_end_s: float | None = None,
 ) -> int:
-    """Show it in the console, or print one picture of it; returns the exit code.
+    """Play a recording in the console, or print its status if there is no terminal, and return the exit code.
 
-    A demo begins shortly before its first problem, and there again when it ends; a log begins with its first broker.
+    A demo starts shortly before its first problem, and returns there when it ends. A metadata log starts at its
+    first broker.
     """
     from ktui.adapters.recordings.player import Player
 
@@ -127,13 +132,14 @@ def play(
 
 
 def go_before_the_problem(player: Player) -> None:
-    """So that whoever watches sees it happen."""
+    """Seek to shortly before the first problem, so that the viewer sees it happen."""
     while player.look_for_problem() is None:
         pass
     player.seek(player.at - LEAD_S)
 
 
 def _picture(player: Player, given: dict[str, Any]) -> int:
+    """Print the cluster status at `--from` or at the end of the recording, and return the exit code."""
     from ktui.adapters.live.problems import ProblemWatch
     from ktui.adapters.recordings.shown.views import UNREADABLE
     from ktui.tui.cli.cluster.status import verdict
@@ -168,7 +174,7 @@ def _picture(player: Player, given: dict[str, Any]) -> int:
 
 
 def _tell_damage(player: Player) -> bool:
-    """Whether something within is lost; what is known to be is told."""
+    """Print any known damage and skipped events, and return whether data within the recording is lost."""
     tape = player.tape
     if tape.damage is not None:
         complain(tape.damage)
@@ -178,7 +184,10 @@ def _tell_damage(player: Player) -> bool:
 
 
 def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: float, with_past: bool) -> str:
-    """A sentence where the moment that was asked for is not in the recording; else empty."""
+    """Seek to the time in `--from`, or to `otherwise` if that option is absent.
+
+    Returns a note if the requested time is outside the recording, or else an empty string.
+    """
     text: str | None = given.get("begin")
     if text is None:
         player.seek(otherwise, with_past=with_past)
@@ -198,6 +207,7 @@ def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: fl
 
 
 def _console(player: Player, given: dict[str, Any], *, loops: bool, greeting: str) -> int:
+    """Run the console on the player until the user quits, then exit the process."""
     from ktui.tui.cli.console import leave_console
     from ktui.tui.profiles.config import read_config
     from ktui.tui.text.times import Times

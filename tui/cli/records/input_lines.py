@@ -1,4 +1,4 @@
-"""Standard input, line by line, without ever waiting for it on the loop."""
+"""Reads records from standard input line by line, without blocking the event loop."""
 
 from __future__ import annotations
 
@@ -19,20 +19,21 @@ from ktui.frozen import frozen
 _CHUNK: Final = 1 << 18
 _SIGNAL_S: Final = 0.001
 _STRETCH: Final = 500
-"""Records between two looks at what else there is to do."""
+"""The number of lines to parse before yielding to the event loop."""
 
 
 @frozen
 class InputRecords:
-    """Records of a stream of lines; None whenever nothing more has come yet. Gone through once.
+    """A single-use async iterable of the records in a stream of lines.
 
-    One chunk is read ahead: whoever writes to the stream waits as long as we do.
+    It yields None whenever no more input is available yet. Only one chunk is read ahead, which applies
+    backpressure to the writer.
     """
 
     lines: InputLines
     read: Callable[[int], bytes] = field(default=partial(os.read, 0))
     tally: Tally = field(default_factory=Tally)
-    """Says how large a record may be, so that no more is kept of a line."""
+    """The produce tally. Its record size limit bounds how much of a line is buffered."""
 
     async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
         number, kept = 1, bytearray()
@@ -65,6 +66,7 @@ class InputRecords:
             yield record
 
     def _check_length(self, kept: bytearray, number: int) -> None:
+        """Raise an error if the buffered line is already too long to become a record."""
         limit = self.tally.limit
         longest = (
             LONGEST_LINE if limit is None else min(LONGEST_LINE, self.lines.longest(limit.uncompressed_bytes))
@@ -76,4 +78,5 @@ class InputRecords:
         raise limit.refusal(number, f"a line of more than {longest:,} bytes")
 
     def _next_chunk(self) -> asyncio.Future[bytes | Exception]:
+        """Start reading the next chunk in a thread, and return a future for the data or the error."""
         return daemon_thread.start(partial(self.read, _CHUNK), "standard input")

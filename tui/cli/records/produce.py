@@ -1,4 +1,4 @@
-"""`ktui produce`: standard input to records of one topic."""
+"""The `ktui produce` command, which writes lines from standard input to a topic as records."""
 
 from __future__ import annotations
 
@@ -28,6 +28,7 @@ produce = ChangeCommand(
 
 
 def produce_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+    """Run `ktui produce` with the parsed options, and exit the process."""
     from ktui.adapters.changes.operations.produce import ProduceOperation
     from ktui.tui.cli.records.producing import produce_lines
 
@@ -59,7 +60,7 @@ def lines_of(
     keep_bytes: bool = False,
     null_marker: str | None = None,
 ) -> InputLines:
-    """How lines are read; ConfigError for options that exclude each other."""
+    """Return the parser that turns input lines into records. Raises ConfigError if the options conflict."""
     key_bytes = None if key is None else _bytes(key)
     given = tuple(map(parse_header, headers))
     if as_json:
@@ -89,4 +90,5 @@ def lines_of(
 
 
 def _bytes(text: str) -> bytes:
+    """Encode a command-line argument as UTF-8, preserving bytes that are not valid UTF-8."""
     return text.encode("utf-8", "surrogateescape")

@@ -1,4 +1,4 @@
-"""What `ktui produce` does: one change, through the gate, fed by standard input."""
+"""Runs `ktui produce` as a single guarded and audited change that is fed by standard input."""
 
 from __future__ import annotations
 
@@ -33,7 +33,10 @@ async def produce_lines(
     as_json: bool,
     by: Registry | None = None,
 ) -> int:
-    """Write them, by schemas if there are any, and say where they landed."""
+    """Produce the lines from standard input, print where they were written and return the exit code.
+
+    Records are encoded with schemas if `by` names a registry or the profile has schema files.
+    """
     if by is not None or target.schema_files:
         lines = replace(lines, encoders=await in_thread(partial(_encoders, target, topic, by)))
     async with open_cluster(target, for_change=True) as cluster:
@@ -54,7 +57,7 @@ async def produce_lines(
 
 
 def _encoders(target: ConnectionConfig, topic: str, by: Registry | None) -> TopicEncoders | None:
-    """Of the registry that was typed, else of the profile's files."""
+    """Return the topic's encoders from the given registry, or else from the profile's schema files."""
     if by is None:
         return file_encoders(target.schema_files, topic)
     return newest_encoders(
@@ -68,6 +71,7 @@ def _encoders(target: ConnectionConfig, topic: str, by: Registry | None) -> Topi
 
 
 def _tell(topic: str, outcome: Outcome, tally: Tally, *, as_json: bool) -> int:
+    """Print the outcome of producing, as text or JSON, and return the exit code."""
     if as_json:
         _tell_summary(topic, tally)
     elif outcome.is_done:
@@ -80,7 +84,9 @@ def _tell(topic: str, outcome: Outcome, tally: Tally, *, as_json: bool) -> int:
 
 
 def _places(tally: Tally) -> str:
-    """Where they landed, while that is short enough to be read."""
+    """Return a sentence with the offsets that were written, or an empty string unless exactly one partition was
+    written.
+    """
     places = [
         f"partition {index}, "
         + (f"offset {at.first}" if at.first == at.last else f"offsets {at.first} to {at.last}")
@@ -95,6 +101,7 @@ def _tell_summary(topic: str, tally: Tally) -> None:
 
 
 def _summary(topic: str, tally: Tally) -> dict[str, object]:
+    """Return the JSON summary of the record counts and offsets that were written to each partition."""
     return {
         "topic": topic,
         "records": tally.records,

@@ -1,4 +1,4 @@
-"""`ktui tail`: the records of a topic or of several, filtered, from anywhere, to an end or for ever."""
+"""The `ktui tail` command, which reads and filters records from one or more topics, up to the end or continuously."""
 
 from __future__ import annotations
 
@@ -150,7 +150,7 @@ def spec_of(
     isolation: str,
     trace: str | None = None,
 ) -> TailSpec:
-    """What the options come down to; click.UsageError for what cannot be."""
+    """Build a `TailSpec` from the command-line options. Raises UsageError if they are invalid or contradictory."""
     if key is not None and key_regex is not None:
         raise click.UsageError(
             "--key and --key-regex cannot be used together. Move one of the conditions to --where."
@@ -183,6 +183,7 @@ def spec_of(
 
 
 def _used(parse: Callable[..., T], *given: Any) -> T:
+    """Call a parser with the arguments, turning a ValueError into a UsageError."""
     try:
         return parse(*given)
     except ValueError as error:

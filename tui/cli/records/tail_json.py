@@ -1,4 +1,4 @@
-"""What `ktui tail --json` says at its end."""
+"""Builds the summary that `ktui tail --json` prints at the end."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ Json = dict[str, Any]
 
 
 def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
-    """What was read, and how complete it is."""
+    """Return the JSON summary of how much a tail read and whether the result is complete."""
     counts, evidence, start = view.counts, view.evidence, view.spec.start
     document = {
         "seen": counts.seen,
@@ -36,7 +36,10 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
 
 
 def _of_topics(view: TailSnapshot) -> Json:
-    """Numbers of partitions mean nothing without their topic: each topic lists its own."""
+    """Return the summary fields for a search across several topics.
+
+    Partition numbers are meaningless without their topic, so each topic lists its own.
+    """
     partitioners = {topic.evidence.partitioner for topic in view.topics}
     return {
         "partitions": sum(len(topic.places) for topic in view.topics),
@@ -48,6 +51,7 @@ def _of_topics(view: TailSnapshot) -> Json:
 
 
 def _of_topic(view: TailSnapshot) -> Json:
+    """Return the JSON summary for one topic of a search."""
     return {
         "topic": view.spec.topic,
         "partitions_read": list(view.partitions_read),

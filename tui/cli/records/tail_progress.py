@@ -1,4 +1,4 @@
-"""What `ktui tail` says while a long search runs: first how much it is, then how far it has come."""
+"""Reports the progress of a long `ktui tail` search: first an estimate of its size, then how much has been read."""
 
 from __future__ import annotations
 
@@ -18,17 +18,21 @@ _LOOK_S: Final = 0.5
 
 
 class Reading(Protocol):
-    """A tail or a search that runs."""
+    """A running tail or multi-topic search."""
 
     @property
-    def state(self) -> TailContext: ...
+    def state(self) -> TailContext:
+        """Return the tail's mutable state."""
 
     @property
-    def view(self) -> TailSnapshot: ...
+    def view(self) -> TailSnapshot:
+        """Return the tail's latest snapshot."""
 
 
 class Progress:
-    """On standard error. The line that is written over again is for a terminal only."""
+    """A progress display for long searches on standard error. The line that updates in place appears only on a
+    terminal.
+    """
 
     def __init__(self, *, is_wanted: bool) -> None:
         self._is_wanted = is_wanted
@@ -38,6 +42,7 @@ class Progress:
 
     @asynccontextmanager
     async def of(self, reading: Reading) -> AsyncIterator[None]:
+        """Show the progress of the tail while the block runs."""
         watching = asyncio.create_task(self._watch(reading))
         try:
             yield
@@ -47,7 +52,7 @@ class Progress:
 
     @contextmanager
     def out_of_the_way(self) -> Iterator[None]:
-        """While records are written, which may go to the same terminal."""
+        """Hide the progress line while the block prints records, which may go to the same terminal."""
         self._show("")
         self._is_hidden = True
         try:
@@ -56,12 +61,15 @@ class Progress:
             self._is_hidden = False
 
     async def _watch(self, reading: Reading) -> None:
+        """Update the display periodically, if it is enabled."""
         while self._is_wanted:
             await asyncio.sleep(_LOOK_S)
             self.tell(reading.view)
 
     def tell(self, view: TailSnapshot) -> None:
-        """Without a filter the records themselves show how far it is."""
+        """Update the display from a snapshot. Without a filter nothing is shown, because the records themselves
+        show progress.
+        """
         if self._is_hidden or view.spec.filter.takes_all:
             return
         if not self._is_long and (words := estimate(view)) is not None:
@@ -72,6 +80,7 @@ class Progress:
             self._show("" if far is None else f"{far}, {view.counts.matched:,} found")
 
     def _show(self, text: str) -> None:
+        """Replace the progress line with the text. An empty text clears the line."""
         text = text[: shutil.get_terminal_size().columns - 1]
         if text or self._shown:
             write_error(f"\r{text:<{self._shown}}\r")

@@ -1,4 +1,4 @@
-"""What `ktui tail` prints for people: a line a record, and a sentence at the end."""
+"""Formats the output of `ktui tail` as text: one line per record, and a summary at the end."""
 
 from __future__ import annotations
 
@@ -19,17 +19,18 @@ if TYPE_CHECKING:
 MARK: Final = "▲"
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _NOBODY_READS: Final = 4_000
-"""Characters of a value that are looked at when only the width of a terminal is shown."""
+"""The maximum number of characters of a value to process when lines are cut to the terminal width."""
 
 
 class Between:
-    """What stands behind the time where several topics are read: how long after the record before, and the topic."""
+    """The extra columns for output from several topics: the time since the previous record, and the topic."""
 
     def __init__(self) -> None:
         self.topic_width = 0
         self._before = -1
 
     def of(self, record: Record) -> list[str]:
+        """Return the two cells for a record, and remember its timestamp for the next one."""
         since, self._before = time_since(self._before, record.timestamp), record.timestamp
         return [f"{since:>{SINCE_WIDTH}}", f"{safe(record.topic):<{self.topic_width}}"]
 
@@ -41,9 +42,9 @@ def record_line(
     key_form: TextForm = TextForm.TEXT,
     between: Between | None = None,
 ) -> str:
-    """`time  p4  182711  key  {headers}  value`, cut to the width of a terminal; None: whole.
+    """Format a record as `time  p4  182711  key  {headers}  value`, cut to `width` unless that is None.
 
-    Keys are written in `key_form` where they can have it.
+    The key is shown in `key_form` if it is valid in that format.
     """
     most = None if width is None else _NOBODY_READS
     key = _decoded(record, RecordPart.KEY, most, decoder, key_form)
@@ -61,7 +62,7 @@ def record_line(
 
 
 def summary(view: TailSnapshot, stopped: StopReason) -> str:
-    """What was read, how complete it is, and why it ended."""
+    """Return a summary of how much was read, whether the result is complete and why reading stopped."""
     counts = view.counts
     words = [f"scanned {counts.seen:,}, matched {counts.matched:,}"]
     words += [
@@ -81,6 +82,7 @@ def summary(view: TailSnapshot, stopped: StopReason) -> str:
 
 
 def _partitions(view: TailSnapshot) -> str:
+    """Describe which partitions were read, and why those were chosen."""
     if view.topics:
         by_key = any(topic.evidence.partition is not None for topic in view.topics)
         why = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
@@ -96,10 +98,11 @@ def _partitions(view: TailSnapshot) -> str:
 
 
 def _time(at: int) -> str:
+    """Format a record timestamp as ISO 8601 in UTC, or as "-" if the record has none."""
     if at < 0:
         return "-"
     try:
-        moment = _EPOCH + timedelta(milliseconds=at)  # A float would lose the last digit of times far away.
+        moment = _EPOCH + timedelta(milliseconds=at)  # A float would lose the last digit of distant times.
     except OverflowError:
         return str(at)
     return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
@@ -112,7 +115,10 @@ def _decoded(
     decoder: Decoder | None,
     form: TextForm = TextForm.TEXT,
 ) -> str:
-    """By its schema, masked where a rule says so, and with a mark where the schema could not be used."""
+    """Format a record's key or value, decoded with its schema and masked where a rule requires it.
+
+    If the schema could not be used, the raw data is shown with a warning mark.
+    """
     data = record.key if part is RecordPart.KEY else record.value
     if data is None:
         return _shown(data, most)
@@ -127,6 +133,7 @@ def _decoded(
 
 
 def _in_form(data: bytes, most: int | None, form: TextForm) -> str:
+    """Format the data in the given text form, or as raw data if it is not valid in that form."""
     try:
         return safe(read_as(data, form).text)
     except ValueError:
@@ -134,7 +141,10 @@ def _in_form(data: bytes, most: int | None, form: TextForm) -> str:
 
 
 def _shown(data: bytes | None, most: int | None) -> str:
-    """Text, what is not text as hexadecimal; what is absent or empty in a way that no text is likely to have."""
+    """Format data as text, or as hexadecimal if it is not UTF-8.
+
+    Null and empty data get placeholders that real text is unlikely to match.
+    """
     if data is None:
         return ABSENT
     if not data:
@@ -146,7 +156,7 @@ def _shown(data: bytes | None, most: int | None) -> str:
 
 
 def _begin(data: bytes, most: int | None) -> bytes:
-    """The first bytes, not cut within a character."""
+    """Return at most the first `limit` bytes, without splitting a UTF-8 character."""
     if most is None or len(data) <= most:
         return data
     end = most

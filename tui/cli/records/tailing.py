@@ -1,4 +1,4 @@
-"""Runs `ktui tail`: records to standard output as fast as it takes them, and what became of it to standard error."""
+"""Runs `ktui tail`, writing records to standard output as fast as it accepts them and a summary to standard error."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
 
 _STRETCH: Final = 500
-"""Records between two looks at what else there is to do."""
+"""The number of records to format and write before yielding to the event loop."""
 _REST_S: Final = 1.0
 
 
 async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
-    """Until its end, an interrupt, or the end of who reads it. The exit code."""
+    """Print records until the tail ends, is interrupted or standard output is closed, and return the exit code."""
     if not as_json:
         for note in moments_understood(spec):
             complain(f"note: {note}")
@@ -54,7 +54,7 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
     try:
         await brokers.find_once()
         async with _reading(brokers, spec) as (engine, records), progress.of(engine):
-            leaving = asyncio.create_task(output.gone())  # also while no record comes
+            leaving = asyncio.create_task(output.gone())  # also detected while no records arrive
             leaving.add_done_callback(lambda _: records.close())
             async for some in records:
                 _widen(between, engine)
@@ -77,6 +77,7 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
 
 
 def _reading(cluster: TailedCluster, spec: TailSpec) -> AbstractAsyncContextManager[tuple[Reading, Handover]]:
+    """Return a context manager that runs a tail of one topic, or a search of several, and provides its record queue."""
     if not is_several(spec.topic):
         return handed_over(cluster, spec)
     from ktui.adapters.records.search.start import searched
@@ -85,13 +86,13 @@ def _reading(cluster: TailedCluster, spec: TailSpec) -> AbstractAsyncContextMana
 
 
 def _widen(between: tail_text.Between | None, engine: Reading) -> None:
-    """Which topics there are is known before the first record comes."""
+    """Size the topic column to the longest topic name, once. The topics are known before the first record arrives."""
     if between is not None and not between.topic_width:
         between.topic_width = max((len(topic.spec.topic) for topic in engine.state.view().topics), default=0)
 
 
 def moments_understood(spec: TailSpec) -> Iterator[str]:
-    """Each time that was typed, with its zone."""
+    """Yield a note for each time in the options, showing how it was interpreted and in which time zone."""
     if isinstance(spec.start, Since):
         yield f"reading from {spec.start}"
     if spec.filter.since is not None:
@@ -101,6 +102,7 @@ def moments_understood(spec: TailSpec) -> Iterator[str]:
 
 
 def _end(engine: Reading, *, as_json: bool) -> int:
+    """Print the summary and return the exit code. Raises the tail's error if it failed before reading anything."""
     error, stopped = engine.state.error, engine.view.stopped or StopReason.END
     if error is not None and not (engine.view.counts.seen or engine.view.topics):
         raise error
@@ -115,6 +117,7 @@ def _end(engine: Reading, *, as_json: bool) -> int:
 def _line_of(
     decoder: Decoder | None, between: tail_text.Between | None, *, as_json: bool, key_form: TextForm
 ) -> Callable[[Record], str]:
+    """Return the function that formats a record as a line of text or JSON."""
     if as_json:
         return partial(record_json.record_line, decoder=decoder)
     width = shutil.get_terminal_size().columns if sys.stdout.isatty() else None
@@ -122,7 +125,7 @@ def _line_of(
 
 
 def _decoder_of(target: ConnectionConfig, topic: str) -> Decoder | None:
-    """None where records leave as they are: no schemas are known, nothing must not be seen, and Kafka wrote none."""
+    """Create the record decoder, or return None if there are no schemas, masks or internal topics to decode."""
     has_schemas = bool(target.schema_registry or target.schema_files)
     if not (target.mask_rules or has_schemas or _may_be_internal(topic)):
         return None
@@ -136,6 +139,7 @@ def _decoder_of(target: ConnectionConfig, topic: str) -> Decoder | None:
 
 
 def _may_be_internal(topics: str) -> bool:
+    """Return whether the topic names or patterns could select one of Kafka's internal topics."""
     return (
         any(word.startswith("_") for word in words_of(topics))
         if is_several(topics)
@@ -144,7 +148,7 @@ def _may_be_internal(topics: str) -> bool:
 
 
 class _Records:
-    """Whoever reads slowly holds up the records, and no interrupt."""
+    """A printer that writes records to standard output. A slow reader delays the records, but not an interrupt."""
 
     def __init__(self, output: Output, line: Callable[[Record], str], decoder: Decoder | None) -> None:
         self._output = output
@@ -152,9 +156,10 @@ class _Records:
         self._decoder = decoder
         self._is_printing = False
         self.begun = 0
-        """Records that have been given to standard output; an interrupt drops those that matched after them."""
+        """The number of records passed to standard output. After an interrupt, any later matches count as dropped."""
 
     async def print(self, records: Sequence[Record]) -> None:
+        """Decode, format and write the records in batches."""
         self._is_printing = True
         if self._decoder is not None:
             await self._decoder.prepare(records)
@@ -166,7 +171,10 @@ class _Records:
         self._is_printing = False
 
     async def print_rest(self, records: Handover) -> None:
-        """After an interrupt: what was found, and waited for slower topics. Not behind a hole in the list."""
+        """After an interrupt, print the matches that were waiting for slower topics.
+
+        Nothing is printed if a batch was cut short, because the output would then have a gap.
+        """
         if self._is_printing:
             return
         with suppress(TimeoutError, BrokenPipeError):
@@ -176,6 +184,7 @@ class _Records:
 
 
 def _tell(engine: Reading, stopped: StopReason, *, as_json: bool) -> None:
+    """Print the tail's notes and summary to standard error, as text or JSON."""
     view = engine.state.view()
     if as_json:
         write_error(json.dumps(tail_json.summary_document(view, stopped)) + "\n")

@@ -1,4 +1,4 @@
-"""What `ktui produce` writes records by."""
+"""The Schema Registry options of `ktui produce`."""
 
 from __future__ import annotations
 
@@ -6,11 +6,13 @@ from typing import NamedTuple
 
 
 class Registry(NamedTuple):
-    """Its newest schemas of the topic; `message` is of Protobuf."""
+    """The options for encoding records with a topic's latest schemas from a registry. `message` names the
+    Protobuf message type.
+    """
 
     url: str
     message: str | None = None
     names_in_headers: bool = False
-    """Whether schemas are named in headers, and not before the content."""
+    """True if schemas are identified in record headers instead of in a payload prefix."""
     key_subject: str | None = None
     value_subject: str | None = None

@@ -1,4 +1,4 @@
-"""Which sandbox a command means."""
+"""Selects the sandbox that a command's options refer to."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _PROPERTY: Final = re.compile(r"([A-Za-z0-9._-]+)\s*=\s*(.*)", re.DOTALL)
 
 @frozen
 class Asked:
-    """The options as they were given; None is not given."""
+    """The sandbox options from the command line. None means that an option was not given."""
 
     mode: str | None = None
     kafka_version: str | None = None
@@ -38,7 +38,9 @@ class Asked:
 
 
 def asked_spec(asked: Asked) -> SandboxSpec:
-    """What to bring up. What was not said is as it was, in a folder that has a sandbox."""
+    """Build the spec of the sandbox to start. Omitted options keep the values of an existing sandbox in the
+    directory.
+    """
     version = None if asked.kafka_version is None else exact_version(asked.kafka_version)
     mode = Mode(asked.mode) if asked.mode else _mode_of(version)
     data_dir = (asked.data_dir or default_data_dir(mode)).expanduser().resolve()
@@ -67,24 +69,24 @@ def asked_spec(asked: Asked) -> SandboxSpec:
 
 
 def _mode_of(version: str | None) -> Mode:
-    """KRaft, unless this version has ZooKeeper only."""
+    """Return KRaft, unless this Kafka version supports only ZooKeeper."""
     return VERSIONS[version][0] if version else Mode.KRAFT
 
 
 def existing(asked: Asked, progress: Progress) -> list[Sandbox]:
-    """The sandboxes that the options mean and that have a state file; none is an ordinary answer."""
+    """Return the sandboxes that match the options and have a state file. The list may be empty."""
     return [Sandbox.at(folder, progress) for folder in _folders(asked) if load_state(folder) is not None]
 
 
 def to_look_at(asked: Asked, progress: Progress) -> list[Sandbox]:
-    """The running ones first; one that was never started when there is none."""
+    """Return the running sandboxes, or else the first stopped one, or else one that has never been started."""
     found = existing(asked, progress)
     running = [box for box in found if box.status().is_running]
     return running or found[:1] or [Sandbox(asked_spec(asked), progress)]
 
 
 def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
-    """The sandbox whose node is meant."""
+    """Return the sandbox that contains the node. Raises UsageError if there is no sandbox or more than one matches."""
     found = existing(asked, progress)
     running = [box for box in found if box.status().is_running] or found
     having = [box for box in running if node in {seen.name for seen in box.status().nodes}] or running
@@ -98,6 +100,7 @@ def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
 
 
 def _folders(asked: Asked) -> list[Path]:
+    """Return the data directories to search: `--data-dir`, or the default directory of each matching mode."""
     if asked.data_dir is not None:
         return [asked.data_dir.expanduser().resolve()]
     modes = [Mode(asked.mode)] if asked.mode else list(Mode)
@@ -109,6 +112,7 @@ def _security(word: str) -> Security:
 
 
 def _parsed(properties: tuple[str, ...]) -> dict[str, str]:
+    """Parse `--property` values into a dict. Raises UsageError if one is not in the form `name=value`."""
     parsed = {}
     for text in properties:
         match = _PROPERTY.fullmatch(text)

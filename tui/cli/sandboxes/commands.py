@@ -1,4 +1,4 @@
-"""`ktui sandbox`: a real cluster on this machine, and the faults to try on it."""
+"""The `ktui sandbox` commands, which run a real cluster on this machine and inject faults into it."""
 
 from __future__ import annotations
 
@@ -80,10 +80,14 @@ _OPTIONS: Final = (
 
 
 def _with_options(command: Callable[..., R]) -> Callable[..., R]:
-    """Add the options and hand them over as one `asked`; what stands before the sub-command's name counts too."""
+    """Add the sandbox options to a command, and pass them to it as a single `asked` argument.
+
+    Options before the subcommand name also apply.
+    """
 
     @wraps(command)
     def with_asked(**given: Any) -> R:
+        """Collect the sandbox options into one object and call the command."""
         context = click.get_current_context()
         before: dict[str, Any] = context.meta.setdefault(__name__, {})
         for name in (field.name for field in fields(Asked)):

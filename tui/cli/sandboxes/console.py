@@ -1,7 +1,7 @@
-"""`ktui sandbox` without a command: a cluster that lives as long as the console on it.
+"""Runs `ktui sandbox` without a subcommand, where the cluster lives as long as its console.
 
-The console runs in a child: however it ends (also at once, when its terminal is lost), this process is there to stop
-the cluster; and however this process ends, the sandbox's guardian is.
+The console runs in a child process, so this process can stop the cluster however the console exits, even if its
+terminal is lost. If this process dies, the sandbox's guardian stops the cluster.
 """
 
 from __future__ import annotations
@@ -31,7 +31,10 @@ _PARENT_POLL_S: Final = 0.5
 
 
 def run_console_on_sandbox(asked: Asked) -> int:
-    """Returns the exit code: the console's, or 128 and the number of the signal that ended this."""
+    """Start the sandbox, run the console on it, and stop the sandbox afterwards unless it was already running.
+
+    Returns the console's exit code, or 128 plus the number of the signal that interrupted this process.
+    """
     box = Sandbox(asked_spec(asked), say, is_guarded=True)
     offer_to_end(box)
     was_running = box.status().is_running
@@ -51,10 +54,12 @@ def run_console_on_sandbox(asked: Asked) -> int:
 
 
 def _is_terminal() -> bool:
+    """Return whether both standard input and standard error are terminals."""
     return os.isatty(0) and os.isatty(2)
 
 
 def _picture(status: SandboxStatus, wants_traffic: bool) -> int:
+    """Produce sample records if requested, print the sandbox's `ktui status` and return its exit code."""
     from ktui.tui.cli.cluster.status import print_status
 
     if wants_traffic:
@@ -68,6 +73,7 @@ def _picture(status: SandboxStatus, wants_traffic: bool) -> int:
 
 
 def _console(status: SandboxStatus, wants_traffic: bool) -> int:
+    """Run the console in a child process, with sample traffic if requested, and return its exit code."""
     traffic = Traffic(status.bootstrap_servers, status.count_of_brokers)
     if wants_traffic:
         traffic.start()
@@ -93,7 +99,10 @@ def _console(status: SandboxStatus, wants_traffic: bool) -> int:
 
 
 def _code_of(child: subprocess.Popen[bytes]) -> int:
-    """Wait for the child's end; when it is suspended by its own key, be suspended with it, as the shell expects."""
+    """Wait for the child to exit and return its exit code.
+
+    If the user suspends the child, this process suspends itself too, as the shell expects.
+    """
     while True:
         _, status = os.waitpid(child.pid, os.WUNTRACED)
         if not os.WIFSTOPPED(status):
@@ -104,6 +113,8 @@ def _code_of(child: subprocess.Popen[bytes]) -> int:
 
 
 def _signals_raise() -> AbstractContextManager[None]:
+    """Return a context manager in which SIGINT, SIGTERM and SIGHUP raise `Interrupted`."""
+
     def interrupt(number: int, _: FrameType | None) -> None:
         raise Interrupted(number)
 
@@ -112,6 +123,9 @@ def _signals_raise() -> AbstractContextManager[None]:
 
 @contextlib.contextmanager
 def _signals(handler: Callable[[int, FrameType | None], None] | signal.Handlers) -> Iterator[None]:
+    """Install the handler for SIGINT, SIGTERM and SIGHUP inside the block, and restore the previous handlers
+    afterwards.
+    """
     before = {number: signal.signal(number, handler) for number in _ENDING}
     try:
         yield
@@ -121,7 +135,10 @@ def _signals(handler: Callable[[int, FrameType | None], None] | signal.Handlers)
 
 
 def _end_with_parent() -> None:
-    """Without its parent a console on a terminal would fight with the shell for the keys."""
+    """Wait until the parent process exits, then terminate this one.
+
+    An orphaned console would compete with the shell for keyboard input.
+    """
     parent = os.getppid()
     while os.getppid() == parent:
         time.sleep(_PARENT_POLL_S)
@@ -129,6 +146,7 @@ def _end_with_parent() -> None:
 
 
 def _main(bootstrap_servers: str, bootstrap_controllers: str, zookeeper: str, kafka_connect: str) -> int:
+    """Run the console on the sandbox's addresses. This is the entry point of the child process."""
     from ktui.tui.cli.console import open_console
     from ktui.tui.cli.log import start_log
 

@@ -1,4 +1,4 @@
-"""What the sandbox commands say and ask while they work."""
+"""The prompts and progress messages of the sandbox commands."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.tui.cli.sandboxes.text import down_command
 
 
 def offer_to_end(box: Sandbox) -> None:
-    """Ask whether to end what runs although its owner is gone; without a terminal it only says so."""
+    """Offer to stop a sandbox whose owning process has exited. Without a terminal, only print how to stop it."""
     seen = box.status()
     if not seen.is_orphaned:
         return
@@ -26,7 +26,7 @@ def offer_to_end(box: Sandbox) -> None:
 
 
 def write_traffic(status: SandboxStatus) -> None:
-    """Write some hundred records."""
+    """Produce a few hundred sample records to the sandbox."""
     from ktui.adapters.sandbox.traffic import write_burst
 
     say("producing sample records")
@@ -35,5 +35,5 @@ def write_traffic(status: SandboxStatus) -> None:
 
 
 def say(sentence: str) -> None:
-    """Progress goes to standard error."""
+    """Print a progress message to standard error."""
     complain(sentence)

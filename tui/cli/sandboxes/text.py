@@ -1,4 +1,4 @@
-"""A sandbox's status for people and for scripts."""
+"""Formats a sandbox's status as text or JSON."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ktui.adapters.sandbox.spec import SandboxStatus, Way
 
 
 def status_lines(status: SandboxStatus) -> list[str]:
-    """A few lines: every node, the addresses, and how to go on."""
+    """Return lines that list the sandbox's nodes and the `ktui` commands that connect to it."""
     if not status.nodes:
         return [f"No sandbox found in {status.data_dir}. Start one with `ktui sandbox up`."]
     width = max(len(node.name) for node in status.nodes)
@@ -29,7 +29,7 @@ def status_lines(status: SandboxStatus) -> list[str]:
 
 
 def as_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str, Any]:
-    """The document of `status --json`."""
+    """Return the JSON output of `ktui sandbox status`. `others` lists the directories of other running sandboxes."""
     return {
         "mode": status.mode.value,
         "kafka_version": status.kafka_version,
@@ -65,15 +65,17 @@ def as_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str, Any]
 
 
 def _of_way(way: Way) -> list[str]:
+    """Return the command-line arguments that connect to one secured listener."""
     return ["-b", way.bootstrap_servers, "-c", shlex.quote(str(way.command_config))]
 
 
 def down_command(folder: Path) -> str:
-    """What ends the sandbox of a folder."""
+    """Return the shell command that stops the sandbox in this directory."""
     return f"ktui sandbox down --data-dir {shlex.quote(str(folder))}"
 
 
 def _addresses(status: SandboxStatus) -> list[str]:
+    """Return the command-line arguments for the sandbox's brokers, ZooKeeper and Connect worker."""
     words = ["-b", status.bootstrap_servers]
     if status.zookeeper:
         words += ["-z", status.zookeeper]
