@@ -85,10 +85,10 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
             "specify either a recording (ktui replay FILE) or a metadata log (ktui replay --metadata-log DIR)"
         )
     is_folder = path is not None and path.is_dir()
-    return play(_tape(path, folder), given, before_end_s=BEFORE_END_S if is_folder else None)
+    return play(_open_tape(path, folder), given, before_end_s=BEFORE_END_S if is_folder else None)
 
 
-def _tape(path: Path | None, folder: Path | None) -> Tape:
+def _open_tape(path: Path | None, folder: Path | None) -> Tape:
     """Open the source to replay: a recording file, a directory of recordings or a metadata log directory."""
     if path is not None and path.is_dir():
         from ktui.adapters.recordings.folders.tape import tape_of
@@ -121,14 +121,14 @@ def play(
 
     player = Player(tape)
     if terminal.refusal() is not None:
-        return _picture(player, given)
+        return _print_recorded_status(player, given)
     if is_demo:
         go_before_the_problem(player)
     elif before_end_s is not None and given.get("begin") is None:
         player.seek(tape.ends_at - before_end_s, with_past=False)
     else:
         player.go_to_first_broker()
-    return _console(player, given, loops=is_demo, greeting=greeting)
+    return _run_replay_console(player, given, loops=is_demo, greeting=greeting)
 
 
 def go_before_the_problem(player: Player) -> None:
@@ -138,7 +138,7 @@ def go_before_the_problem(player: Player) -> None:
     player.seek(player.at - LEAD_S)
 
 
-def _picture(player: Player, given: dict[str, Any]) -> int:
+def _print_recorded_status(player: Player, given: dict[str, Any]) -> int:
     """Print the cluster status at `--from` or at the end of the recording, and return the exit code."""
     from ktui.adapters.live.problems import ProblemWatch
     from ktui.adapters.recordings.shown.views import UNREADABLE
@@ -149,31 +149,31 @@ def _picture(player: Player, given: dict[str, Any]) -> int:
     from ktui.tui.text.times import Times
 
     tape, times = player.tape, Times(is_utc=True)
-    outside = _go_to(player, given, times, otherwise=tape.ends_at, with_past=True)
-    if outside:
-        complain(f"note: {outside}")
-    begins, ends, here = (
+    range_note = _seek_to_start(player, given, times, otherwise=tape.ends_at, with_past=True)
+    if range_note:
+        complain(f"note: {range_note}")
+    begins, ends, position = (
         times.moment(at).isoformat(timespec="seconds") for at in (tape.begins_at, tape.ends_at, player.at)
     )
-    lines = [f"Recording   {begins} to {ends}, showing {here}"]
+    lines = [f"Recording   {begins} to {ends}, showing {position}"]
     silent_s = player.silent_s or 0.0
     if silent_s >= OLD_S:
         lines.append(
             f"            No data was received at that time. The state below is from {age(silent_s)} earlier."
         )
-    wrong = player.shown.problems()
-    if wrong is None:
-        wrong = ProblemWatch().look(player.snapshot, connectors=player.shown.connectors(), now=player.at)
-    code = verdict(player.snapshot, wrong)
-    if _tell_damage(player) or silent_s >= OLD_S or UNREADABLE in wrong.not_known:
+    problems = player.shown.problems()
+    if problems is None:
+        problems = ProblemWatch().look(player.snapshot, connectors=player.shown.connectors(), now=player.at)
+    code = verdict(player.snapshot, problems)
+    if _report_damage(player) or silent_s >= OLD_S or UNREADABLE in problems.not_known:
         code = max(code, Exit.UNHEALTHY)
-    lines += ["", *wrong_lines(wrong, player.at, limit=PROBLEMS_PRINTED, passes=code is Exit.DONE)]
+    lines += ["", *wrong_lines(problems, player.at, limit=PROBLEMS_PRINTED, passes=code is Exit.DONE)]
     lines += status_lines(player.snapshot, limit=PROBLEMS_PRINTED, is_replay=True)
     print_lines(lines)
     return code
 
 
-def _tell_damage(player: Player) -> bool:
+def _report_damage(player: Player) -> bool:
     """Print any known damage and skipped events, and return whether data within the recording is lost."""
     tape = player.tape
     if tape.damage is not None:
@@ -183,7 +183,9 @@ def _tell_damage(player: Player) -> bool:
     return tape.is_damaged
 
 
-def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: float, with_past: bool) -> str:
+def _seek_to_start(
+    player: Player, given: dict[str, Any], times: Times, *, otherwise: float, with_past: bool
+) -> str:
     """Seek to the time in `--from`, or to `otherwise` if that option is absent.
 
     Returns a note if the requested time is outside the recording, or else an empty string.
@@ -206,7 +208,7 @@ def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: fl
     return beyond(at, playing, times)
 
 
-def _console(player: Player, given: dict[str, Any], *, loops: bool, greeting: str) -> int:
+def _run_replay_console(player: Player, given: dict[str, Any], *, loops: bool, greeting: str) -> int:
     """Run the console on the player until the user quits, then exit the process."""
     from ktui.tui.cli.console import leave_console
     from ktui.tui.profiles.config import read_config
@@ -215,7 +217,7 @@ def _console(player: Player, given: dict[str, Any], *, loops: bool, greeting: st
 
     config = read_config()
     times = Times(bool(given.get("utc")) or config.uses_utc)
-    outside = _go_to(player, given, times, otherwise=player.at, with_past=False)
+    range_note = _seek_to_start(player, given, times, otherwise=player.at, with_past=False)
     terminal.prepare()
     terminal.favour_the_screen()
     with first_frame(player.tape.name, "loading…", charset_for(config.wants_ascii)):
@@ -230,7 +232,7 @@ def _console(player: Player, given: dict[str, Any], *, loops: bool, greeting: st
             speed=given.get("speed", 1.0),
             is_running=is_running,
             loops=loops,
-            greeting=outside or greeting,
+            greeting=range_note or greeting,
         )
         topic = given.get("topic")
         settings = ConsoleSettings(
@@ -244,5 +246,5 @@ def _console(player: Player, given: dict[str, Any], *, loops: bool, greeting: st
         )
         app = KtuiApp(feed, settings, player=feed)
     app.run()
-    _tell_damage(player)
+    _report_damage(player)
     leave_console(app, feed)

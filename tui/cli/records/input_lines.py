@@ -16,9 +16,9 @@ from ktui.adapters.records.writing.lines import LONGEST_LINE, InputLines
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
 
-_CHUNK: Final = 1 << 18
-_SIGNAL_S: Final = 0.001
-_STRETCH: Final = 500
+_CHUNK_BYTES: Final = 1 << 18
+_SIGNAL_GRACE_S: Final = 0.001
+_LINES_PER_YIELD: Final = 500
 """The number of lines to parse before yielding to the event loop."""
 
 
@@ -36,47 +36,47 @@ class InputRecords:
     """The produce tally. Its record size limit bounds how much of a line is buffered."""
 
     async def __aiter__(self) -> AsyncIterator[NewRecord | None]:
-        number, kept = 1, bytearray()
-        reading = self._next_chunk()
+        line_number, buffer = 1, bytearray()
+        next_chunk = self._start_read()
         while True:
-            if not reading.done():
+            if not next_chunk.done():
                 yield None
-            chunk = await reading
+            chunk = await next_chunk
             if isinstance(chunk, Exception):
                 raise ConfigError(f"cannot read standard input: {chunk}") from chunk
             if not chunk:
                 # Ctrl-C also ends the command that feeds the pipe. Let the loop handle the signal first, or the
                 # input would look complete and a truncated last line would be written.
-                await asyncio.sleep(_SIGNAL_S)
+                await asyncio.sleep(_SIGNAL_GRACE_S)
                 break
-            reading = self._next_chunk()
+            next_chunk = self._start_read()
             first, *others = chunk.split(b"\n")
-            kept += first
-            self._check_length(kept, number)
+            buffer += first
+            self._check_length(buffer, line_number)
             for start in others:
-                record = self.lines.record(bytes(kept), number)
+                record = self.lines.record(bytes(buffer), line_number)
                 if record is not None:
                     yield record
-                number += 1
-                kept = bytearray(start)
-                if number % _STRETCH == 0:
+                line_number += 1
+                buffer = bytearray(start)
+                if line_number % _LINES_PER_YIELD == 0:
                     await asyncio.sleep(0)
-        record = self.lines.record(bytes(kept), number) if kept else None
+        record = self.lines.record(bytes(buffer), line_number) if buffer else None
         if record is not None:
             yield record
 
-    def _check_length(self, kept: bytearray, number: int) -> None:
+    def _check_length(self, buffer: bytearray, line_number: int) -> None:
         """Raise an error if the buffered line is already too long to become a record."""
         limit = self.tally.limit
         longest = (
             LONGEST_LINE if limit is None else min(LONGEST_LINE, self.lines.longest(limit.uncompressed_bytes))
         )
-        if len(kept) <= longest:
+        if len(buffer) <= longest:
             return
         if limit is None or longest == LONGEST_LINE:
-            raise ConfigError(f"line {number} is longer than {longest:,} bytes")
-        raise limit.refusal(number, f"a line of more than {longest:,} bytes")
+            raise ConfigError(f"line {line_number} is longer than {longest:,} bytes")
+        raise limit.refusal(line_number, f"a line of more than {longest:,} bytes")
 
-    def _next_chunk(self) -> asyncio.Future[bytes | Exception]:
+    def _start_read(self) -> asyncio.Future[bytes | Exception]:
         """Start reading the next chunk in a thread, and return a future for the data or the error."""
-        return daemon_thread.start(partial(self.read, _CHUNK), "standard input")
+        return daemon_thread.start(partial(self.read, _CHUNK_BYTES), "standard input")

@@ -42,9 +42,11 @@ def produce_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
         raise ConfigError("--message and --schema-in-headers require --schema-registry")
     if url is None and any(subjects):
         raise ConfigError("--key-subject and --value-subject require --schema-registry")
-    by = None if url is None else Registry(url, message, in_headers, *subjects)
+    registry = None if url is None else Registry(url, message, in_headers, *subjects)
     run_command(
-        lambda: produce_lines(target, topic, lines, largest_record=largest, as_json=values["as_json"], by=by)
+        lambda: produce_lines(
+            target, topic, lines, largest_record=largest, as_json=values["as_json"], by=registry
+        )
     )
 
 
@@ -61,8 +63,8 @@ def lines_of(
     null_marker: str | None = None,
 ) -> InputLines:
     """Return the parser that turns input lines into records. Raises ConfigError if the options conflict."""
-    key_bytes = None if key is None else _bytes(key)
-    given = tuple(map(parse_header, headers))
+    key_bytes = None if key is None else _encode_argument(key)
+    parsed_headers = tuple(map(parse_header, headers))
     if as_json:
         if key_separator is not None:
             raise ConfigError(
@@ -75,7 +77,11 @@ def lines_of(
         if keep_partition and partition is not None:
             raise ConfigError("--partition and --keep-partition cannot be used together")
         return JsonLines(
-            key_bytes, given, partition, keeps_partition=keep_partition, keeps_timestamp=keep_timestamp
+            key_bytes,
+            parsed_headers,
+            partition,
+            keeps_partition=keep_partition,
+            keeps_timestamp=keep_timestamp,
         )
     if keep_partition or keep_timestamp:
         raise ConfigError("--keep-partition and --keep-timestamp require --json")
@@ -84,11 +90,11 @@ def lines_of(
             raise ConfigError("--key and --key-separator cannot be used together")
         if not key_separator:
             raise ConfigError("--key-separator must not be empty")
-    separator = None if key_separator is None else _bytes(key_separator.replace(r"\t", "\t"))
-    null = None if null_marker is None else _bytes(null_marker)
-    return TextLines(key_bytes, separator, given, partition, keep_bytes, null=null)
+    separator = None if key_separator is None else _encode_argument(key_separator.replace(r"\t", "\t"))
+    null = None if null_marker is None else _encode_argument(null_marker)
+    return TextLines(key_bytes, separator, parsed_headers, partition, keep_bytes, null=null)
 
 
-def _bytes(text: str) -> bytes:
+def _encode_argument(text: str) -> bytes:
     """Encode a command-line argument as UTF-8, preserving bytes that are not valid UTF-8."""
     return text.encode("utf-8", "surrogateescape")

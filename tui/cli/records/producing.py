@@ -38,7 +38,7 @@ async def produce_lines(
     Records are encoded with schemas if `by` names a registry or the profile has schema files.
     """
     if by is not None or target.schema_files:
-        lines = replace(lines, encoders=await in_thread(partial(_encoders, target, topic, by)))
+        lines = replace(lines, encoders=await in_thread(partial(_load_encoders, target, topic, by)))
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         tally = Tally()
@@ -51,31 +51,31 @@ async def produce_lines(
             outcome = await cluster.operator.apply(plan, report=report_lost)
         except (AdapterError, asyncio.CancelledError):
             if as_json and tally.records:
-                _tell_summary(topic, tally)
+                _print_json_summary(topic, tally)
             raise
-    return _tell(topic, outcome, tally, as_json=as_json)
+    return _report_result(topic, outcome, tally, as_json=as_json)
 
 
-def _encoders(target: ConnectionConfig, topic: str, by: Registry | None) -> TopicEncoders | None:
+def _load_encoders(target: ConnectionConfig, topic: str, registry: Registry | None) -> TopicEncoders | None:
     """Return the topic's encoders from the given registry, or else from the profile's schema files."""
-    if by is None:
+    if registry is None:
         return file_encoders(target.schema_files, topic)
     return newest_encoders(
-        RegistryClient(by.url, target.timeout_s, target.via, target.trust(by.url)),
+        RegistryClient(registry.url, target.timeout_s, target.via, target.trust(registry.url)),
         topic,
-        by.message,
-        in_headers=by.names_in_headers,
-        key_subject=by.key_subject,
-        value_subject=by.value_subject,
+        registry.message,
+        in_headers=registry.names_in_headers,
+        key_subject=registry.key_subject,
+        value_subject=registry.value_subject,
     )
 
 
-def _tell(topic: str, outcome: Outcome, tally: Tally, *, as_json: bool) -> int:
+def _report_result(topic: str, outcome: Outcome, tally: Tally, *, as_json: bool) -> int:
     """Print the outcome of producing, as text or JSON, and return the exit code."""
     if as_json:
-        _tell_summary(topic, tally)
+        _print_json_summary(topic, tally)
     elif outcome.is_done:
-        tell_change(f"{safe(outcome.sentence)}{_places(tally)}")
+        tell_change(f"{safe(outcome.sentence)}{_describe_offsets(tally)}")
     if not outcome.is_done:
         complain(safe(outcome.sentence))
     for note in outcome.notes:
@@ -83,30 +83,34 @@ def _tell(topic: str, outcome: Outcome, tally: Tally, *, as_json: bool) -> int:
     return Exit.DONE if tally.stopped_by is None else exit_code_of(tally.stopped_by)
 
 
-def _places(tally: Tally) -> str:
+def _describe_offsets(tally: Tally) -> str:
     """Return a sentence with the offsets that were written, or an empty string unless exactly one partition was
     written.
     """
-    places = [
+    descriptions = [
         f"partition {index}, "
-        + (f"offset {at.first}" if at.first == at.last else f"offsets {at.first} to {at.last}")
-        for index, at in sorted(tally.landed.items())
-        if at.first is not None and at.last is not None
+        + (
+            f"offset {written.first}"
+            if written.first == written.last
+            else f"offsets {written.first} to {written.last}"
+        )
+        for index, written in sorted(tally.landed.items())
+        if written.first is not None and written.last is not None
     ]
-    return f" {places[0][:1].upper()}{places[0][1:]}." if len(places) == 1 else ""
+    return f" {descriptions[0][:1].upper()}{descriptions[0][1:]}." if len(descriptions) == 1 else ""
 
 
-def _tell_summary(topic: str, tally: Tally) -> None:
-    tell_change(json.dumps(_summary(topic, tally)))
+def _print_json_summary(topic: str, tally: Tally) -> None:
+    tell_change(json.dumps(_summary_document(topic, tally)))
 
 
-def _summary(topic: str, tally: Tally) -> dict[str, object]:
+def _summary_document(topic: str, tally: Tally) -> dict[str, object]:
     """Return the JSON summary of the record counts and offsets that were written to each partition."""
     return {
         "topic": topic,
         "records": tally.records,
         "partitions": [
-            {"partition": index, "records": at.records, "first": at.first, "last": at.last}
-            for index, at in sorted(tally.landed.items())
+            {"partition": index, "records": written.records, "first": written.first, "last": written.last}
+            for index, written in sorted(tally.landed.items())
         ],
     }

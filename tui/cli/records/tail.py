@@ -156,24 +156,28 @@ def spec_of(
             "--key and --key-regex cannot be used together. Move one of the conditions to --where."
         )
     now_ms = time.time_ns() // 1_000_000
-    wanted = Filter()
+    record_filter = Filter()
     if partitions:
-        wanted = wanted.joined(Filter((), _used(partitions_of, ",".join(partitions))))
+        record_filter = record_filter.joined(Filter((), _parse_option(partitions_of, ",".join(partitions))))
     if key is not None:
-        wanted = wanted.joined(Filter((conditions.KeyIs(_used(key_bytes, key, KeyFormat(key_format))),)))
+        record_filter = record_filter.joined(
+            Filter((conditions.KeyIs(_parse_option(key_bytes, key, KeyFormat(key_format))),))
+        )
     if key_regex is not None:
-        wanted = wanted.joined(Filter((conditions.KeyMatches(_used(compiled, key_regex)),)))
+        record_filter = record_filter.joined(
+            Filter((conditions.KeyMatches(_parse_option(compiled, key_regex)),))
+        )
     if trace is not None:
-        wanted = wanted.joined(Filter((_used(of_trace, trace),)))
+        record_filter = record_filter.joined(Filter((_parse_option(of_trace, trace),)))
     for text in where:
-        wanted = wanted.joined(_used(parse_filter, text, now_ms))
-    if wanted.contradiction is not None:
-        raise click.UsageError(f"{wanted.contradiction[0].upper()}{wanted.contradiction[1:]}.")
+        record_filter = record_filter.joined(_parse_option(parse_filter, text, now_ms))
+    if record_filter.contradiction is not None:
+        raise click.UsageError(f"{record_filter.contradiction[0].upper()}{record_filter.contradiction[1:]}.")
     default = LATEST if follows else EARLIEST
     return TailSpec(
         topic,
-        start=default if start is None else _used(parse_start, start, now_ms),
-        filter=wanted,
+        start=default if start is None else _parse_option(parse_start, start, now_ms),
+        filter=record_filter,
         follows=follows,
         reads_all_partitions=all_partitions,
         max_records=most,
@@ -182,7 +186,7 @@ def spec_of(
     )
 
 
-def _used(parse: Callable[..., T], *given: Any) -> T:
+def _parse_option(parse: Callable[..., T], *given: Any) -> T:
     """Call a parser with the arguments, turning a ValueError into a UsageError."""
     try:
         return parse(*given)

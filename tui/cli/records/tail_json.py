@@ -32,10 +32,10 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
         "notes": list(view.notes),
         "from": iso_utc(start.at_ms) if isinstance(start, Since) else str(start),
     }
-    return document | _of_topics(view) if view.topics else document
+    return document | _multi_topic_fields(view) if view.topics else document
 
 
-def _of_topics(view: TailSnapshot) -> Json:
+def _multi_topic_fields(view: TailSnapshot) -> Json:
     """Return the summary fields for a search across several topics.
 
     Partition numbers are meaningless without their topic, so each topic lists its own.
@@ -45,12 +45,12 @@ def _of_topics(view: TailSnapshot) -> Json:
         "partitions": sum(len(topic.places) for topic in view.topics),
         "partitioner": partitioners.pop() if len(partitioners) == 1 else None,
         "samples": sum(topic.evidence.samples for topic in view.topics),
-        "topics": [_of_topic(topic) for topic in view.topics],
+        "topics": [_topic_summary(topic) for topic in view.topics],
         "no_match_in": list(view.topics_without),
     }
 
 
-def _of_topic(view: TailSnapshot) -> Json:
+def _topic_summary(view: TailSnapshot) -> Json:
     """Return the JSON summary for one topic of a search."""
     return {
         "topic": view.spec.topic,

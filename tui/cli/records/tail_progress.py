@@ -14,7 +14,7 @@ from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.tui.cli.exits import note, write_error
 from ktui.tui.lists.search_words import estimate, how_far
 
-_LOOK_S: Final = 0.5
+_POLL_INTERVAL_S: Final = 0.5
 
 
 class Reading(Protocol):
@@ -35,35 +35,35 @@ class Progress:
     """
 
     def __init__(self, *, is_wanted: bool) -> None:
-        self._is_wanted = is_wanted
+        self._is_enabled = is_wanted
         self._is_long = False
         self._is_hidden = False
-        self._shown = 0
+        self._line_length = 0
 
     @asynccontextmanager
     async def of(self, reading: Reading) -> AsyncIterator[None]:
         """Show the progress of the tail while the block runs."""
-        watching = asyncio.create_task(self._watch(reading))
+        poll_task = asyncio.create_task(self._poll(reading))
         try:
             yield
         finally:
-            watching.cancel()
-            self._show("")
+            poll_task.cancel()
+            self._overwrite_line("")
 
     @contextmanager
     def out_of_the_way(self) -> Iterator[None]:
         """Hide the progress line while the block prints records, which may go to the same terminal."""
-        self._show("")
+        self._overwrite_line("")
         self._is_hidden = True
         try:
             yield
         finally:
             self._is_hidden = False
 
-    async def _watch(self, reading: Reading) -> None:
+    async def _poll(self, reading: Reading) -> None:
         """Update the display periodically, if it is enabled."""
-        while self._is_wanted:
-            await asyncio.sleep(_LOOK_S)
+        while self._is_enabled:
+            await asyncio.sleep(_POLL_INTERVAL_S)
             self.tell(reading.view)
 
     def tell(self, view: TailSnapshot) -> None:
@@ -72,16 +72,18 @@ class Progress:
         """
         if self._is_hidden or view.spec.filter.takes_all:
             return
-        if not self._is_long and (words := estimate(view)) is not None:
+        if not self._is_long and (estimate_text := estimate(view)) is not None:
             self._is_long = True
-            note(f"{words}; press ctrl+c to stop")
+            note(f"{estimate_text}; press ctrl+c to stop")
         if self._is_long and sys.stderr.isatty():
-            far = how_far(view)
-            self._show("" if far is None else f"{far}, {view.counts.matched:,} found")
+            progress_text = how_far(view)
+            self._overwrite_line(
+                "" if progress_text is None else f"{progress_text}, {view.counts.matched:,} found"
+            )
 
-    def _show(self, text: str) -> None:
+    def _overwrite_line(self, text: str) -> None:
         """Replace the progress line with the text. An empty text clears the line."""
         text = text[: shutil.get_terminal_size().columns - 1]
-        if text or self._shown:
-            write_error(f"\r{text:<{self._shown}}\r")
-        self._shown = len(text)
+        if text or self._line_length:
+            write_error(f"\r{text:<{self._line_length}}\r")
+        self._line_length = len(text)

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 MARK: Final = "▲"
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
-_NOBODY_READS: Final = 4_000
+_MAX_DISPLAY_CHARS: Final = 4_000
 """The maximum number of characters of a value to process when lines are cut to the terminal width."""
 
 
@@ -27,11 +27,14 @@ class Between:
 
     def __init__(self) -> None:
         self.topic_width = 0
-        self._before = -1
+        self._previous_timestamp = -1
 
     def of(self, record: Record) -> list[str]:
         """Return the two cells for a record, and remember its timestamp for the next one."""
-        since, self._before = time_since(self._before, record.timestamp), record.timestamp
+        since, self._previous_timestamp = (
+            time_since(self._previous_timestamp, record.timestamp),
+            record.timestamp,
+        )
         return [f"{since:>{SINCE_WIDTH}}", f"{safe(record.topic):<{self.topic_width}}"]
 
 
@@ -46,14 +49,14 @@ def record_line(
 
     The key is shown in `key_form` if it is valid in that format.
     """
-    most = None if width is None else _NOBODY_READS
-    key = _decoded(record, RecordPart.KEY, most, decoder, key_form)
-    value = _decoded(record, RecordPart.VALUE, most, decoder)
-    parts = [_time(record.timestamp), f"p{record.partition}", str(record.offset), key]
+    limit = None if width is None else _MAX_DISPLAY_CHARS
+    key = _format_part(record, RecordPart.KEY, limit, decoder, key_form)
+    value = _format_part(record, RecordPart.VALUE, limit, decoder)
+    parts = [_format_timestamp(record.timestamp), f"p{record.partition}", str(record.offset), key]
     if between is not None:
         parts[1:1] = between.of(record)
     if headers := record.headers if decoder is None else decoder.headers_of(record):
-        parts.append("{" + ", ".join(_header(name, value, most) for name, value in headers) + "}")
+        parts.append("{" + ", ".join(_format_header(name, value, limit) for name, value in headers) + "}")
     parts.append(value)
     line = "  ".join(parts)
     if width is not None and len(line) > width:
@@ -64,10 +67,10 @@ def record_line(
 def summary(view: TailSnapshot, stopped: StopReason) -> str:
     """Return a summary of how much was read, whether the result is complete and why reading stopped."""
     counts = view.counts
-    words = [f"scanned {counts.seen:,}, matched {counts.matched:,}"]
-    words += [
-        f"{word} {number:,}"
-        for word, number in (
+    parts = [f"scanned {counts.seen:,}, matched {counts.matched:,}"]
+    parts += [
+        f"{label} {number:,}"
+        for label, number in (
             ("dropped", counts.dropped),
             ("lost", counts.lost),
             ("unreadable batches", counts.damaged),
@@ -75,43 +78,45 @@ def summary(view: TailSnapshot, stopped: StopReason) -> str:
         )
         if number
     ]
-    words.append(_partitions(view))
-    sentence = view.sentence if stopped is view.stopped else None
-    words.append(f"{counts.bytes:,} bytes")
-    return f"{', '.join(words)}. {sentence or 'Interrupted.'}"
+    parts.append(_describe_partitions_read(view))
+    ending = view.sentence if stopped is view.stopped else None
+    parts.append(f"{counts.bytes:,} bytes")
+    return f"{', '.join(parts)}. {ending or 'Interrupted.'}"
 
 
-def _partitions(view: TailSnapshot) -> str:
+def _describe_partitions_read(view: TailSnapshot) -> str:
     """Describe which partitions were read, and why those were chosen."""
     if view.topics:
         by_key = any(topic.evidence.partition is not None for topic in view.topics)
-        why = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
-        return f"{partitions_searched(view)}{why}"
+        explanation = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
+        return f"{partitions_searched(view)}{explanation}"
     read, evidence = view.partitions_read, view.evidence
-    told = f"{len(read)} of {len(view.places)} partitions"
+    text = f"{len(read)} of {len(view.places)} partitions"
     if evidence.partition is not None:
         return (
-            f"{told}: {evidence.partition} ({evidence.partitioner} inferred from {evidence.samples:,} "
+            f"{text}: {evidence.partition} ({evidence.partitioner} inferred from {evidence.samples:,} "
             "samples; use --all-partitions to be certain)"
         )
-    return f"{told} ({evidence.why_all})" if evidence.why_all else told
+    return f"{text} ({evidence.why_all})" if evidence.why_all else text
 
 
-def _time(at: int) -> str:
+def _format_timestamp(timestamp_ms: int) -> str:
     """Format a record timestamp as ISO 8601 in UTC, or as "-" if the record has none."""
-    if at < 0:
+    if timestamp_ms < 0:
         return "-"
     try:
-        moment = _EPOCH + timedelta(milliseconds=at)  # A float would lose the last digit of distant times.
+        instant = _EPOCH + timedelta(
+            milliseconds=timestamp_ms
+        )  # A float would lose the last digit of distant times.
     except OverflowError:
-        return str(at)
-    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+        return str(timestamp_ms)
+    return instant.isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def _decoded(
+def _format_part(
     record: Record,
     part: RecordPart,
-    most: int | None,
+    limit: int | None,
     decoder: Decoder | None,
     form: TextForm = TextForm.TEXT,
 ) -> str:
@@ -121,26 +126,26 @@ def _decoded(
     """
     data = record.key if part is RecordPart.KEY else record.value
     if data is None:
-        return _shown(data, most)
+        return _format_bytes(data, limit)
     if decoder is None or not (
         decoder.is_masked(record.topic, part, record.headers) or decoder.is_decoded(record, part)
     ):
-        return _shown(data, most) if form is TextForm.TEXT else _in_form(data, most, form)
-    reading = decoder.part_of(record, part)
-    if reading.note and not reading.is_masked:
-        return f"{MARK} {_shown(data, most)} ({safe(reading.note)})"
-    return safe(f"{reading.short_type} {reading.text[:most]}".lstrip())
+        return _format_bytes(data, limit) if form is TextForm.TEXT else _format_as(data, limit, form)
+    decoded = decoder.part_of(record, part)
+    if decoded.note and not decoded.is_masked:
+        return f"{MARK} {_format_bytes(data, limit)} ({safe(decoded.note)})"
+    return safe(f"{decoded.short_type} {decoded.text[:limit]}".lstrip())
 
 
-def _in_form(data: bytes, most: int | None, form: TextForm) -> str:
+def _format_as(data: bytes, limit: int | None, form: TextForm) -> str:
     """Format the data in the given text form, or as raw data if it is not valid in that form."""
     try:
         return safe(read_as(data, form).text)
     except ValueError:
-        return _shown(data, most)
+        return _format_bytes(data, limit)
 
 
-def _shown(data: bytes | None, most: int | None) -> str:
+def _format_bytes(data: bytes | None, limit: int | None) -> str:
     """Format data as text, or as hexadecimal if it is not UTF-8.
 
     Null and empty data get placeholders that real text is unlikely to match.
@@ -150,20 +155,20 @@ def _shown(data: bytes | None, most: int | None) -> str:
     if not data:
         return EMPTY
     try:
-        return safe(_begin(data, most).decode())
+        return safe(_truncate_utf8(data, limit).decode())
     except UnicodeDecodeError:
-        return "0x" + data[:most].hex()
+        return "0x" + data[:limit].hex()
 
 
-def _begin(data: bytes, most: int | None) -> bytes:
+def _truncate_utf8(data: bytes, limit: int | None) -> bytes:
     """Return at most the first `limit` bytes, without splitting a UTF-8 character."""
-    if most is None or len(data) <= most:
+    if limit is None or len(data) <= limit:
         return data
-    end = most
-    while end > most - 4 and data[end] & 0xC0 == 0x80:
+    end = limit
+    while end > limit - 4 and data[end] & 0xC0 == 0x80:
         end -= 1
     return data[:end]
 
 
-def _header(name: str, value: bytes | None, most: int | None) -> str:
-    return f"{safe(name)}={_shown(value, most)}"
+def _format_header(name: str, value: bytes | None, limit: int | None) -> str:
+    return f"{safe(name)}={_format_bytes(value, limit)}"

@@ -35,9 +35,9 @@ from ktui.tui.lists.search_words import where_found
 if TYPE_CHECKING:
     from ktui.adapters.records.decoding.decoder import Decoder
 
-_STRETCH: Final = 500
+_RECORDS_PER_WRITE: Final = 500
 """The number of records to format and write before yielding to the event loop."""
-_REST_S: Final = 1.0
+_FLUSH_TIMEOUT_S: Final = 1.0
 
 
 async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
@@ -47,36 +47,40 @@ async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool,
             complain(f"note: {note}")
     brokers, is_search = reach(target), is_several(spec.topic)
     engine: Reading | None = None
-    output, between = Output(), tail_text.Between() if is_search else None
-    decoder = _decoder_of(target, spec.topic)
+    output, columns = Output(), tail_text.Between() if is_search else None
+    decoder = _create_decoder(target, spec.topic)
     progress = Progress(is_wanted=not as_json)
-    printed = _Records(output, _line_of(decoder, between, as_json=as_json, key_form=key_form), decoder)
+    printer = _RecordPrinter(
+        output, _record_formatter(decoder, columns, as_json=as_json, key_form=key_form), decoder
+    )
     try:
         await brokers.find_once()
-        async with _reading(brokers, spec) as (engine, records), progress.of(engine):
-            leaving = asyncio.create_task(output.gone())  # also detected while no records arrive
-            leaving.add_done_callback(lambda _: records.close())
-            async for some in records:
-                _widen(between, engine)
+        async with _open_tail(brokers, spec) as (engine, records), progress.of(engine):
+            stdout_closed = asyncio.create_task(output.gone())  # also detected while no records arrive
+            stdout_closed.add_done_callback(lambda _: records.close())
+            async for batch in records:
+                _set_topic_width(columns, engine)
                 with progress.out_of_the_way():
-                    await printed.print(some)
-            if leaving.done() and engine.view.stopped is None and engine.state.error is None:
+                    await printer.print(batch)
+            if stdout_closed.done() and engine.view.stopped is None and engine.state.error is None:
                 return Exit.DONE
-            leaving.cancel()
+            stdout_closed.cancel()
     except asyncio.CancelledError:
         if engine is not None:
             if is_search:
-                _widen(between, engine)
-                await printed.print_rest(records)
-            records.dropped = engine.state.matched - printed.begun
-            _tell(engine, StopReason.INTERRUPT, as_json=as_json)
+                _set_topic_width(columns, engine)
+                await printer.print_rest(records)
+            records.dropped = engine.state.matched - printer.begun
+            _print_summary(engine, StopReason.INTERRUPT, as_json=as_json)
         raise
     finally:
         await brokers.close()
-    return _end(engine, as_json=as_json)
+    return _finish(engine, as_json=as_json)
 
 
-def _reading(cluster: TailedCluster, spec: TailSpec) -> AbstractAsyncContextManager[tuple[Reading, Handover]]:
+def _open_tail(
+    cluster: TailedCluster, spec: TailSpec
+) -> AbstractAsyncContextManager[tuple[Reading, Handover]]:
     """Return a context manager that runs a tail of one topic, or a search of several, and provides its record queue."""
     if not is_several(spec.topic):
         return handed_over(cluster, spec)
@@ -85,10 +89,10 @@ def _reading(cluster: TailedCluster, spec: TailSpec) -> AbstractAsyncContextMana
     return searched(cluster, spec)
 
 
-def _widen(between: tail_text.Between | None, engine: Reading) -> None:
+def _set_topic_width(columns: tail_text.Between | None, engine: Reading) -> None:
     """Size the topic column to the longest topic name, once. The topics are known before the first record arrives."""
-    if between is not None and not between.topic_width:
-        between.topic_width = max((len(topic.spec.topic) for topic in engine.state.view().topics), default=0)
+    if columns is not None and not columns.topic_width:
+        columns.topic_width = max((len(topic.spec.topic) for topic in engine.state.view().topics), default=0)
 
 
 def moments_understood(spec: TailSpec) -> Iterator[str]:
@@ -101,30 +105,30 @@ def moments_understood(spec: TailSpec) -> Iterator[str]:
         yield f"showing records before {written(spec.filter.until, UTC)}"
 
 
-def _end(engine: Reading, *, as_json: bool) -> int:
+def _finish(engine: Reading, *, as_json: bool) -> int:
     """Print the summary and return the exit code. Raises the tail's error if it failed before reading anything."""
     error, stopped = engine.state.error, engine.view.stopped or StopReason.END
     if error is not None and not (engine.view.counts.seen or engine.view.topics):
         raise error
     if error is not None and as_json:
         complain(str(error))
-    _tell(engine, stopped, as_json=as_json)
+    _print_summary(engine, stopped, as_json=as_json)
     if error is not None:
         return exit_code_of(error)
     return Exit.REFUSED if stopped is StopReason.DELETED else Exit.DONE
 
 
-def _line_of(
-    decoder: Decoder | None, between: tail_text.Between | None, *, as_json: bool, key_form: TextForm
+def _record_formatter(
+    decoder: Decoder | None, columns: tail_text.Between | None, *, as_json: bool, key_form: TextForm
 ) -> Callable[[Record], str]:
     """Return the function that formats a record as a line of text or JSON."""
     if as_json:
         return partial(record_json.record_line, decoder=decoder)
     width = shutil.get_terminal_size().columns if sys.stdout.isatty() else None
-    return partial(tail_text.record_line, width=width, decoder=decoder, key_form=key_form, between=between)
+    return partial(tail_text.record_line, width=width, decoder=decoder, key_form=key_form, between=columns)
 
 
-def _decoder_of(target: ConnectionConfig, topic: str) -> Decoder | None:
+def _create_decoder(target: ConnectionConfig, topic: str) -> Decoder | None:
     """Create the record decoder, or return None if there are no schemas, masks or internal topics to decode."""
     has_schemas = bool(target.schema_registry or target.schema_files)
     if not (target.mask_rules or has_schemas or _may_be_internal(topic)):
@@ -141,18 +145,18 @@ def _decoder_of(target: ConnectionConfig, topic: str) -> Decoder | None:
 def _may_be_internal(topics: str) -> bool:
     """Return whether the topic names or patterns could select one of Kafka's internal topics."""
     return (
-        any(word.startswith("_") for word in words_of(topics))
+        any(pattern.startswith("_") for pattern in words_of(topics))
         if is_several(topics)
         else is_internal_name(topics)
     )
 
 
-class _Records:
+class _RecordPrinter:
     """A printer that writes records to standard output. A slow reader delays the records, but not an interrupt."""
 
     def __init__(self, output: Output, line: Callable[[Record], str], decoder: Decoder | None) -> None:
         self._output = output
-        self._line = line
+        self._format_record = line
         self._decoder = decoder
         self._is_printing = False
         self.begun = 0
@@ -163,10 +167,10 @@ class _Records:
         self._is_printing = True
         if self._decoder is not None:
             await self._decoder.prepare(records)
-        for start in range(0, len(records), _STRETCH):
-            stretch = records[start : start + _STRETCH]
-            data = "".join(map(self._line, stretch)).encode("utf-8", "surrogateescape")
-            self.begun += len(stretch)
+        for start in range(0, len(records), _RECORDS_PER_WRITE):
+            batch = records[start : start + _RECORDS_PER_WRITE]
+            data = "".join(map(self._format_record, batch)).encode("utf-8", "surrogateescape")
+            self.begun += len(batch)
             await self._output.write_bytes(data)
         self._is_printing = False
 
@@ -178,12 +182,12 @@ class _Records:
         if self._is_printing:
             return
         with suppress(TimeoutError, BrokenPipeError):
-            async with asyncio.timeout(_REST_S):
-                async for some in records:
-                    await self.print(some)
+            async with asyncio.timeout(_FLUSH_TIMEOUT_S):
+                async for batch in records:
+                    await self.print(batch)
 
 
-def _tell(engine: Reading, stopped: StopReason, *, as_json: bool) -> None:
+def _print_summary(engine: Reading, stopped: StopReason, *, as_json: bool) -> None:
     """Print the tail's notes and summary to standard error, as text or JSON."""
     view = engine.state.view()
     if as_json:
@@ -191,10 +195,10 @@ def _tell(engine: Reading, stopped: StopReason, *, as_json: bool) -> None:
         return
     for note in view.notes:
         complain(note)
-    is_without = view.counts.seen and not view.counts.matched
-    doubt = doubt_of(view.spec.filter) if is_without else None
-    if doubt is not None:
-        complain(f"note: {doubt}")
+    has_no_matches = view.counts.seen and not view.counts.matched
+    filter_hint = doubt_of(view.spec.filter) if has_no_matches else None
+    if filter_hint is not None:
+        complain(f"note: {filter_hint}")
     if (found := where_found(view)) is not None:
         complain(found)
     complain(tail_text.summary(view, stopped))

@@ -42,18 +42,20 @@ def asked_spec(asked: Asked) -> SandboxSpec:
     directory.
     """
     version = None if asked.kafka_version is None else exact_version(asked.kafka_version)
-    mode = Mode(asked.mode) if asked.mode else _mode_of(version)
+    mode = Mode(asked.mode) if asked.mode else _default_mode(version)
     data_dir = (asked.data_dir or default_data_dir(mode)).expanduser().resolve()
     state = load_state(data_dir)
-    there = state.spec(data_dir) if state else None
-    if there and asked.mode is None and (version is None or there.mode in VERSIONS[version]):
-        mode = there.mode
-    is_same_kind = there is not None and there.mode is mode
-    brokers = there.brokers if there and is_same_kind else DEFAULT_BROKERS
-    controllers = there.controllers if there and is_same_kind else None
-    security = there.security if there and is_same_kind else Security.PLAINTEXT
+    previous = state.spec(data_dir) if state else None
+    if previous and asked.mode is None and (version is None or previous.mode in VERSIONS[version]):
+        mode = previous.mode
+    is_same_kind = previous is not None and previous.mode is mode
+    brokers = previous.brokers if previous and is_same_kind else DEFAULT_BROKERS
+    controllers = previous.controllers if previous and is_same_kind else None
+    security = previous.security if previous and is_same_kind else Security.PLAINTEXT
     properties = (
-        there.properties if there and is_same_kind and not asked.properties else _parsed(asked.properties)
+        previous.properties
+        if previous and is_same_kind and not asked.properties
+        else _parse_properties(asked.properties)
     )
     return SandboxSpec(
         mode,
@@ -61,45 +63,51 @@ def asked_spec(asked: Asked) -> SandboxSpec:
         brokers=asked.brokers or brokers,
         controllers=asked.controllers or controllers,
         properties=properties,
-        security=_security(asked.security) if asked.security else security,
-        kafka_version=version or (there.kafka_version if there and is_same_kind else None),
+        security=_parse_security(asked.security) if asked.security else security,
+        kafka_version=version or (previous.kafka_version if previous and is_same_kind else None),
         connect_workers=int(asked.with_connect),
-        is_combined=asked.combined or (there is not None and is_same_kind and there.is_combined),
+        is_combined=asked.combined or (previous is not None and is_same_kind and previous.is_combined),
     )
 
 
-def _mode_of(version: str | None) -> Mode:
+def _default_mode(version: str | None) -> Mode:
     """Return KRaft, unless this Kafka version supports only ZooKeeper."""
     return VERSIONS[version][0] if version else Mode.KRAFT
 
 
 def existing(asked: Asked, progress: Progress) -> list[Sandbox]:
     """Return the sandboxes that match the options and have a state file. The list may be empty."""
-    return [Sandbox.at(folder, progress) for folder in _folders(asked) if load_state(folder) is not None]
+    return [
+        Sandbox.at(directory, progress)
+        for directory in _candidate_directories(asked)
+        if load_state(directory) is not None
+    ]
 
 
 def to_look_at(asked: Asked, progress: Progress) -> list[Sandbox]:
     """Return the running sandboxes, or else the first stopped one, or else one that has never been started."""
     found = existing(asked, progress)
-    running = [box for box in found if box.status().is_running]
+    running = [sandbox for sandbox in found if sandbox.status().is_running]
     return running or found[:1] or [Sandbox(asked_spec(asked), progress)]
 
 
 def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
     """Return the sandbox that contains the node. Raises UsageError if there is no sandbox or more than one matches."""
     found = existing(asked, progress)
-    running = [box for box in found if box.status().is_running] or found
-    having = [box for box in running if node in {seen.name for seen in box.status().nodes}] or running
-    if not having:
+    running = [sandbox for sandbox in found if sandbox.status().is_running] or found
+    candidates = [
+        sandbox for sandbox in running if node in {node_status.name for node_status in sandbox.status().nodes}
+    ] or running
+    if not candidates:
         raise click.UsageError("no sandbox found. Start one with `ktui sandbox up`")
-    if len(having) > 1:
+    if len(candidates) > 1:
         raise click.UsageError(
             f"two sandboxes have a node named {node}. Choose with --mode kraft or --mode zookeeper"
         )
-    return having[0]
+    return candidates[0]
 
 
-def _folders(asked: Asked) -> list[Path]:
+def _candidate_directories(asked: Asked) -> list[Path]:
     """Return the data directories to search: `--data-dir`, or the default directory of each matching mode."""
     if asked.data_dir is not None:
         return [asked.data_dir.expanduser().resolve()]
@@ -107,11 +115,11 @@ def _folders(asked: Asked) -> list[Path]:
     return [default_data_dir(mode).resolve() for mode in modes]
 
 
-def _security(word: str) -> Security:
-    return next(each for each in Security if each.value.lower() == word)
+def _parse_security(name: str) -> Security:
+    return next(security for security in Security if security.value.lower() == name)
 
 
-def _parsed(properties: tuple[str, ...]) -> dict[str, str]:
+def _parse_properties(properties: tuple[str, ...]) -> dict[str, str]:
     """Parse `--property` values into a dict. Raises UsageError if one is not in the form `name=value`."""
     parsed = {}
     for text in properties:

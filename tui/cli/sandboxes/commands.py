@@ -50,7 +50,7 @@ _OPTIONS: Final = (
     ),
     click.option(
         "--security",
-        type=click.Choice([each.value.lower() for each in Security]),
+        type=click.Choice([security.value.lower() for security in Security]),
         help="Security setup. 'all' adds TLS, mTLS and SASL listeners, with certificates, users and an authorizer.",
     ),
     click.option(
@@ -79,28 +79,28 @@ _OPTIONS: Final = (
 )
 
 
-def _with_options(command: Callable[..., R]) -> Callable[..., R]:
+def _sandbox_options(command: Callable[..., R]) -> Callable[..., R]:
     """Add the sandbox options to a command, and pass them to it as a single `asked` argument.
 
     Options before the subcommand name also apply.
     """
 
     @wraps(command)
-    def with_asked(**given: Any) -> R:
+    def wrapper(**given: Any) -> R:
         """Collect the sandbox options into one object and call the command."""
         context = click.get_current_context()
-        before: dict[str, Any] = context.meta.setdefault(__name__, {})
+        collected: dict[str, Any] = context.meta.setdefault(__name__, {})
         for name in (field.name for field in fields(Asked)):
             if context.get_parameter_source(name) is not ParameterSource.DEFAULT:
-                before[name] = given[name]
+                collected[name] = given[name]
             given.pop(name)
-        return command(asked=Asked(**before), **given)
+        return command(asked=Asked(**collected), **given)
 
-    return with_options(*_OPTIONS)(with_asked)
+    return with_options(*_OPTIONS)(wrapper)
 
 
 @click.group(cls=CommandGroup, invoke_without_command=True)
-@_with_options
+@_sandbox_options
 @click.pass_context
 def sandbox(context: click.Context, /, asked: Asked) -> int | None:
     """Run a local Kafka cluster.
@@ -117,7 +117,7 @@ def sandbox(context: click.Context, /, asked: Asked) -> int | None:
 
 
 @sandbox.command(cls=StrictCommand)
-@_with_options
+@_sandbox_options
 def up(asked: Asked) -> None:
     """Start the sandbox and leave it running.
 
@@ -135,7 +135,7 @@ def up(asked: Asked) -> None:
 
 @sandbox.command(cls=StrictCommand)
 @click.option("--delete", "deletes_data", is_flag=True, help="Also delete the sandbox's data and logs.")
-@_with_options
+@_sandbox_options
 def down(asked: Asked, deletes_data: bool) -> None:
     """Stop the sandbox.
 
@@ -150,22 +150,26 @@ def down(asked: Asked, deletes_data: bool) -> None:
 
 @sandbox.command()
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
-@_with_options
+@_sandbox_options
 def status(asked: Asked, as_json: bool) -> None:
     """Show the sandbox's nodes and addresses.
 
     Offers to stop a sandbox that was left running by a ktui process that has exited.
     """
     boxes = to_look_at(asked, say)
-    shown = [box.status() for box in boxes]
-    others = [folder for folder in sandboxes_running() if folder not in {seen.data_dir for seen in shown}]
+    statuses = [box.status() for box in boxes]
+    others = [
+        directory
+        for directory in sandboxes_running()
+        if directory not in {sandbox_status.data_dir for sandbox_status in statuses}
+    ]
     if as_json:
-        print_lines((json.dumps(as_document(shown[0], others), indent=2),))
+        print_lines((json.dumps(as_document(statuses[0], others), indent=2),))
         return
-    print_lines(("\n\n".join("\n".join(status_lines(seen)) for seen in shown),))
+    print_lines(("\n\n".join("\n".join(status_lines(sandbox_status)) for sandbox_status in statuses),))
     if others:
         print_lines(("\nOther running sandboxes (stop them with `ktui sandbox down --data-dir DIR`):",))
-        print_lines(f"  {folder}" for folder in others)
+        print_lines(f"  {directory}" for directory in others)
     for box in boxes:
         offer_to_end(box)
 
@@ -173,7 +177,7 @@ def status(asked: Asked, as_json: bool) -> None:
 @sandbox.command(cls=StrictCommand)
 @click.argument("action", type=click.Choice([fault.value for fault in Fault]))
 @click.argument("node")
-@_with_options
+@_sandbox_options
 def fault(asked: Asked, action: str, node: str) -> None:
     """Inject a fault into a sandbox node.
 
@@ -184,7 +188,7 @@ def fault(asked: Asked, action: str, node: str) -> None:
     """
     box = the_one_with(asked, node, say)
     after = box.fault(Fault(action), node)
-    state = next(seen.state for seen in after.nodes if seen.name == node)
+    state = next(node_status.state for node_status in after.nodes if node_status.name == node)
     tell_change(f"{node} is {state}")
 
 

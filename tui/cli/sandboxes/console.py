@@ -25,7 +25,7 @@ from ktui.tui.cli.exits import Interrupted
 from ktui.tui.cli.sandboxes.choice import Asked, asked_spec
 from ktui.tui.cli.sandboxes.prompts import offer_to_end, say, write_traffic
 
-_ENDING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+_TERMINATING_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _CHILD_GRACE_S: Final = 3.0
 _PARENT_POLL_S: Final = 0.5
 
@@ -35,22 +35,26 @@ def run_console_on_sandbox(asked: Asked) -> int:
 
     Returns the console's exit code, or 128 plus the number of the signal that interrupted this process.
     """
-    box = Sandbox(asked_spec(asked), say, is_guarded=True)
-    offer_to_end(box)
-    was_running = box.status().is_running
-    is_hurried = False
+    sandbox = Sandbox(asked_spec(asked), say, is_guarded=True)
+    offer_to_end(sandbox)
+    was_running = sandbox.status().is_running
+    was_interrupted = False
     try:
-        with _signals_raise():
-            status = box.up()
+        with _raise_on_signals():
+            status = sandbox.up()
             wants_traffic = asked.traffic is not False
-            return _console(status, wants_traffic) if _is_terminal() else _picture(status, wants_traffic)
+            return (
+                _run_console_process(status, wants_traffic)
+                if _is_terminal()
+                else _print_cluster_status(status, wants_traffic)
+            )
     except Interrupted as interrupted:
-        is_hurried = True
+        was_interrupted = True
         return interrupted.code
     finally:
         if not was_running:
-            with _signals(signal.SIG_IGN):
-                box.down(at_once=is_hurried)
+            with _signal_handlers(signal.SIG_IGN):
+                sandbox.down(at_once=was_interrupted)
 
 
 def _is_terminal() -> bool:
@@ -58,7 +62,7 @@ def _is_terminal() -> bool:
     return os.isatty(0) and os.isatty(2)
 
 
-def _picture(status: SandboxStatus, wants_traffic: bool) -> int:
+def _print_cluster_status(status: SandboxStatus, wants_traffic: bool) -> int:
     """Produce sample records if requested, print the sandbox's `ktui status` and return its exit code."""
     from ktui.tui.cli.cluster.status import print_status
 
@@ -72,7 +76,7 @@ def _picture(status: SandboxStatus, wants_traffic: bool) -> int:
     )
 
 
-def _console(status: SandboxStatus, wants_traffic: bool) -> int:
+def _run_console_process(status: SandboxStatus, wants_traffic: bool) -> int:
     """Run the console in a child process, with sample traffic if requested, and return its exit code."""
     traffic = Traffic(status.bootstrap_servers, status.count_of_brokers)
     if wants_traffic:
@@ -85,7 +89,7 @@ def _console(status: SandboxStatus, wants_traffic: bool) -> int:
     )
     child = subprocess.Popen([sys.executable, "-m", __name__, *addresses])
     try:
-        return _code_of(child)
+        return _wait_for_exit(child)
     except Interrupted as interrupted:
         child.send_signal(signal.SIGHUP if interrupted.code == 128 + signal.SIGHUP else signal.SIGTERM)
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -98,7 +102,7 @@ def _console(status: SandboxStatus, wants_traffic: bool) -> int:
         traffic.stop()
 
 
-def _code_of(child: subprocess.Popen[bytes]) -> int:
+def _wait_for_exit(child: subprocess.Popen[bytes]) -> int:
     """Wait for the child to exit and return its exit code.
 
     If the user suspends the child, this process suspends itself too, as the shell expects.
@@ -112,29 +116,29 @@ def _code_of(child: subprocess.Popen[bytes]) -> int:
         os.kill(os.getpid(), signal.SIGSTOP)
 
 
-def _signals_raise() -> AbstractContextManager[None]:
+def _raise_on_signals() -> AbstractContextManager[None]:
     """Return a context manager in which SIGINT, SIGTERM and SIGHUP raise `Interrupted`."""
 
     def interrupt(number: int, _: FrameType | None) -> None:
         raise Interrupted(number)
 
-    return _signals(interrupt)
+    return _signal_handlers(interrupt)
 
 
 @contextlib.contextmanager
-def _signals(handler: Callable[[int, FrameType | None], None] | signal.Handlers) -> Iterator[None]:
+def _signal_handlers(handler: Callable[[int, FrameType | None], None] | signal.Handlers) -> Iterator[None]:
     """Install the handler for SIGINT, SIGTERM and SIGHUP inside the block, and restore the previous handlers
     afterwards.
     """
-    before = {number: signal.signal(number, handler) for number in _ENDING}
+    previous = {number: signal.signal(number, handler) for number in _TERMINATING_SIGNALS}
     try:
         yield
     finally:
-        for number, earlier in before.items():
-            signal.signal(number, earlier)
+        for number, previous_handler in previous.items():
+            signal.signal(number, previous_handler)
 
 
-def _end_with_parent() -> None:
+def _exit_with_parent() -> None:
     """Wait until the parent process exits, then terminate this one.
 
     An orphaned console would compete with the shell for keyboard input.
@@ -150,7 +154,7 @@ def _main(bootstrap_servers: str, bootstrap_controllers: str, zookeeper: str, ka
     from ktui.tui.cli.console import open_console
     from ktui.tui.cli.log import start_log
 
-    threading.Thread(target=_end_with_parent, name="parent-watch", daemon=True).start()
+    threading.Thread(target=_exit_with_parent, name="parent-watch", daemon=True).start()
     start_log(None)
     return open_console(
         bootstrap_servers=bootstrap_servers,

@@ -14,15 +14,15 @@ from ktui.tui.cli.sandboxes.text import down_command
 
 def offer_to_end(box: Sandbox) -> None:
     """Offer to stop a sandbox whose owning process has exited. Without a terminal, only print how to stop it."""
-    seen = box.status()
-    if not seen.is_orphaned:
+    status = box.status()
+    if not status.is_orphaned:
         return
-    said = f"an earlier ktui process left a sandbox running in {seen.data_dir}"
+    message = f"an earlier ktui process left a sandbox running in {status.data_dir}"
     if sys.stdin.isatty() and sys.stderr.isatty():
-        if click.confirm(f"{said}. Stop it now?", default=True, err=True):
+        if click.confirm(f"{message}. Stop it now?", default=True, err=True):
             box.down()
         return
-    say(f"{said}. Stop it with `{down_command(seen.data_dir)}`")
+    say(f"{message}. Stop it with `{down_command(status.data_dir)}`")
 
 
 def write_traffic(status: SandboxStatus) -> None:

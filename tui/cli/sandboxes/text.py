@@ -23,8 +23,8 @@ def status_lines(status: SandboxStatus) -> list[str]:
         for node in status.nodes
     ]
     if status.is_running:
-        lines.append(f"ktui {' '.join(_addresses(status))}")
-        lines += [f"ktui {' '.join(words)}" for words in map(_of_way, status.ways)]
+        lines.append(f"ktui {' '.join(_address_args(status))}")
+        lines += [f"ktui {' '.join(args)}" for args in map(_listener_args, status.ways)]
     return lines
 
 
@@ -53,20 +53,20 @@ def as_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str, Any]
         "zookeeper": status.zookeeper,
         "kafka_connect": status.kafka_connect,
         "security": {
-            way.name: {
-                "bootstrap_servers": way.bootstrap_servers,
-                "command_config": str(way.command_config),
+            listener.name: {
+                "bootstrap_servers": listener.bootstrap_servers,
+                "command_config": str(listener.command_config),
             }
-            for way in status.ways
+            for listener in status.ways
         },
         "data_dir": str(status.data_dir),
-        "others": [str(folder) for folder in others],
+        "others": [str(directory) for directory in others],
     }
 
 
-def _of_way(way: Way) -> list[str]:
+def _listener_args(listener: Way) -> list[str]:
     """Return the command-line arguments that connect to one secured listener."""
-    return ["-b", way.bootstrap_servers, "-c", shlex.quote(str(way.command_config))]
+    return ["-b", listener.bootstrap_servers, "-c", shlex.quote(str(listener.command_config))]
 
 
 def down_command(folder: Path) -> str:
@@ -74,11 +74,11 @@ def down_command(folder: Path) -> str:
     return f"ktui sandbox down --data-dir {shlex.quote(str(folder))}"
 
 
-def _addresses(status: SandboxStatus) -> list[str]:
+def _address_args(status: SandboxStatus) -> list[str]:
     """Return the command-line arguments for the sandbox's brokers, ZooKeeper and Connect worker."""
-    words = ["-b", status.bootstrap_servers]
+    args = ["-b", status.bootstrap_servers]
     if status.zookeeper:
-        words += ["-z", status.zookeeper]
+        args += ["-z", status.zookeeper]
     if status.kafka_connect:
-        words += ["--kafka-connect", status.kafka_connect]
-    return words
+        args += ["--kafka-connect", status.kafka_connect]
+    return args
