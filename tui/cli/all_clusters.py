@@ -91,7 +91,7 @@ class AllClusters:
         return self._choose_from_list(config, current, message)
 
     def running(self, feed: Feed) -> terminal.Stoppable:
-        """Return the object to stop when this feed's console exits the program: all known clusters, or only the feed."""
+        """Return the object to stop when the console exits the program: all known clusters, or only this feed."""
         return self._known or feed
 
     def _lend_to_console(self, known: KnownClusters, feed: Feed, address: str) -> WatchedCluster:

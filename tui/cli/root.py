@@ -258,7 +258,7 @@ def run() -> None:
 
 
 def _format_click_error(error: click.ClickException) -> str:
-    """Format a click error on one line with a pointer to the help. Options that lift a safeguard are never suggested."""
+    """Format a click error on one line, with a pointer to the help and without suggesting guard options."""
     if isinstance(error, click.NoSuchOption):
         from ktui.tui.cli.suggestions import GUARD_OPTIONS
 

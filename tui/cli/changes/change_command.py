@@ -252,7 +252,7 @@ def _read_secret(field: Field, source: str, value: str) -> Secret:
     from ktui.tui.profiles.secret_values import secret_of
     from ktui.tui.profiles.values import Table
 
-    class Given(Table):
+    class OptionTable(Table):
         """A config table whose errors name the command-line option that supplied the secret."""
 
         def bad(self, name: str, reason: str) -> ConfigError:
@@ -261,4 +261,4 @@ def _read_secret(field: Field, source: str, value: str) -> Secret:
                 return ConfigError(f"No {field.label.lower()} was entered. Nothing was changed.")
             return ConfigError(f"{field.option}-{source}: {reason}")
 
-    return secret_of(Given({field.name: {source: value}}, (), "", ""), field.name)
+    return secret_of(OptionTable({field.name: {source: value}}, (), "", ""), field.name)

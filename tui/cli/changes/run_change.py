@@ -1,4 +1,4 @@
-"""The steps shared by all commands that change a cluster: show the plan, confirm it, apply it and report the outcome."""
+"""The steps shared by all change commands: show the plan, confirm it, apply it and report the outcome."""
 
 from __future__ import annotations
 

@@ -102,4 +102,5 @@ class FoldedLines:
         timestamp = iso_utc(round(group.started_at * 1000))
         mark = OBSERVED if group.is_observed else " "
         tone = story_tone(group)
-        return f"{timestamp}{mark} {toned(folded(group), tone, is_coloured=self._is_coloured and tone is not Tone.NORMAL)}"
+        text = toned(folded(group), tone, is_coloured=self._is_coloured and tone is not Tone.NORMAL)
+        return f"{timestamp}{mark} {text}"

@@ -114,7 +114,8 @@ def _broker_lines(snapshot: ClusterSnapshot) -> Iterator[str]:
         )
         version = f"  {broker.version}" if broker.version else ""
         rack = f"  rack {safe(broker.rack)}" if broker.rack else ""
-        yield f"  {broker.id:>5}  {_format_address(broker):<{width}}  {_broker_state_text(broker, snapshot):<13}  {numbers}{version}{rack}"
+        address, state = _format_address(broker), _broker_state_text(broker, snapshot)
+        yield f"  {broker.id:>5}  {address:<{width}}  {state:<13}  {numbers}{version}{rack}"
 
 
 def _broker_state_text(broker: Broker, snapshot: ClusterSnapshot) -> str:

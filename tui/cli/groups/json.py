@@ -29,7 +29,7 @@ def list_document(
 def describe_document(
     groups: Iterable[GroupListed], details: Mapping[str, GroupDetail], faults: Iterable[Fault]
 ) -> Json:
-    """Return the JSON output of `ktui group describe`, which adds each group's members and partitions to the summary."""
+    """Return the JSON output of `ktui group describe`: each group's summary, members and partitions."""
     return {
         "groups": [_group_document(group, details.get(group.name)) for group in groups],
         "faults": fault_documents(faults),
