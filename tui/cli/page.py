@@ -147,6 +147,7 @@ class _SizeLimitedService:
         self._resize = console.set_terminal_size
 
     async def set_terminal_size(self, width: object, height: object) -> None:
+        """Resize the console, clamping the width and height to the limits."""
         await self._resize(cells("width", width), cells("height", height))
 
 

@@ -256,6 +256,7 @@ def _read_secret(field: Field, source: str, value: str) -> Secret:
         """A config table whose errors name the command-line option that supplied the secret."""
 
         def bad(self, name: str, reason: str) -> ConfigError:
+            """Return a ConfigError that names the option, or that says that nothing was entered at the prompt."""
             del name
             if source not in _SECRET_SOURCES:
                 return ConfigError(f"No {field.label.lower()} was entered. Nothing was changed.")

@@ -27,7 +27,8 @@ STORM_S: Final = 3.0
 class EventWriter(Protocol):
     """An asynchronous destination for event lines."""
 
-    async def write(self, lines: Iterator[str]) -> None: ...
+    async def write(self, lines: Iterator[str]) -> None:
+        """Write the lines."""
 
 
 class RawLines:

@@ -124,9 +124,7 @@ def verdict(snapshot: ClusterSnapshot, wrong: ProblemsView | None = None) -> Exi
 
 
 def unreachable_listeners(wrong: ProblemsView) -> Problem | None:
-    """Return the problem that reports that no broker is reachable at its advertised address, or None if there
-    is none.
-    """
+    """Return the problem raised when no broker is reachable at its advertised address, or None if it is absent."""
     from ktui.adapters.problems.model import Act
 
     return next((problem for problem in wrong.problems if problem.next is Act.CHECK_LISTENERS), None)
