@@ -164,10 +164,10 @@ async def _run_status(
             await asyncio.sleep(watch_s)
 
 
-def _unchecked_areas(snapshot: ClusterSnapshot, **looked_at: bool) -> Sequence[str]:
+def _unchecked_areas(snapshot: ClusterSnapshot, **checked: bool) -> Sequence[str]:
     """Return the areas that were not checked, because they were not requested or the brokers do not report them."""
-    looked_at["disks"] = bool(snapshot.sizes.directories)
-    return [area for area, is_checked in looked_at.items() if not is_checked]
+    checked["disks"] = bool(snapshot.sizes.directories)
+    return [area for area, is_checked in checked.items() if not is_checked]
 
 
 def _print_report(

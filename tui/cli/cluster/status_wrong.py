@@ -57,11 +57,11 @@ def wrong_lines(
     yield ""
 
 
-def _headline(view: ProblemsView, not_looked_at: Sequence[str], *, passes: bool) -> str:
+def _headline(view: ProblemsView, unchecked: Sequence[str], *, passes: bool) -> str:
     """Return the first line of the output, which summarises the problems and the areas that are unknown."""
     if (unreachable := unreachable_listeners(view)) is not None:
         return f"Cluster unreachable: {safe(unreachable.reason or '')}"
-    not_known = [area for area in view.not_known if area not in not_looked_at]
+    not_known = [area for area in view.not_known if area not in unchecked]
     unknown_suffix = f"; unknown: {', '.join(map(safe, not_known))}" if not_known else ""
     if not view.wrong and not passes:
         return f"Health could not be confirmed{unknown_suffix}"

@@ -87,7 +87,7 @@ async def reset_groups(
         return max(codes)
 
 
-async def _apply_plans(executor: Operator, plans: Sequence[Plan], tells: Callable[[str], None]) -> int:
+async def _apply_plans(executor: Operator, plans: Sequence[Plan], print_result: Callable[[str], None]) -> int:
     """Apply the plans in order. After an error, stop and report the groups that were not changed.
 
     The caller puts blocked plans first, so that the guards reject them before any request is sent.
@@ -95,7 +95,7 @@ async def _apply_plans(executor: Operator, plans: Sequence[Plan], tells: Callabl
     codes, remaining = [], list(plans)
     try:
         while remaining:
-            codes.append(await carry_out(executor, remaining.pop(0), tells=tells))
+            codes.append(await carry_out(executor, remaining.pop(0), tells=print_result))
     finally:
         if remaining:
             complain(f"not changed: {safe(', '.join(plan.name for plan in remaining))}")

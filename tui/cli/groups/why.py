@@ -86,7 +86,7 @@ def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
             }
             for finding in found
         ],
-        "unknown": [*(f"{what}: {reason}" for what, reason in facts.unknown.items()), *doubts],
+        "unknown": [*(f"{subject}: {reason}" for subject, reason in facts.unknown.items()), *doubts],
     }
 
 
@@ -107,8 +107,8 @@ def why_lines(facts: GroupFacts, found: Sequence[Finding], width: int | None = N
         yield from _wrap_and_indent(evidence(finding, facts.now), 4, width)
     if not found:
         yield from _wrap_and_indent(all_is_well(facts), 2, width)
-    for what, reason in facts.unknown.items():
-        yield f"  unknown: {safe(what)}: {safe(reason)}"
+    for subject, reason in facts.unknown.items():
+        yield f"  unknown: {safe(subject)}: {safe(reason)}"
 
 
 def _wrap_and_indent(text: str, indent: int, width: int | None) -> Iterator[str]:

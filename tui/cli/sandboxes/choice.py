@@ -107,11 +107,11 @@ def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
     return candidates[0]
 
 
-def _candidate_directories(asked: Asked) -> list[Path]:
+def _candidate_directories(options: Asked) -> list[Path]:
     """Return the data directories to search: `--data-dir`, or the default directory of each matching mode."""
-    if asked.data_dir is not None:
-        return [asked.data_dir.expanduser().resolve()]
-    modes = [Mode(asked.mode)] if asked.mode else list(Mode)
+    if options.data_dir is not None:
+        return [options.data_dir.expanduser().resolve()]
+    modes = [Mode(options.mode)] if options.mode else list(Mode)
     return [default_data_dir(mode).resolve() for mode in modes]
 
 
