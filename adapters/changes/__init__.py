@@ -1,11 +1,12 @@
-"""Every change to a cluster: plan, guards, audit line, request, outcome.
+"""Plans, guards, audits and applies every change to a cluster.
 
-Each kind of change is an `Operation` in `operations/`; `registry.py` lists them. It says what it is about,
-which rights it needs and what must be typed; it makes the plan, sends it and watches the result. Whether it
-may run is decided by the `Operator`, which asks the guards below every screen and command. An audit line is
-written before and after; without it nothing is sent.
+Each kind of change is an `Operation` in `operations/`, listed in `registry.py`. An operation declares its
+subject, the permissions it needs and the confirmation it requires. It also builds the plan, sends the request
+and verifies the result. `ChangeExecutor` decides whether a change may run, so every screen and command passes
+the same guards. It writes an audit line before and after each change, and sends nothing if the first line
+cannot be written. Start reading in `executor.py`, then `operation.py`.
 
-Topics are deleted by id where the cluster can. What Kafka takes by name only is planned with the topic's id
-and checked once more right before it is sent. When the connection breaks between request and answer, ktui
-looks up the truth; where that is impossible, the outcome is "unknown".
+Topics are deleted by ID where the cluster supports it. A change that Kafka accepts only by name is planned with
+the topic's ID, which is checked again just before sending. If the connection breaks before the response
+arrives, ktui reads the actual state. If that is impossible, the outcome is "unknown".
 """

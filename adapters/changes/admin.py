@@ -1,4 +1,7 @@
-"""What the operator needs of a cluster, and the values it is answered with. Real: `kafka_admin`; in tests: a fake."""
+"""The admin client interface that operations use, and the values it returns.
+
+`kafka_admin` implements it for a real cluster. Tests use a fake.
+"""
 
 from __future__ import annotations
 
@@ -19,35 +22,38 @@ from ktui.frozen import frozen
 
 @frozen
 class Identity:
-    """Which cluster answers now."""
+    """The ID, mode and active brokers of the cluster that is currently responding."""
 
     cluster_id: str | None
     mode: Mode
     brokers: Mapping[int, str]
-    """Active brokers, id to host:port."""
+    """The `host:port` of each active broker, by broker ID."""
     receiver: str
-    """Who takes a change, in words: "broker 1 (host:9092), which forwards it to the controller"."""
+    """A description of the node that receives changes, such as "broker 1 (host:9092), the controller"."""
     release: str | None = None
-    """Of the broker that answered; None: not known."""
+    """The Kafka version of the broker that responded, or None if it is unknown."""
 
 
 @frozen
 class Defaults:
-    """What the brokers' configuration says of new topics; None: could not be read."""
+    """The broker configs that apply to creating and deleting topics. A field is None if it could not be read."""
 
     partitions: int | None = None
     replication_factor: int | None = None
     min_isr: int | None = None
     is_auto_create_on: bool | None = None
     is_deletion_on: bool | None = None
-    """A hint only: in KRaft mode the controllers' configuration decides."""
+    """The brokers' `delete.topic.enable`. It is only a hint, because in KRaft mode the controllers' config decides."""
 
 
 class TopicWriter(Protocol):
-    """Writes records to one topic; what it raises and promises: `records/writing/buffered_writer.py`."""
+    """The interface for writing records to one topic.
+
+    See `records/writing/buffered_writer.py` for its guarantees and errors.
+    """
 
     largest_batch: int | None
-    """max.message.bytes of the topic; None: not known."""
+    """The topic's `max.message.bytes`, or None if it is unknown."""
 
     @property
     def first_unwritten(self) -> int | None: ...
@@ -65,47 +71,56 @@ class TopicWriter(Protocol):
 
 
 class AdminClient(Protocol):
-    """What operations need from a cluster. Every method may raise AdapterError."""
+    """The interface through which operations read and change a cluster. Every method may raise AdapterError."""
 
     @property
     def client(self) -> KafkaClient:
-        """The client that carries the operations' own requests."""
+        """Return the client that operations use for their own requests."""
 
     async def identity(self) -> Identity:
-        """Asked anew, never remembered."""
+        """Fetch the cluster's current ID, mode and active brokers. The result is never cached."""
 
     async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
-        """What this principal may do with a resource; None: not told, or there is no such thing."""
+        """Return the operations that the principal may perform on a resource.
+
+        Returns None if the broker does not report them or the resource does not exist.
+        """
 
     async def topic(self, name: str) -> TopicDescription | None:
-        """Return None if the topic does not exist. Raises AuthorizationError without Describe on it."""
+        """Describe a topic, or return None if it does not exist. Raises AuthorizationError without Describe on it."""
 
     async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
-        """Several at once; those that are not there, or may not be seen, are missing."""
+        """Describe several topics, omitting those that do not exist or that the principal may not describe."""
 
     async def views(self, name: str) -> Sequence[TopicDescription | None]:
-        """What each of several brokers tells of the topic; at least one answered."""
+        """Return the topic as each of several brokers describes it, with None for a broker that does not know it.
+
+        The result has at least one entry.
+        """
 
     async def overrides(self, name: str) -> Mapping[str, str] | None:
-        """Configuration set on the topic itself; None: it may not be read."""
+        """Return the configs set on the topic itself, or None if the principal may not read them."""
 
     async def defaults(self) -> Defaults:
-        """Asked of one broker."""
+        """Read the defaults for new topics from one broker."""
 
     async def bytes_on_disk(self, topic: TopicDescription) -> int | None:
-        """Bytes of the leaders' replicas; None: not known."""
+        """Return the total size of the topic's leader replicas, or None if it is unknown."""
 
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
-        """Sent to who may decide it; NOT_CONTROLLER is retried after asking for the controller again."""
+        """Send CreateTopics to the controller. On NOT_CONTROLLER, look up the controller again and retry."""
 
     async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
-        """By id when the spec has one, else by name."""
+        """Delete a topic by ID if the spec has one, and otherwise by name."""
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
-        """For records; nothing is sent before it is started."""
+        """Create a record writer for the topic. It sends nothing until it is started."""
 
     def confirm(self, api: ApiKey) -> None:
         """Report that a change has taken effect, which proves that its request no longer blocks the broker."""
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:
-        """ZooKeeper mode: whether a deletion waits to be finished; None: cannot be seen. KRaft: always False."""
+        """Return whether the topic has a pending deletion in ZooKeeper, or None if that cannot be determined.
+
+        In KRaft mode the result is always False.
+        """

@@ -1,6 +1,7 @@
-"""The audit file: one JSON object a line, appended and flushed to the disk; the intent before, the result after.
+"""The audit log: an append-only file with one JSON object per line, synced to disk.
 
-A change that cannot be written down first is not made.
+The intent is written before a change and the result after it. A change whose intent cannot be written is not
+made.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ _FOLDER_MODE: Final = 0o700
 
 
 def default_state_folder() -> Path:
-    """The user's state folder of ktui; it may not exist yet."""
+    """Return the user's state directory for ktui, which may not exist yet."""
     return platformdirs.user_state_path("ktui", appauthor=False)
 
 
@@ -39,30 +40,33 @@ def default_audit_path() -> Path:
 
 @frozen
 class Intent:
-    """A change about to be sent: what is written of it before."""
+    """The description of a change that is written to the audit log before the change is sent."""
 
     operation: str
-    """Its name in the registry: "create-topic"."""
+    """The operation's name in the registry, such as "create-topic"."""
     subject: Subject
     parameters: Mapping[str, object]
     cluster_id: str | None
     cluster_name: str | None = None
     """The profile's name."""
     principal: str | None = None
-    """As whom we logged in; None: not known (a token names it to the broker only)."""
+    """The authenticated principal, or None if it is unknown (with a token, only the broker knows it)."""
     change_id: str = field(default_factory=lambda: uuid4().hex)
-    """Ties the result to its intent."""
+    """The ID that links the result line to the intent line."""
 
 
 class Audit:
-    """Appends to one file. Its methods block until the line is on the disk."""
+    """A writer that appends to the audit log. Its methods block until the line is on disk."""
 
     def __init__(self, path: Path, *, now: Callable[[], datetime] | None = None) -> None:
         self.path = path
         self._now = now or (lambda: datetime.now(UTC))
 
     def intent(self, intent: Intent) -> None:
-        """GuardRefused when the line cannot be written: then the change must not be made."""
+        """Log a change that is about to be sent.
+
+        Raises `GuardRefused` if the line cannot be written, in which case the change must not be made.
+        """
         try:
             self._append(self._line("intent", intent))
         except OSError as error:
@@ -72,7 +76,11 @@ class Audit:
             ) from error
 
     def result(self, intent: Intent, outcome: str, detail: str) -> str | None:
-        """Write how it ended; a sentence when that could not be written, for the change itself has been made."""
+        """Log the outcome of a change.
+
+        If the line cannot be written, return a warning instead of raising, because the change has already been
+        made.
+        """
         try:
             self._append(self._line("result", intent) | {"outcome": outcome, "detail": detail})
         except OSError as error:
@@ -80,11 +88,12 @@ class Audit:
         return None
 
     def refused(self, intent: Intent, detail: str) -> None:
-        """Write down an attempt that a guard stopped, where that can be written."""
+        """Log an attempt that a guard refused, ignoring write errors."""
         with contextlib.suppress(OSError):
             self._append(self._line("refused", intent) | {"outcome": "refused by a guard", "detail": detail})
 
     def _line(self, phase: str, intent: Intent) -> dict[str, object]:
+        """Return the fields that every audit line has."""
         return {
             "at": self._now().isoformat(timespec="milliseconds").replace("+00:00", "Z"),
             "phase": phase,
@@ -99,6 +108,7 @@ class Audit:
         }
 
     def _append(self, line: Mapping[str, object]) -> None:
+        """Append one JSON line and sync it to disk, creating the file and its directory if needed."""
         folder = self.path.parent
         if not folder.is_dir():
             folder.mkdir(parents=True, mode=_FOLDER_MODE, exist_ok=True)
@@ -117,7 +127,7 @@ class Audit:
 
 
 def sync_folder(folder: Path) -> None:
-    """Make the name of a new file in this folder survive a power cut."""
+    """Fsync a directory, so that the name of a new file in it survives a power loss."""
     handle = os.open(folder, os.O_RDONLY | os.O_CLOEXEC)
     try:
         os.fsync(handle)
@@ -126,12 +136,13 @@ def sync_folder(folder: Path) -> None:
 
 
 def _mend(handle: int) -> str:
-    """A line break when the last line has none because its writer was killed."""
+    """Return a newline if the file's last line lacks one because its writer was killed, or else an empty string."""
     size = os.fstat(handle).st_size
     return "" if size == 0 or os.pread(handle, 1, size - 1) == b"\n" else "\n"
 
 
 def _who() -> dict[str, object]:
+    """Return the audit fields that identify the OS user, SSH client, host and process."""
     return {
         "os_user": _user_name(),
         "sudo_user": os.environ.get("SUDO_USER"),
@@ -142,6 +153,7 @@ def _who() -> dict[str, object]:
 
 
 def _user_name() -> str:
+    """Return the name of the current OS user, falling back to the numeric UID."""
     try:
         import pwd
 

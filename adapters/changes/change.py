@@ -1,4 +1,4 @@
-"""What every change has: whom it is about, which rights it needs, and what must be typed before it is made."""
+"""The types that all changes share: their subject, required permissions and confirmation."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
 
 CLUSTER_RESOURCE: Final = "kafka-cluster"
-"""The one name of the resource Cluster in access rules."""
+"""The fixed name of the Cluster resource in ACLs."""
 
 
 class Change:
-    """A change that can be asked for. Each kind is a frozen value and has one `Operation`."""
+    """The base class of change requests. Each subclass is a frozen value that one `Operation` handles."""
 
     __slots__ = ()
 
 
 class SubjectKind(StrEnum):
-    """What a change is about."""
+    """The type of resource that a change applies to."""
 
     TOPIC = "topic"
     GROUP = "group"
@@ -36,18 +36,19 @@ class SubjectKind(StrEnum):
 
 @frozen
 class Subject:
-    """Names of one kind: topics, groups, ids of brokers, principals; the cluster has none."""
+    """The resources that a change applies to, as a type and a list of names. The cluster has no name."""
 
     kind: SubjectKind
     names: tuple[str, ...] = ()
 
     @staticmethod
     def topics(*names: str) -> Subject:
+        """Create a subject for the named topics."""
         return Subject(SubjectKind.TOPIC, names)
 
     @property
     def text(self) -> str:
-        """`orders`, `broker 3`, `12 topics`, `the cluster`."""
+        """Return a short description, such as `orders`, `broker 3`, `12 topics` or `the cluster`."""
         if not self.names:
             return f"the {self.kind.value}"
         if len(self.names) > 1:
@@ -57,7 +58,7 @@ class Subject:
 
 @frozen
 class Right:
-    """An operation of Kafka's access rules on one resource."""
+    """The permission to perform one ACL operation on one named resource."""
 
     operation: AclOperation
     kind: SubjectKind
@@ -65,7 +66,7 @@ class Right:
 
     @property
     def text(self) -> str:
-        """`Delete on topic orders`"""
+        """Return a description such as `Delete on topic orders`."""
         if self.kind is SubjectKind.CLUSTER:
             return f"{self.operation} on Cluster"
         return f"{self.operation} on {self.kind.value} {self.name}"
@@ -73,40 +74,43 @@ class Right:
 
 @frozen
 class Need:
-    """Rights of which one is enough."""
+    """A requirement that is met by any one of several permissions."""
 
     any_of: tuple[Right, ...]
 
     @staticmethod
     def topic(operation: AclOperation, name: str) -> Need:
+        """Create a requirement for an operation on the named topic."""
         return Need((Right(operation, SubjectKind.TOPIC, name),))
 
     @staticmethod
     def cluster(operation: AclOperation) -> Need:
+        """Create a requirement for an operation on the cluster."""
         return Need((Right(operation, SubjectKind.CLUSTER),))
 
     @property
     def text(self) -> str:
+        """Return the alternative permissions, joined by "or"."""
         return " or ".join(right.text for right in self.any_of)
 
 
 @frozen
 class Grant:
-    """A right on every resource of a kind that a change is about."""
+    """An ACL operation that a change requires on each affected resource of one type."""
 
     operation: AclOperation
     kind: SubjectKind
     or_on_cluster: bool = False
-    """Whether the same right on the cluster does for all of them."""
+    """Whether the same operation on the cluster is sufficient instead."""
 
     @property
     def text(self) -> str:
-        """`Create on Topic, or Create on Cluster`"""
+        """Return a description such as `Create on Topic, or Create on Cluster`."""
         own = f"{self.operation} on {self.kind.value.title()}"
         return f"{own}, or {self.operation} on Cluster" if self.or_on_cluster else own
 
     def on(self, names: Iterable[str]) -> tuple[Need, ...]:
-        """What it means for resources with these names."""
+        """Return the requirement for each named resource, or a single requirement if the resource is the cluster."""
         if self.kind is SubjectKind.CLUSTER:
             return (Need.cluster(self.operation),)
         on_cluster = (Right(self.operation, SubjectKind.CLUSTER),) if self.or_on_cluster else ()
@@ -114,7 +118,7 @@ class Grant:
 
 
 class DocumentedChange:
-    """What a kind of change is good for: `delete a group`, the commands that do it, and the rights."""
+    """The documentation of one use of an operation: the task (`delete a group`), its commands and its permissions."""
 
     __slots__ = ("commands", "rights", "what")
 
@@ -125,39 +129,41 @@ class DocumentedChange:
 
 
 class ConfirmKind(StrEnum):
-    """What a person must do before a change is made."""
+    """The kind of confirmation that the user must give before a change is made."""
 
     NONE = "none"
     YES = "yes"
-    """Say yes. On a command line the command itself says it."""
+    """The user answers yes. On the command line, running the command counts as yes."""
     NAME = "name"
-    """Type the whole name."""
+    """The user types the full name."""
     PHRASE = "phrase"
-    """Type what is done to how many."""
+    """The user types a phrase that names the action and the number of resources."""
 
 
 @frozen
 class Confirmation:
-    """`expected` is what must be typed, exactly; empty where nothing must."""
+    """The confirmation that a change requires. `expected` is the exact text to type, or empty if there is none."""
 
     kind: ConfirmKind
     expected: str = ""
 
     @staticmethod
     def name(expected: str) -> Confirmation:
+        """Create a confirmation that requires typing a resource's name."""
         return Confirmation(ConfirmKind.NAME, expected)
 
     @staticmethod
     def phrase(expected: str) -> Confirmation:
+        """Create a confirmation that requires typing a phrase."""
         return Confirmation(ConfirmKind.PHRASE, expected)
 
     @property
     def has_blanks_at_ends(self) -> bool:
-        """Blanks that must be typed and that nobody sees."""
+        """Return whether the expected text starts or ends with whitespace, which is invisible but must be typed."""
         return self.expected != self.expected.strip()
 
     def fault(self, typed: str | None) -> str | None:
-        """Why this is not a confirmation, as the end of a sentence; None when it is one."""
+        """Return a clause that says why the typed text does not confirm the change, or None if it does."""
         if self.kind is ConfirmKind.NONE or typed == self.expected:
             return None
         what = {ConfirmKind.NAME: "name", ConfirmKind.PHRASE: "phrase"}.get(self.kind, "answer")

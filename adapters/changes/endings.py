@@ -1,4 +1,7 @@
-"""How a change ends that nobody has refused. An operation gathers `Evidence`; only `ended` judges it."""
+"""Determines the outcome of a change that was not refused.
+
+An operation gathers `Evidence`, and only `ended` evaluates it.
+"""
 
 from __future__ import annotations
 
@@ -17,9 +20,10 @@ TAKEN: Final = "The server accepted the change, but does not report it yet."
 
 @frozen
 class Proof(Generic[T]):
-    """What shows that a change was carried out: what was asked for, and the same thing read from the server.
+    """An expected value (`asked`) and a function that reads the actual value from the server.
 
-    Only when the two are equal it is done. That all looks well is not a proof: it looks so without the change, too.
+    A change counts as applied only when the two are equal. A healthy cluster is no proof, because it may have
+    been healthy without the change.
     """
 
     asked: T
@@ -28,33 +32,34 @@ class Proof(Generic[T]):
 
 @frozen
 class Evidence:
-    """What an operation found out after it sent its change, with a sentence for each end that this may mean."""
+    """The findings of an operation after it sent its change, with a message for each possible outcome."""
 
     lost: str | None
-    """Why the answer is missing that would settle it; None: the server accepted the change."""
+    """The reason why no conclusive response arrived, or None if the server accepted the change."""
     is_seen: bool
-    """Whether it is known to be carried out: by a `Proof`, or by an answer that only comes afterwards."""
+    """Whether the change is known to be applied, by a `Proof` or by a response that is only sent afterwards."""
     _: KW_ONLY
     done: str = ""
-    """When it is seen."""
+    """The message for a change that is known to be applied."""
     unknown: str = ""
-    """When it is not seen and the answer was lost: `Whether orders was deleted is not known.`"""
+    """The message for a change whose response was lost and whose effect was not observed."""
     unseen: str = TAKEN
-    """When the server accepted it and does not show it."""
+    """The message for a change that the server accepted but does not report yet."""
     pending: OutcomeState = OutcomeState.INCOMPLETE
-    """The state that goes with `unseen`."""
+    """The outcome state that accompanies the `unseen` message."""
     is_whole: bool = True
-    """False: a part was refused, or what was made does not work."""
+    """False if part of the change was refused, or if what it created does not work."""
     notes: tuple[str, ...] = ()
     topic: TopicDescription | None = None
 
     @property
     def is_unknown(self) -> bool:
+        """Return whether the response was lost and the change was not observed either."""
         return self.lost is not None and not self.is_seen
 
     @property
     def sentences(self) -> tuple[str, ...]:
-        """The end, then the notes."""
+        """Return the outcome message, followed by the notes."""
         if self.is_unknown:
             return tuple(filter(None, (self.lost, self.unknown, *self.notes)))
         lost = () if self.lost is None else (self.lost,)
@@ -62,12 +67,17 @@ class Evidence:
 
 
 def acknowledged(sentence: str, *, is_whole: bool = True, notes: tuple[str, ...] = ()) -> Evidence:
-    """For what a server answers only after it has stored it, such as records and offsets."""
+    """Return the evidence for a change that the server acknowledges only after storing it, such as records or
+    offsets.
+    """
     return Evidence(None, True, done=sentence, is_whole=is_whole, notes=notes)
 
 
 def ended(evidence: Evidence) -> Outcome:
-    """The end of every change. UnknownOutcome when there is neither an answer nor a proof."""
+    """Turn an operation's evidence into the outcome of the change.
+
+    Raises `UnknownOutcome` if there is neither a response nor a proof.
+    """
     if evidence.is_unknown:
         raise UnknownOutcome(" ".join(evidence.sentences))
     state = OutcomeState.DONE if evidence.is_seen else evidence.pending
@@ -78,7 +88,11 @@ def ended(evidence: Evidence) -> Outcome:
 
 
 def with_sentence(error: AdapterError, sentence: str) -> AdapterError:
-    """The same one for people: others may hold the error itself, such as whoever waits for the same connection."""
+    """Return a copy of the error with a different message.
+
+    The original is not modified, because it may be shared, for example by tasks that wait for the same
+    connection.
+    """
     other = type(error).__new__(type(error))
     vars(other).update(vars(error))
     other.args = (sentence,)

@@ -1,4 +1,4 @@
-"""Questions around a change: what is good to know and not needed, and UNKNOWN where no answer came."""
+"""Best-effort requests for information that a change can do without. They return UNKNOWN on failure."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ T = TypeVar("T")
 
 
 class Unknown(Enum):
-    """The type of UNKNOWN: it looks like no answer, so that nobody takes it for "none" or "no"."""
+    """The type of the UNKNOWN sentinel. It has no truth value, so it cannot be mistaken for None or False."""
 
     UNKNOWN = "not known"
 
@@ -27,7 +27,7 @@ UNKNOWN: Final = Unknown.UNKNOWN
 
 
 async def best_effort(question: Awaitable[T], *, within_s: float = WITHIN_S) -> T | Unknown:
-    """The answer, or UNKNOWN when it fails or takes too long."""
+    """Await a request and return its result, or UNKNOWN if it fails or times out."""
     try:
         return await asyncio.wait_for(question, within_s)
     except (AdapterError, TimeoutError):
@@ -35,7 +35,7 @@ async def best_effort(question: Awaitable[T], *, within_s: float = WITHIN_S) -> 
 
 
 def or_none(answer: T | Unknown) -> T | None:
-    """For those to whom None says "not known"."""
+    """Return None for UNKNOWN, and any other value unchanged."""
     return None if answer is UNKNOWN else answer
 
 

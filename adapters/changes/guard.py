@@ -1,4 +1,4 @@
-"""What must hold before anything is changed; below every screen and every command, so that all pass the same gate."""
+"""The safeguards that every change must pass, whichever screen or command it comes from."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from ktui.frozen import frozen
 
 
 class GuardName(StrEnum):
-    """The guards, in the order in which they are asked."""
+    """The names of the guards, in the order in which they are checked."""
 
     READ_ONLY = "read-only"
     LOCKED = "locked"
@@ -37,15 +37,17 @@ class GuardName(StrEnum):
 
 @frozen
 class Refusal:
-    """What a guard would say to a plan as it stands."""
+    """A guard's objection to a planned change."""
 
     guard: GuardName
     sentence: str
     code: int = 0
-    """What the cluster would answer, where it is a missing right."""
+    """The Kafka error code that the cluster would return, if the objection is a missing permission."""
 
     def as_error(self) -> AdapterError:
-        """A missing right is the cluster's refusal, known before: the same error as if it had been asked."""
+        """Return the exception to raise: the cluster's own AuthorizationError for a missing permission, else
+        `GuardRefused`.
+        """
         if self.guard is GuardName.PERMISSION:
             return AuthorizationError(self.code, "AUTHORIZATION_FAILED", self.sentence)
         return GuardRefused(self.guard, self.sentence)
@@ -53,24 +55,27 @@ class Refusal:
 
 @frozen
 class GuardedChange:
-    """What the guard must know of a change."""
+    """The facts about a change that the guards check."""
 
     subject: Subject
     done: str
-    """What would be done to it: `deleted`."""
+    """The past participle that describes the change, such as `deleted`."""
     cluster_id: str | None
-    """Of the cluster that answers now."""
+    """The ID of the cluster that is currently responding."""
     spares_internal: bool
-    """Whether topics of Kafka's own are left alone by it."""
+    """Whether the change must be refused for Kafka's internal topics."""
     is_internal: bool = False
-    """What a broker says of the topic."""
+    """Whether a broker reports the topic as internal."""
     topics: tuple[str, ...] = ()
-    """Those that it touches."""
+    """The topics that the change affects."""
 
 
 @frozen
 class Guard:
-    """Frozen: what was read-only at the start stays so."""
+    """The safeguards of a connection: read-only mode, the lock, the expected cluster ID and protected topics.
+
+    It is frozen, so that a session that starts read-only stays read-only.
+    """
 
     is_read_only: bool = False
     protected_topics: tuple[str, ...] = ()
@@ -80,12 +85,13 @@ class Guard:
 
     @staticmethod
     def of(target: ConnectionConfig, lock: Lock | None = None) -> Guard:
+        """Create the guard for a connection config, with the given lock or a new one."""
         return Guard(
             target.is_read_only, target.protected_topics, target.expect_cluster_id, lock or Lock.of(target)
         )
 
     def standing(self, asked: GuardedChange) -> tuple[Refusal, ...]:
-        """What stands against a change whatever is typed; empty when nothing does."""
+        """Return the objections to a change that no typed confirmation can override."""
         answers = (
             self._read_only(),
             self._locked(),
@@ -96,7 +102,7 @@ class Guard:
         return tuple(refusal for refusal in answers if refusal is not None)
 
     def protecting(self, topic: str) -> str | None:
-        """The pattern that protects a topic; None when none does."""
+        """Return the first pattern that protects the topic, or None if there is none."""
         return next((p for p in self.protected_topics if matches(p, topic)), None)
 
     def near_misses(self, topics: Iterable[str]) -> Iterator[str]:
@@ -113,11 +119,13 @@ class Guard:
                 )
 
     def _read_only(self) -> Refusal | None:
+        """Return a refusal if the connection is read-only."""
         if not self.is_read_only:
             return None
         return Refusal(GuardName.READ_ONLY, "Changes are disabled in read-only mode. Nothing was sent.")
 
     def _locked(self) -> Refusal | None:
+        """Return a refusal if changes are locked, unless read-only mode already refuses them."""
         if self.is_read_only or not self.lock.is_locked:
             return None
         return Refusal(
@@ -127,6 +135,7 @@ class Guard:
         )
 
     def _expected_cluster(self, cluster_id: str | None) -> Refusal | None:
+        """Return a refusal if a cluster ID is expected and the actual one differs or is unknown."""
         if self.expect_cluster_id is None or cluster_id == self.expect_cluster_id:
             return None
         is_now = f"is {cluster_id}" if cluster_id else "is unknown"
@@ -136,6 +145,7 @@ class Guard:
         )
 
     def _protected(self, topics: Iterable[str]) -> Refusal | None:
+        """Return a refusal for the first topic that matches a protected pattern, or None if none does."""
         for name in topics:
             pattern = self.protecting(name)
             if pattern is not None:
@@ -147,7 +157,7 @@ class Guard:
 
 
 def check_cluster(planned_for: str | None, cluster_id: str | None) -> None:
-    """Raise GuardRefused when another cluster answers than the one that the plan was made for."""
+    """Raise `GuardRefused` if the responding cluster is not the one that the plan was made for."""
     if cluster_id != planned_for:
         raise GuardRefused(
             GuardName.CLUSTER,
@@ -157,7 +167,9 @@ def check_cluster(planned_for: str | None, cluster_id: str | None) -> None:
 
 
 def wrong_cluster_refusal(error: WrongCluster, undone: str) -> GuardRefused:
-    """Return the refusal of a change for a cluster mismatch. `undone` is a phrase like `orders was not deleted`."""
+    """Return the error that refuses a change for a cluster mismatch. `undone` is a phrase like `orders was not
+    deleted`.
+    """
     if isinstance(error, ClusterMismatch) and error.is_expected and error.broker is None:
         reason = f". The cluster ID at {error.address} is {error.found}, but {error.wanted} was expected"
     else:
@@ -166,7 +178,7 @@ def wrong_cluster_refusal(error: WrongCluster, undone: str) -> GuardRefused:
 
 
 def check_typed(subject: Subject, done: str, confirmation: Confirmation, typed: str | None) -> None:
-    """Raise GuardRefused unless exactly what was asked for has been typed."""
+    """Raise `GuardRefused` unless the user typed exactly the expected confirmation."""
     fault = confirmation.fault(typed)
     if fault is not None:
         were = "were" if len(subject.names) > 1 else "was"
@@ -174,6 +186,7 @@ def check_typed(subject: Subject, done: str, confirmation: Confirmation, typed: 
 
 
 def _internal(asked: GuardedChange) -> Refusal | None:
+    """Return a refusal if the change applies to an internal topic and its operation does not allow that."""
     if not asked.spares_internal or asked.subject.kind is not SubjectKind.TOPIC:
         return None
     names = asked.subject.names

@@ -1,4 +1,4 @@
-"""The admin client of a real cluster: its questions and changes over the broker pool."""
+"""The `AdminClient` implementation for a real cluster, built on the broker connection pool."""
 
 from __future__ import annotations
 
@@ -49,7 +49,9 @@ from ktui.adapters.polling.releases import release_of
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
 _WITNESSES: Final = 8
-"""Brokers that are asked whether a change has reached them; they learn of it one after the other."""
+"""The maximum number of brokers queried for whether a change has reached them. Brokers learn of it at different
+times.
+"""
 _WITNESS_S: Final = 1.0
 _DEFAULT_KEYS: Final = (
     "num.partitions",
@@ -61,7 +63,7 @@ _DEFAULT_KEYS: Final = (
 
 
 class BrokerAdmin:
-    """Implements `AdminClient`. Remembers nothing of the cluster."""
+    """An `AdminClient` that sends requests to real brokers and caches no cluster state."""
 
     def __init__(
         self,
@@ -72,11 +74,11 @@ class BrokerAdmin:
         known_size: Callable[[str], int | None] | None = None,
         guard: BlockingGuard | None = None,
     ) -> None:
-        """`pending_deletions`: the names in /admin/delete_topics; None while ZooKeeper cannot be read.
+        """Create the client.
 
-        `known_size`: bytes of a topic's leaders as the feed knows them; without it the leaders are asked.
-
-        `guard`: the pool's guard, which `confirm` informs.
+        `pending_deletions` returns the names in /admin/delete_topics, or None while ZooKeeper is unreadable.
+        `known_size` returns the size of a topic's leader replicas from the feed. Without it, the leaders are
+        queried. `guard` is the pool's guard, which `confirm` notifies.
         """
         self.client = KafkaClient(pool, timeout_s=timeout_s)
         self._timeout_s = timeout_s
@@ -85,6 +87,7 @@ class BrokerAdmin:
         self._guard = guard
 
     async def identity(self) -> Identity:
+        """Fetch the cluster's current ID, mode and active brokers with Metadata and ApiVersions."""
         header = await self.client.metadata()
         versions = await self.client.on_any_broker(ApiKey.API_VERSIONS, api_versions)
         mode = mode_of(versions)
@@ -98,15 +101,18 @@ class BrokerAdmin:
         )
 
     async def topic(self, name: str) -> TopicDescription | None:
+        """Describe a topic, or return None if it does not exist."""
         return await self.client.describe_topic(name)
 
     async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
+        """Describe several topics, omitting those that could not be described."""
         described = await self.client.describe_topics(names)
         return {name: topic for name, topic in described.items() if isinstance(topic, TopicDescription)}
 
     async def views(self, name: str) -> Sequence[TopicDescription | None]:
+        """Describe the topic on several brokers concurrently, and return the result from each one that responds."""
         header = await self.client.metadata()
-        # The controller tells the others: it is the first to know.
+        # The controller propagates changes to the other brokers, so it knows of them first.
         brokers = sorted(header.brokers, key=lambda broker: broker.id != header.controller_id)
         describe = partial(self.client.describe_topic, name, timeout_s=min(_WITNESS_S, self._timeout_s))
         results = await asyncio.gather(
@@ -127,6 +133,7 @@ class BrokerAdmin:
         )
 
     async def overrides(self, name: str) -> Mapping[str, str] | None:
+        """Return the configs set on the topic itself, or None if the principal may not read them."""
         try:
             values = await self._topic_configs(name)
         except AuthorizationError:
@@ -138,6 +145,7 @@ class BrokerAdmin:
         }
 
     async def defaults(self) -> Defaults:
+        """Read the defaults for new topics from the first broker that responds. All are None without permission."""
         header = await self.client.metadata()
         last: AdapterError = NoResponseError("No brokers are available.")
         for broker in header.brokers:
@@ -151,6 +159,7 @@ class BrokerAdmin:
         raise last
 
     async def bytes_on_disk(self, topic: TopicDescription) -> int | None:
+        """Return the total size of the topic's leader replicas, or None if any size is unknown."""
         if self._known_size is not None:
             return self._known_size(topic.name)
         if topic.leaderless:
@@ -167,6 +176,8 @@ class BrokerAdmin:
         return sum(sizes.values()) if len(sizes) == len(partitions) else None
 
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
+        """Send CreateTopics to the controller and return the topic's result."""
+
         async def send(link: Link) -> ChangeResult:
             told = await create_topics(
                 link, [_new_topic(spec)], validate_only=validate_only, timeout_s=timeout_s * SERVER_SHARE
@@ -176,6 +187,8 @@ class BrokerAdmin:
         return await self.client.on_controller(send, timeout_s)
 
     async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+        """Send DeleteTopics to the controller and return the topic's result."""
+
         async def send(link: Link) -> ChangeResult:
             told = await delete_topics(
                 link, [OldTopic(spec.name, spec.topic_id)], timeout_s=timeout_s * SERVER_SHARE
@@ -185,20 +198,25 @@ class BrokerAdmin:
         return await self.client.on_controller(send, timeout_s)
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
+        """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
         largest = or_none(await best_effort(self._largest_batch(topic.name)))
         return BufferedWriter(Producer(self.client, timeout_s=self._timeout_s), topic, largest_batch=largest)
 
     async def _largest_batch(self, name: str) -> int | None:
-        """Set on the topic or, as most often, on the brokers."""
+        """Return the topic's effective `max.message.bytes`, usually inherited from the brokers, or None if not
+        reported.
+        """
         found = (await self._topic_configs(name)).get("max.message.bytes")
         text = "" if found is None else found.value or ""
         return int(text) if text.isdecimal() else None
 
     def confirm(self, api: ApiKey) -> None:
+        """Notify the pool's guard that a request of this API has taken effect and no longer blocks the broker."""
         if self._guard is not None:
             self._guard.confirm(api)
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:
+        """Return whether the topic has a pending deletion in ZooKeeper, or None if that cannot be determined."""
         if self._pending_deletions is not None and (pending := await self._pending_deletions()) is not None:
             return name in pending
         # A dry run is refused while the name is marked: `AdminZkClient.validateTopicCreate` reads ZooKeeper itself.
@@ -208,8 +226,11 @@ class BrokerAdmin:
         return False if answer.code in (0, ErrorCode.POLICY_VIOLATION) else None
 
     async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
+        """Return the principal's authorized operations on the cluster, a group or a topic, or None if they are
+        unknown.
+        """
         if kind is SubjectKind.CLUSTER:
-            # Who may not Describe the cluster is told of no right on it, whatever there is.
+            # Without Describe on the cluster, the broker reports no operations, whatever the ACLs allow.
             describe = partial(describe_cluster, include_operations=True)
             return (await self.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)).operations or None
         if kind is SubjectKind.GROUP:
@@ -223,6 +244,7 @@ class BrokerAdmin:
         return answer.operations.get(name) if answer.topic_errors.get(name, 0) == 0 else None
 
     async def _group_rights(self, name: str) -> frozenset[AclOperation] | None:
+        """Return the principal's authorized operations on a group, or None if they are unknown."""
         listed = await find_group(self, name)
         if (kind := listed.type) is None:
             return None
@@ -235,6 +257,7 @@ class BrokerAdmin:
 
 
 def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:
+    """Return a phrase that names the node that receives changes in this cluster mode."""
     if mode in (Mode.KRAFT, Mode.MIGRATING):
         return "any broker, which forwards it to the active controller"
     if header.controller_id is None or header.controller_id not in addresses:
@@ -243,11 +266,14 @@ def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) 
 
 
 def _new_topic(spec: CreateTopic) -> NewTopic:
+    """Convert a `CreateTopic` change to an entry of a CreateTopics request."""
     assignment = None if spec.assignment is None else dict(enumerate(spec.assignment))
     return NewTopic(spec.name, spec.partitions, spec.replication_factor, dict(spec.configs), assignment)
 
 
 def _defaults(values: Mapping[str, ConfigValue]) -> Defaults:
+    """Extract the topic defaults from a broker's configs."""
+
     def text(key: str) -> str | None:
         found = values.get(key)
         return None if found is None else found.value

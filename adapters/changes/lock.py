@@ -1,4 +1,4 @@
-"""The lock of a production cluster: changes wait until somebody has unlocked them, for a while."""
+"""The write lock of a production cluster, which refuses changes until the user unlocks it for a limited time."""
 
 from __future__ import annotations
 
@@ -10,7 +10,11 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 class Lock:
-    """Turned by the thread of the terminal, read by that of the feed; each step is one assignment."""
+    """A safety lock that refuses changes to a cluster unless it has been unlocked.
+
+    The UI thread sets it and the feed's thread reads it. That is safe because each update is a single
+    assignment.
+    """
 
     def __init__(self, *, is_locked: bool, monotonic: Callable[[], float] = time.monotonic) -> None:
         self._monotonic = monotonic
@@ -18,6 +22,7 @@ class Lock:
 
     @staticmethod
     def of(target: ConnectionConfig) -> Lock:
+        """Create a lock that starts locked if the connection config says so."""
         return Lock(is_locked=target.is_locked)
 
     @property
@@ -26,13 +31,14 @@ class Lock:
 
     @property
     def left_s(self) -> float | None:
-        """Seconds until it locks itself again; None: it is locked, or stays open."""
+        """Return the seconds until the lock closes again, or None if it is locked or stays open indefinitely."""
         left = self._open_until - self._monotonic()
         return left if 0 < left < math.inf else None
 
     def unlock(self, for_s: float) -> None:
-        """Open it for this long; an earlier end is forgotten."""
+        """Allow changes for the given number of seconds, replacing any earlier deadline."""
         self._open_until = self._monotonic() + for_s
 
     def lock(self) -> None:
+        """Refuse changes from now on."""
         self._open_until = -math.inf

@@ -1,4 +1,4 @@
-"""Times that were typed where an offset is expected: taken for one, they lie behind every record that there is."""
+"""Detects timestamps that were typed where an offset is expected. As offsets, they would lie past every record."""
 
 from __future__ import annotations
 
@@ -10,21 +10,24 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.common.errors import RequestError
 
 _EPOCH_DIGITS: Final = (10, 13, 16, 19)
-"""Seconds, milliseconds, microseconds, nanoseconds."""
+"""The number of digits of an epoch time in seconds, milliseconds, microseconds and nanoseconds."""
 _FIRST_S, _LAST_S = 1_000_000_000, 4_102_444_800
 """The years 2001 to 2099."""
 _STAMP: Final = re.compile(r"20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?")
 
 
 def is_like_moment(offset: int) -> bool:
-    """Whether people write times so: `1797937200000`, `20261218`, `20261218130000`."""
+    """Return whether the number resembles a time, such as `1797937200000`, `20261218` or `20261218130000`."""
     text = str(offset)
     is_epoch = len(text) in _EPOCH_DIGITS and _FIRST_S <= int(text[:10]) <= _LAST_S
     return is_epoch or _STAMP.fullmatch(text) is not None
 
 
 def refuse_moment(offset: int, ends: Iterable[int], undone: str, option: str) -> None:
-    """Raises RequestError if the offset is past every partition's end and looks like a time, which `option` takes."""
+    """Raise RequestError if the offset is past the end of every partition and looks like a timestamp.
+
+    The message suggests `option`, which accepts times.
+    """
     if is_like_moment(offset) and all(offset > end for end in ends):
         text = f"{undone}: offset {offset} is beyond the end of every partition. If it is a timestamp, use {option}."
         raise RequestError(ErrorCode.OFFSET_OUT_OF_RANGE, name_of(ErrorCode.OFFSET_OUT_OF_RANGE), text)

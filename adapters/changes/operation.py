@@ -1,4 +1,4 @@
-"""One kind of change, from what is asked to what became of it: the base of everything in `operations/`."""
+"""The base class of the operations in `operations/`, and the contexts in which they plan and apply changes."""
 
 from __future__ import annotations
 
@@ -33,7 +33,9 @@ from ktui.adapters.typed.fields import AnyField, Values
 from ktui.frozen import frozen
 
 SERVER_SHARE: Final = 0.6
-"""Of the time for a request, what the server may wait: its answer must come before we give up."""
+"""The fraction of a request's timeout that the server may use, so that its response arrives before the client
+gives up.
+"""
 C = TypeVar("C", bound=Change)
 T = TypeVar("T")
 ReportProgress = Callable[[ChangeProgress], None]
@@ -41,45 +43,49 @@ ReportProgress = Callable[[ChangeProgress], None]
 
 @frozen
 class PlanContext:
-    """What planning works with. It asks only; nothing is sent that changes anything."""
+    """The inputs that an operation uses to plan a change. Planning only reads from the cluster."""
 
     admin: AdminClient
     target: ConnectionConfig
     identity: Identity
     snapshot: ClusterSnapshot
-    """What is known already, so that the cluster need not be asked."""
+    """The metadata that is already known, which saves requests to the cluster."""
     principal: str | None = None
-    """As whom we log in; None: not known."""
+    """The authenticated principal, or None if it is unknown."""
     state_folder: Path = field(default_factory=default_state_folder)
-    """Where the audit is, and what else is remembered of changes."""
+    """The directory that holds the audit log and other saved state of changes."""
 
 
 @frozen
 class ApplyContext:
-    """What applying needs besides the plan."""
+    """The client, timeouts and progress callback that an operation uses to apply a plan."""
 
     admin: AdminClient
     patience: Patience
     timeout_s: float
-    """For the request itself."""
+    """The timeout for the change request itself."""
     report: ReportProgress
 
     def sent(self, plan: Plan) -> None:
+        """Report that the request is being sent to the plan's receiver."""
         self.report(ChangeProgress(ChangeStage.SENT, f"Sent to {plan.receiver}."))
 
     def waiting(self, sentence: str) -> None:
+        """Report that the change was accepted and has not finished yet."""
         self.report(ChangeProgress(ChangeStage.WAITING, sentence))
 
     async def answer(self, sending: Awaitable[ChangeResult]) -> tuple[ChangeResult | None, str | None]:
-        """The answer, or why there is none although the request was sent."""
+        """Await a `ChangeResult`. Return `(result, None)`, or `(None, reason)` if the response was lost or timed out."""
         return await self.told(sending)
 
     def given_up(self) -> str:
-        """Why there is no answer, where the controller says so itself."""
+        """Report that the controller timed out before finishing the change, and return that message."""
         return self._lost("The controller did not finish before the request timed out.")
 
     async def told(self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
-        """The same for an answer of any kind."""
+        """Await a change request. Return `(response, None)`, or `(None, reason)` if the response was lost or
+        timed out.
+        """
         try:
             told = await sending
         except (ConnectionBroke, ProtocolError) as error:
@@ -89,7 +95,10 @@ class ApplyContext:
         return (None, self.given_up()) if _is_given_up(told) else (told, None)
 
     async def sees(self, proof: Proof[T]) -> bool:
-        """Read until it is as it was asked for; False when the time is up. A question that fails has shown nothing."""
+        """Poll until the server reports the expected value, and return False if the wait times out.
+
+        A failed read counts as not matching.
+        """
 
         async def has_taken_effect() -> bool:
             now = await best_effort(proof.read(), within_s=self.timeout_s)
@@ -98,12 +107,16 @@ class ApplyContext:
         return await self.patience.until(has_taken_effect, bool)
 
     def _lost(self, sentence: str) -> str:
+        """Report that the response was lost and that the outcome is being checked, and return the message."""
         self.report(ChangeProgress(ChangeStage.LOST, f"{sentence} Checking whether the change was applied."))
         return sentence
 
 
 def _is_given_up(told: object) -> bool:
-    """Whether the time was up for a part of what was asked: that is not a refusal, since the controller may go on."""
+    """Return whether any part of a response is REQUEST_TIMED_OUT.
+
+    That is not a refusal, because the controller may still complete the change.
+    """
     parts = (
         told.values() if isinstance(told, Mapping) else told if isinstance(told, list | tuple) else (told,)
     )
@@ -111,116 +124,124 @@ def _is_given_up(told: object) -> bool:
 
 
 class Operation(ABC, Generic[C]):
-    """Stateless; one object of each stands in the registry.
+    """The base class for planning and applying one kind of change.
 
-    An operation says what it is about, which rights it needs and what must be typed. Whether it may be made is
-    decided by the gate alone (`Operator`), which also writes the audit: no operation can leave that out.
+    Operations are stateless, and the registry holds one instance of each. An operation declares its subject,
+    required permissions and confirmation. Only `ChangeExecutor` decides whether a change may run, and it also
+    writes the audit log, so no operation can skip either.
     """
 
     name: ClassVar[str]
-    """In the audit and in the registry: `delete-topic`."""
+    """The name in the audit log and the registry, such as `delete-topic`."""
     change: ClassVar[type[Change]]
-    """The type of its changes."""
+    """The `Change` subclass that this operation handles."""
     uses: ClassVar[tuple[DocumentedChange, ...]]
-    """One, unless it can be about different kinds of things."""
+    """The documented uses. There is only one unless the operation applies to several resource types."""
     done: ClassVar[str]
-    """What was not done when it is refused: `deleted`."""
+    """The past participle used in messages, such as `deleted`."""
     spares_internal: ClassVar[bool] = True
-    """Whether topics of Kafka's own are left alone by it."""
+    """Whether the operation is refused for Kafka's internal topics."""
     fields: ClassVar[tuple[AnyField, ...]] = ()
-    """What it asks for: options, forms and checks are made from them."""
+    """The input fields, from which command options, forms and validation are generated."""
     intro: ClassVar[str] = ""
-    """What to know before a form is filled in."""
+    """The introductory text of the form."""
     action: ClassVar[str] = ""
-    """The button of its dialog, where that is not the first word of what it does."""
+    """The label of the dialog's button, if it differs from the first word of the documented use."""
     typed_again: ClassVar[tuple[str, str]] = ("", "")
-    """What `--confirm` takes, and its help; nothing where no name or phrase is asked for."""
+    """The metavar and help text of `--confirm`. Both are empty if no name or phrase must be typed."""
     can_be_tried: ClassVar[bool] = False
-    """Whether the cluster can check it without doing it."""
+    """Whether the cluster can validate the change without applying it."""
     reads_snapshot: ClassVar[bool] = False
-    """Whether its plan looks at `PlanContext.snapshot`: only then does a shell wait for the whole cluster."""
+    """Whether `plan` reads `PlanContext.snapshot`. Only then does the CLI wait for the full cluster metadata."""
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
-        """What a form says of a field besides, by what is known of the cluster."""
+        """Return extra form hints by field name, based on the current cluster metadata."""
         del snapshot, here
         return {}
 
     def faults(self, snapshot: ClusterSnapshot, change: C) -> Mapping[str, str]:
-        """What a form can say of its fields before the cluster is asked."""
+        """Return the errors by field name that a form can show without querying the cluster."""
         del snapshot, change
         return {}
 
     def asked(self, values: Values) -> C:
-        """The change that these values of its fields ask for. ConfigError."""
+        """Build the change from the values of its fields. Raises ConfigError if they are invalid."""
         return cast("C", self.change(**values))
 
     def check(self, change: C) -> None:
-        """ConfigError for a value that cannot be used, before anybody is asked."""
+        """Validate the change without contacting the cluster. Raises ConfigError for an invalid value."""
         del change
 
     def with_files(self, change: C) -> C:
-        """With what stands in the files that it names. For a thread. ConfigError."""
+        """Return the change with the contents of the files that it names loaded.
+
+        This blocks, so call it in a thread. Raises ConfigError if a file is unusable.
+        """
         return change
 
     @abstractmethod
-    def subject(self, change: C) -> Subject: ...
+    def subject(self, change: C) -> Subject:
+        """Return the resources that the change applies to."""
 
     def topics(self, change: C) -> Collection[str]:
-        """Those that it touches: they may be protected."""
+        """Return the topics that the change affects, which are checked against the protected patterns."""
         subject = self.subject(change)
         return subject.names if subject.kind is SubjectKind.TOPIC else ()
 
     def needs(self, change: C) -> tuple[Need, ...]:
-        """Rights without which the cluster refuses it; Describe is not among them, since the plan has looked."""
+        """Return the permissions without which the cluster would refuse the change.
+
+        Describe is omitted, because planning has already described the resources.
+        """
         named = self.resources(change)
         rights = (grant for grant in self.uses[0].rights if grant.operation is not AclOperation.DESCRIBE)
         return tuple(need for grant in rights for need in grant.on(named.get(grant.kind, ())))
 
     def resources(self, change: C) -> Mapping[SubjectKind, Collection[str]]:
-        """The names on which rights are needed."""
+        """Return the names of the resources on which permissions are required, by resource type."""
         subject = self.subject(change)
         return {subject.kind: subject.names}
 
     def confirmation(self, change: C) -> Confirmation:
-        """What must be typed; nothing, unless a kind of change says otherwise."""
+        """Return the confirmation that the user must give. By default none is required."""
         del change
         return NO_CONFIRMATION
 
     @abstractmethod
     def words(self, change: C) -> tuple[str, ...]:
-        """The `ktui` command that asks for the same, without `ktui` and the connection."""
+        """Return the arguments of the equivalent `ktui` command, without the program name and connection options."""
 
     def kafka_words(self, change: C) -> tuple[str, ...]:
-        """The command of Kafka's own tools, its program first; empty where they have none."""
+        """Return the equivalent command for Kafka's own tools, starting with the program, or () if there is none."""
         del change
         return ()
 
     @abstractmethod
     async def plan(self, context: PlanContext, change: C) -> Draft:
-        """Think it through. Raises RequestError if the cluster would refuse it anyway."""
+        """Inspect the cluster and draft the change. Raises RequestError if the cluster would refuse it."""
 
     @abstractmethod
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
-        """What the audit says of it; never a secret."""
+        """Return the parameters to write to the audit log. They must never include a secret."""
 
     async def foreseen(self, admin: AdminClient, change: C) -> C:
-        """The change with all that it will be about, while no plan can be made yet."""
+        """Return the change with all affected resources filled in, for checking guards before a plan can be made."""
         return change
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
-        """The last look before it is sent; Raises RequestError if it has become impossible."""
+        """Check the cluster again just before sending. Raises RequestError if the change is no longer possible."""
 
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
-        """A dry run at the controller."""
+        """Ask the controller to validate the change without applying it. Raises `NotSupported` by default."""
         raise NotSupported(f"{self.name} does not support validation without applying the change.")
 
     def tried(self, change: C, answer: ChangeResult) -> str:
-        """What a dry run says when the cluster has no objection."""
+        """Return the message for a dry run that the cluster accepted."""
         del answer
         return f"{self.subject(change).text} can be {self.done}. Nothing was changed."
 
     def interrupted(self, change: C, stage: ChangeStage) -> str:
-        """What is known of it when ktui is ended before it has seen the outcome."""
+        """Return a message that says what is known about the change if ktui is interrupted at this stage."""
         subject = self.subject(change)
         name, verb = subject.text, "were" if len(subject.names) > 1 else "was"
         match stage:
@@ -232,13 +253,14 @@ class Operation(ABC, Generic[C]):
                 return f"Interrupted before the response arrived. It is unknown whether {name} {verb} {self.done}."
 
     def undone(self, change: C) -> str:
-        """`orders was not deleted`, without a full stop."""
+        """Return a phrase such as `orders was not deleted`, without a period."""
         subject = self.subject(change)
         return f"{subject.text} {'were' if len(subject.names) > 1 else 'was'} not {self.done}"
 
     @abstractmethod
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
-        """Send it and look until it has taken effect; the gate judges what was found.
+        """Send the change, poll until it has taken effect, and return the evidence for the executor to evaluate.
 
-        RequestError when the cluster said no; any other AdapterError: it was not sent.
+        Raises RequestError if the cluster refused the change. Any other AdapterError means that it was not
+        sent.
         """

@@ -1,4 +1,4 @@
-"""The one gate through which a cluster is changed: plan, guard, audit, request, outcome."""
+"""The single entry point for changing a cluster. It plans, guards, audits and sends each change."""
 
 from __future__ import annotations
 
@@ -49,14 +49,17 @@ _DELETED_FOLDER: Final = "deleted-topics"
 
 @frozen
 class Paths:
-    """Where the audit and the definitions of deleted topics go."""
+    """The locations of the audit log and of the saved definitions of deleted topics."""
 
     audit: Path = field(default_factory=default_audit_path)
     definitions: Path = field(default_factory=lambda: default_state_folder() / _DELETED_FOLDER)
 
 
 class Operator:
-    """Plans and applies changes to one cluster. Keeps no state of the cluster; safe for several tasks of one loop."""
+    """The executor that plans and applies changes to one cluster, enforcing the guards and writing the audit log.
+
+    It keeps no cluster state, and several tasks on one event loop may share it.
+    """
 
     def __init__(
         self,
@@ -71,16 +74,17 @@ class Operator:
         on_done: Callable[[Change], None] = lambda change: None,
         verify_cluster: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
-        """`principal`: as whom we log in, for the audit. `lock`: shared with whoever may unlock.
+        """Create the executor.
 
-        `on_done` is told of each change that the cluster took.
-        `verify_cluster` raises WrongCluster if one of the cluster's addresses leads to another cluster.
+        `principal` is the authenticated principal, for the audit log. `lock` is shared with the code that
+        unlocks it. `on_done` is called for each change that the cluster accepted. `verify_cluster` raises
+        `WrongCluster` if one of the cluster's addresses leads to another cluster.
         """
         self._verify_cluster = verify_cluster
         self._on_done = on_done
         self.snapshot = snapshot
         self.admin = admin
-        """For questions that a change is chosen by."""
+        """The admin client, which callers may use for the reads they need to choose a change."""
         self._target = target
         self._principal = principal
         self._guard = Guard.of(target, lock)
@@ -90,13 +94,15 @@ class Operator:
         self._patience = patience or Patience()
 
     async def defaults(self) -> Defaults:
-        """What the brokers' configuration says of new topics."""
+        """Read the brokers' defaults for new topics."""
         return await self.admin.defaults()
 
     async def plan(self, change: Change) -> Plan:
-        """ConfigError: a value that cannot be used. RequestError: the cluster would refuse it anyway.
+        """Build the plan for a change without applying it.
 
-        What the plan holds is more exact than the change: a topic's id, so that no later topic of that name is hit.
+        The planned change may be more specific than the requested one. For example, it holds the topic's ID, so
+        that a later topic with the same name is not affected. Raises ConfigError for an invalid value, and
+        RequestError if the cluster would refuse the change.
         """
         operation = operation_of(change)
         operation.check(change)
@@ -117,14 +123,14 @@ class Operator:
         return self._completed(draft, identity, lacking)
 
     async def refusals(self, change: Change) -> tuple[Refusal, ...]:
-        """What guards and missing rights hold against a change for which no plan can be made yet."""
+        """Return the guard objections and missing permissions for a change that cannot be planned yet."""
         operation, identity = operation_of(change), await self._identity(change)
         change = await operation.foreseen(self.admin, change)
         lacking = await missing_rights(self.admin, operation.needs(change), operation.undone(change))
         return (*self._guard.standing(_asked(change, identity.cluster_id, is_internal=False)), *lacking)
 
     async def _identity(self, change: Change) -> Identity:
-        """Read the cluster's identity. Raises GuardRefused if one of its addresses leads to another cluster."""
+        """Read the cluster's identity. Raises `GuardRefused` if one of its addresses leads to another cluster."""
         try:
             if self._verify_cluster is not None:
                 await self._verify_cluster()
@@ -133,6 +139,7 @@ class Operator:
             raise wrong_cluster_refusal(error, operation_of(change).undone(change)) from error
 
     def _completed(self, draft: Draft, identity: Identity, lacking: Sequence[Refusal]) -> Plan:
+        """Build the full plan from an operation's draft, adding the shell commands, confirmation and refusals."""
         change, operation = draft.change, operation_of(draft.change)
         is_internal = draft.impact is not None and draft.impact.is_internal
         kafka_words = operation.kafka_words(change)
@@ -157,7 +164,10 @@ class Operator:
         )
 
     async def validate(self, change: Change) -> ChangeResult:
-        """A dry run at the controller, where there is one; RequestError with its own words."""
+        """Ask the controller to validate the change without applying it, if the operation supports that.
+
+        Raises RequestError with the controller's message if the change is rejected.
+        """
         operation = operation_of(change)
         operation.check(change)
         return await operation.validate(self.admin, change, self._target.timeout_s)
@@ -165,11 +175,13 @@ class Operator:
     async def apply(
         self, plan: Plan, *, typed: str | None = None, report: ReportProgress | None = None
     ) -> Outcome:
-        """Send it and look until it has taken effect.
+        """Apply a plan and poll until the change has taken effect.
 
-        GuardRefused: nothing was sent. RequestError: the cluster said no. UnknownOutcome: sent, but unconfirmed.
-        Other AdapterErrors: not sent, which they say. `typed`: what the plan's confirmation asks for. `report` is told
-        of each stage.
+        `typed` is the text that the user entered as confirmation. `report` is called at each stage.
+
+        Raises `GuardRefused` if a guard stopped the change, RequestError if the cluster refused it, and
+        `UnknownOutcome` if it was sent but not confirmed. Any other AdapterError means that it was not sent,
+        and its message says so.
         """
         try:
             return await self._apply(plan, typed, report)
@@ -182,6 +194,7 @@ class Operator:
             ) from error
 
     async def _apply(self, plan: Plan, typed: str | None, report: ReportProgress | None) -> Outcome:
+        """Check the guards, save topic definitions, log the intent and send the change."""
         tell = report or _tell_nobody
         tell(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
         intent = self._intent(plan)
@@ -209,7 +222,10 @@ class Operator:
         return replace(outcome, saved_to=saved_to, notes=notes)
 
     async def _pass_gate(self, plan: Plan, typed: str | None) -> None:
-        """Ask the cluster who it is at the last moment, and the guard."""
+        """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.
+
+        The cluster's identity is read again, because it may have changed since planning.
+        """
         operation = BY_NAME[plan.operation]
         identity = await self._identity(plan.change)
         is_internal = plan.impact is not None and plan.impact.is_internal
@@ -227,7 +243,7 @@ class Operator:
             raise wrong_cluster_refusal(error, operation.undone(plan.change)) from error
 
     def _save_definitions(self, plan: Plan) -> tuple[Path, ...]:
-        """All or none."""
+        """Save the definitions of the topics to delete and return their paths. If one fails, none is kept."""
         saved: list[Path] = []
         try:
             for definition in plan.definitions:
@@ -244,7 +260,10 @@ class Operator:
         return tuple(saved)
 
     async def _send(self, plan: Plan, intent: Intent, report: ReportProgress) -> tuple[Outcome, str | None]:
-        """Send and watch; whatever happens, cancellation too, the result is written down."""
+        """Apply the change and log its result, even on failure or cancellation.
+
+        Returns the outcome, and a warning if the result could not be logged.
+        """
         operation, listener = BY_NAME[plan.operation], _Listener(report)
         context = ApplyContext(self.admin, self._patience, self._target.timeout_s, listener.hear)
         result, detail = "unknown", "ktui exited before the outcome was known"
@@ -271,13 +290,14 @@ class Operator:
         return outcome, audit_note
 
     def _unplanned_intent(self, change: Change) -> Intent:
-        """Describe for the audit log a change that was refused before it could be planned."""
+        """Build the audit entry for a change that was refused before it could be planned."""
         operation, cluster_id = operation_of(change), self.snapshot().cluster_id
         return Intent(
             operation.name, operation.subject(change), {}, cluster_id, self._target.name, self._principal
         )
 
     def _intent(self, plan: Plan) -> Intent:
+        """Build the audit entry for a plan."""
         parameters = BY_NAME[plan.operation].parameters(plan, plan.change)
         return Intent(
             plan.operation, plan.subject, parameters, plan.cluster_id, self._target.name, self._principal
@@ -285,19 +305,21 @@ class Operator:
 
 
 class _Listener:
-    """Remembers how far a change is; an answer that was lost stays lost."""
+    """A progress callback wrapper that remembers the latest stage of a change. The LOST stage is never overwritten."""
 
     def __init__(self, report: ReportProgress) -> None:
         self._report = report
         self.stage = ChangeStage.CHECKING
 
     def hear(self, progress: ChangeProgress) -> None:
+        """Record the stage and forward the progress report."""
         if self.stage is not ChangeStage.LOST:
             self.stage = progress.stage
         self._report(progress)
 
 
 def _asked(change: Change, cluster_id: str | None, *, is_internal: bool) -> GuardedChange:
+    """Collect the facts about a change that the guards check."""
     operation = operation_of(change)
     return GuardedChange(
         operation.subject(change),
@@ -310,7 +332,11 @@ def _asked(change: Change, cluster_id: str | None, *, is_internal: bool) -> Guar
 
 
 def _with_all_rights(error: AuthorizationError, operation: Operation[Any]) -> AdapterError:
-    """What is missing first is often contained in what is needed: so that one asks for rights once."""
+    """Return the error with all permissions that the operation requires added to its message.
+
+    The first missing permission is often implied by the required ones, and the user should only have to request
+    them once.
+    """
     use = operation.uses[0]
     if not use.rights:
         return error
@@ -319,7 +345,7 @@ def _with_all_rights(error: AuthorizationError, operation: Operation[Any]) -> Ad
 
 
 def _discard(definitions: Sequence[Path]) -> None:
-    """Of topics that were not deleted."""
+    """Delete the saved definition files of topics that were not deleted after all, ignoring errors."""
     for path in definitions:
         with contextlib.suppress(OSError):
             path.unlink()

@@ -1,4 +1,4 @@
-"""Rights that are known to be missing before anything is sent, as brokers tell them (authorized operations)."""
+"""Finds missing permissions before a change is sent, from the authorized operations that brokers report."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _Granted = dict[_Resource, frozenset[AclOperation] | None]
 
 
 async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str) -> tuple[Refusal, ...]:
-    """A refusal for each need of which no right is there; what is not known refuses nothing."""
+    """Return a refusal for each requirement that the principal is known not to meet.
+
+    Unknown permissions cause no refusal.
+    """
     resources = {(right.kind, right.name) for need in needs for right in need.any_of}
     granted = await _granted(admin, resources)
     return tuple(
@@ -37,11 +40,13 @@ async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str)
 
 
 async def _granted(admin: AdminClient, resources: Collection[_Resource]) -> _Granted:
+    """Return the principal's authorized operations for each resource, with None where they are unknown."""
     order = list(resources)
     told = await asyncio.gather(*(best_effort(admin.rights(*resource)) for resource in order))
     return dict(zip(order, map(or_none, told), strict=True))
 
 
 def _is_missing(right: Right, granted: _Granted) -> bool:
+    """Return whether the broker reported the resource's authorized operations and this permission is not among them."""
     known = granted[right.kind, right.name]
     return known is not None and right.operation not in known

@@ -1,4 +1,4 @@
-"""A change thought through: what will be sent, to whom, what it breaks, how to undo it, and the same for a shell."""
+"""The values that describe a change from its draft and plan to its progress and outcome."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ from ktui.frozen import frozen
 
 @frozen
 class Impact:
-    """The topic that the change makes or ends; None: not known or left to the cluster."""
+    """The size and settings of the topic that a change creates or deletes.
+
+    A field is None if it is unknown or left to the cluster.
+    """
 
     partitions: int | None
     replication_factor: int | None
@@ -23,91 +26,93 @@ class Impact:
     size_bytes: int | None = None
     is_internal: bool = False
     last_write_ms: int | None = None
-    """The newest timestamp of a record, since the epoch; None: not known, or there is none."""
+    """The newest record timestamp in epoch milliseconds, or None if it is unknown or there are no records."""
     is_empty: bool = False
-    """Whether it is known to hold no record."""
+    """Whether the topic is known to hold no records."""
     offsets: int | None = None
-    """From the first to the end of all partitions; of a compacted topic more than there are records."""
+    """The total offset span of all partitions. For a compacted topic, it exceeds the number of records."""
     min_isr: int | None = None
-    """Effective for a topic to create: its own override or the brokers' default."""
+    """The effective min ISR of a topic to create: its own override or the brokers' default."""
 
 
 @frozen
 class Draft:
-    """What an operation thinks of a change, before the gate was asked."""
+    """An operation's part of a plan, before the executor adds the results of the guards."""
 
     change: Change
-    """As it will be sent: what could be made more exact has been, such as a name into an id."""
+    """The change as it will be sent, made as specific as possible (for example, with a topic ID)."""
     request: str
-    """What will be sent, in words."""
+    """A description of the request that will be sent."""
     undo: str
     warnings: tuple[str, ...] = ()
     facts: tuple[str, ...] = ()
-    """What is now and what will be, a line each: a difference of settings, a list of moves."""
+    """Lines that compare the current and the new state, such as a config diff or a list of reassignments."""
     receiver: str | None = None
-    """Who takes it, where that is not who takes changes in general."""
+    """A description of the node that receives the request, if it is not the usual receiver of changes."""
     impact: Impact | None = None
     definitions: tuple[Definition, ...] = ()
-    """Deletion: what is saved before."""
+    """The topic definitions to save before a deletion."""
 
 
 @frozen
 class Plan:
-    """Made by an Operator, shown to a person, given back to be applied. Nothing has been sent for it."""
+    """A change that is ready for the user to review and for `ChangeExecutor` to apply. Nothing has been sent yet."""
 
     change: Change
     operation: str
-    """Its name in the registry."""
+    """The operation's name in the registry."""
     subject: Subject
     cluster_id: str | None
     mode: Mode
     request: str
-    """What will be sent, in words."""
+    """A description of the request that will be sent."""
     receiver: str
-    """Who takes it, in words."""
+    """A description of the node that receives the request."""
     facts: tuple[str, ...]
-    """What is now and what will be, a line each."""
+    """Lines that compare the current and the new state."""
     impact: Impact | None
     warnings: tuple[str, ...]
     undo: str
     command: str
-    """The same as a `ktui` command."""
+    """The equivalent `ktui` command."""
     kafka_command: str | None
-    """The same as a command of Kafka's own tools; None where they have none."""
+    """The equivalent command for Kafka's own tools, or None if there is none."""
     confirmation: Confirmation
     refusals: tuple[Refusal, ...]
-    """Guards that will refuse it whatever is typed; empty when none does."""
+    """The guard objections that no typed confirmation can override."""
     definitions: tuple[Definition, ...] = ()
-    """Deletion: what is saved before."""
+    """The topic definitions to save before a deletion."""
 
     @property
     def name(self) -> str:
-        """Of its subject."""
+        """Return a short description of the plan's subject, such as `orders` or `12 topics`."""
         return self.subject.text
 
 
 class OutcomeState(StrEnum):
-    """How far a change came; only DONE is done."""
+    """The degree to which an accepted change was completed. Only DONE means complete."""
 
     DONE = "done"
     QUEUED = "queued"
-    """Deletion accepted and waiting (ZooKeeper mode), or not seen finished in time."""
+    """A deletion was accepted and is pending (ZooKeeper mode), or was not seen to finish in time."""
     STARTED = "started"
-    """Accepted, and not waited for as asked."""
+    """The change was accepted, and the user chose not to wait for it."""
     INCOMPLETE = "incomplete"
-    """Done in part. A topic: created, but not every partition has a leader, or that could not be seen in time."""
+    """The change was applied in part, or not confirmed in time. For example, a new topic has partitions without
+    a leader.
+    """
 
 
 @frozen
 class Outcome:
-    """What became of a change that the cluster accepted."""
+    """The result of a change that the cluster accepted."""
 
     state: OutcomeState
     sentence: str
     topic: TopicDescription | None = None
-    """Creation: the topic with its leaders as last seen. Deletion: another topic of that name, made meanwhile."""
+    """After a creation, the topic as last seen. After a deletion, a new topic with the same name, if there is one."""
     saved_to: tuple[Path, ...] = ()
-    """Deletion: where the definitions are."""
+    """The files in which the definitions of deleted topics were saved."""
     notes: tuple[str, ...] = ()
 
     @property
@@ -116,20 +121,20 @@ class Outcome:
 
 
 class ChangeStage(StrEnum):
-    """Where an apply stands."""
+    """The stage that a change has reached while it is being applied."""
 
     CHECKING = "checking"
     SENT = "sent"
     WAITING = "waiting"
     LOST = "lost"
-    """The connection broke between request and answer: finding out."""
+    """The response was lost, and ktui is checking whether the change was applied."""
     INTERRUPTED = "interrupted"
-    """ktui is being ended; the sentence says what is known of the change."""
+    """ktui is exiting. The message says what is known about the change."""
 
 
 @frozen
 class ChangeProgress:
-    """Told while a change is applied."""
+    """A progress report for a change that is being applied."""
 
     stage: ChangeStage
     sentence: str
