@@ -26,7 +26,7 @@ from ktui.adapters.common.errors import GuardRefused
 from ktui.frozen import frozen
 
 _FILE_MODE: Final = 0o600
-_FOLDER_MODE: Final = 0o700
+_DIRECTORY_MODE: Final = 0o700
 
 
 def default_state_folder() -> Path:
@@ -68,11 +68,11 @@ class Audit:
         Raises `GuardRefused` if the line cannot be written, in which case the change must not be made.
         """
         try:
-            self._append(self._line("intent", intent))
+            self._append(self._build_entry("intent", intent))
         except OSError as error:
             raise GuardRefused(
                 GuardName.AUDIT,
-                f"Cannot write to the audit log {self.path} ({_reason(error)}). Nothing was changed.",
+                f"Cannot write to the audit log {self.path} ({_describe_os_error(error)}). Nothing was changed.",
             ) from error
 
     def result(self, intent: Intent, outcome: str, detail: str) -> str | None:
@@ -82,17 +82,21 @@ class Audit:
         made.
         """
         try:
-            self._append(self._line("result", intent) | {"outcome": outcome, "detail": detail})
+            self._append(self._build_entry("result", intent) | {"outcome": outcome, "detail": detail})
         except OSError as error:
-            return f"The result could not be written to the audit log {self.path} ({_reason(error)})."
+            return (
+                f"The result could not be written to the audit log {self.path} ({_describe_os_error(error)})."
+            )
         return None
 
     def refused(self, intent: Intent, detail: str) -> None:
         """Log an attempt that a guard refused, ignoring write errors."""
         with contextlib.suppress(OSError):
-            self._append(self._line("refused", intent) | {"outcome": "refused by a guard", "detail": detail})
+            self._append(
+                self._build_entry("refused", intent) | {"outcome": "refused by a guard", "detail": detail}
+            )
 
-    def _line(self, phase: str, intent: Intent) -> dict[str, object]:
+    def _build_entry(self, phase: str, intent: Intent) -> dict[str, object]:
         """Return the fields that every audit line has."""
         return {
             "at": self._now().isoformat(timespec="milliseconds").replace("+00:00", "Z"),
@@ -104,47 +108,47 @@ class Audit:
             "cluster": intent.cluster_name,
             "principal": intent.principal,
             "parameters": dict(intent.parameters),
-            **_who(),
+            **_process_identity(),
         }
 
     def _append(self, line: Mapping[str, object]) -> None:
         """Append one JSON line and sync it to disk, creating the file and its directory if needed."""
-        folder = self.path.parent
-        if not folder.is_dir():
-            folder.mkdir(parents=True, mode=_FOLDER_MODE, exist_ok=True)
+        directory = self.path.parent
+        if not directory.is_dir():
+            directory.mkdir(parents=True, mode=_DIRECTORY_MODE, exist_ok=True)
         is_new = not self.path.exists()
-        handle = os.open(self.path, os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, _FILE_MODE)
+        fd = os.open(self.path, os.O_RDWR | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, _FILE_MODE)
         try:
             text = json.dumps(line, ensure_ascii=False, separators=(",", ":"))
-            data = (_mend(handle) + text + "\n").encode("utf-8", "backslashreplace")
-            if os.write(handle, data) != len(data):
+            data = (_missing_newline(fd) + text + "\n").encode("utf-8", "backslashreplace")
+            if os.write(fd, data) != len(data):
                 raise OSError("the line was only partly written; the disk may be full")
-            os.fsync(handle)
+            os.fsync(fd)
         finally:
-            os.close(handle)
+            os.close(fd)
         if is_new:
-            sync_folder(folder)
+            sync_folder(directory)
 
 
 def sync_folder(folder: Path) -> None:
     """Fsync a directory, so that the name of a new file in it survives a power loss."""
-    handle = os.open(folder, os.O_RDONLY | os.O_CLOEXEC)
+    fd = os.open(folder, os.O_RDONLY | os.O_CLOEXEC)
     try:
-        os.fsync(handle)
+        os.fsync(fd)
     finally:
-        os.close(handle)
+        os.close(fd)
 
 
-def _mend(handle: int) -> str:
+def _missing_newline(fd: int) -> str:
     """Return a newline if the file's last line lacks one because its writer was killed, or else an empty string."""
-    size = os.fstat(handle).st_size
-    return "" if size == 0 or os.pread(handle, 1, size - 1) == b"\n" else "\n"
+    size = os.fstat(fd).st_size
+    return "" if size == 0 or os.pread(fd, 1, size - 1) == b"\n" else "\n"
 
 
-def _who() -> dict[str, object]:
+def _process_identity() -> dict[str, object]:
     """Return the audit fields that identify the OS user, SSH client, host and process."""
     return {
-        "os_user": _user_name(),
+        "os_user": _os_user_name(),
         "sudo_user": os.environ.get("SUDO_USER"),
         "ssh_client": os.environ.get("SSH_CLIENT") or os.environ.get("SSH_CONNECTION"),
         "host": socket.gethostname(),
@@ -152,7 +156,7 @@ def _who() -> dict[str, object]:
     }
 
 
-def _user_name() -> str:
+def _os_user_name() -> str:
     """Return the name of the current OS user, falling back to the numeric UID."""
     try:
         import pwd
@@ -166,5 +170,5 @@ def _user_name() -> str:
         return f"uid {os.getuid()}"
 
 
-def _reason(error: OSError) -> str:
+def _describe_os_error(error: OSError) -> str:
     return error.strerror or str(error)

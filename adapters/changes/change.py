@@ -166,14 +166,14 @@ class Confirmation:
         """Return a clause that says why the typed text does not confirm the change, or None if it does."""
         if self.kind is ConfirmKind.NONE or typed == self.expected:
             return None
-        what = {ConfirmKind.NAME: "name", ConfirmKind.PHRASE: "phrase"}.get(self.kind, "answer")
+        noun = {ConfirmKind.NAME: "name", ConfirmKind.PHRASE: "phrase"}.get(self.kind, "answer")
         if typed is None:
             return (
                 "the change was not confirmed"
-                if what == "answer"
-                else f"the confirmation {what} was not entered"
+                if noun == "answer"
+                else f"the confirmation {noun} was not entered"
             )
-        return f"the {what} you typed, {typed!r}, does not match"
+        return f"the {noun} you typed, {typed!r}, does not match"
 
 
 NO_CONFIRMATION: Final = Confirmation(ConfirmKind.NONE)

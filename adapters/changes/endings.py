@@ -81,9 +81,9 @@ def ended(evidence: Evidence) -> Outcome:
     if evidence.is_unknown:
         raise UnknownOutcome(" ".join(evidence.sentences))
     state = OutcomeState.DONE if evidence.is_seen else evidence.pending
-    sentence, *notes = evidence.sentences
+    message, *notes = evidence.sentences
     return Outcome(
-        state if evidence.is_whole else OutcomeState.INCOMPLETE, sentence, evidence.topic, notes=tuple(notes)
+        state if evidence.is_whole else OutcomeState.INCOMPLETE, message, evidence.topic, notes=tuple(notes)
     )
 
 
@@ -93,7 +93,7 @@ def with_sentence(error: AdapterError, sentence: str) -> AdapterError:
     The original is not modified, because it may be shared, for example by tasks that wait for the same
     connection.
     """
-    other = type(error).__new__(type(error))
-    vars(other).update(vars(error))
-    other.args = (sentence,)
-    return other
+    copy = type(error).__new__(type(error))
+    vars(copy).update(vars(error))
+    copy.args = (sentence,)
+    return copy

@@ -92,14 +92,14 @@ class Guard:
 
     def standing(self, asked: GuardedChange) -> tuple[Refusal, ...]:
         """Return the objections to a change that no typed confirmation can override."""
-        answers = (
-            self._read_only(),
-            self._locked(),
-            self._expected_cluster(asked.cluster_id),
-            _internal(asked),
-            self._protected(asked.topics),
+        results = (
+            self._read_only_refusal(),
+            self._lock_refusal(),
+            self._cluster_id_refusal(asked.cluster_id),
+            _internal_topic_refusal(asked),
+            self._protected_topic_refusal(asked.topics),
         )
-        return tuple(refusal for refusal in answers if refusal is not None)
+        return tuple(refusal for refusal in results if refusal is not None)
 
     def protecting(self, topic: str) -> str | None:
         """Return the first pattern that protects the topic, or None if there is none."""
@@ -118,13 +118,13 @@ class Guard:
                     "be refused."
                 )
 
-    def _read_only(self) -> Refusal | None:
+    def _read_only_refusal(self) -> Refusal | None:
         """Return a refusal if the connection is read-only."""
         if not self.is_read_only:
             return None
         return Refusal(GuardName.READ_ONLY, "Changes are disabled in read-only mode. Nothing was sent.")
 
-    def _locked(self) -> Refusal | None:
+    def _lock_refusal(self) -> Refusal | None:
         """Return a refusal if changes are locked, unless read-only mode already refuses them."""
         if self.is_read_only or not self.lock.is_locked:
             return None
@@ -134,17 +134,17 @@ class Guard:
             "--allow-writes. Nothing was sent.",
         )
 
-    def _expected_cluster(self, cluster_id: str | None) -> Refusal | None:
+    def _cluster_id_refusal(self, cluster_id: str | None) -> Refusal | None:
         """Return a refusal if a cluster ID is expected and the actual one differs or is unknown."""
         if self.expect_cluster_id is None or cluster_id == self.expect_cluster_id:
             return None
-        is_now = f"is {cluster_id}" if cluster_id else "is unknown"
+        actual = f"is {cluster_id}" if cluster_id else "is unknown"
         return Refusal(
             GuardName.CLUSTER,
-            f"The cluster ID {is_now}, but {self.expect_cluster_id} was expected. Nothing was changed.",
+            f"The cluster ID {actual}, but {self.expect_cluster_id} was expected. Nothing was changed.",
         )
 
-    def _protected(self, topics: Iterable[str]) -> Refusal | None:
+    def _protected_topic_refusal(self, topics: Iterable[str]) -> Refusal | None:
         """Return a refusal for the first topic that matches a protected pattern, or None if none does."""
         for name in topics:
             pattern = self.protecting(name)
@@ -179,21 +179,23 @@ def wrong_cluster_refusal(error: WrongCluster, undone: str) -> GuardRefused:
 
 def check_typed(subject: Subject, done: str, confirmation: Confirmation, typed: str | None) -> None:
     """Raise `GuardRefused` unless the user typed exactly the expected confirmation."""
-    fault = confirmation.fault(typed)
-    if fault is not None:
-        were = "were" if len(subject.names) > 1 else "was"
-        raise GuardRefused(GuardName.NAME, f"{subject.text} {were} not {done}: {fault}.")
+    reason = confirmation.fault(typed)
+    if reason is not None:
+        verb = "were" if len(subject.names) > 1 else "was"
+        raise GuardRefused(GuardName.NAME, f"{subject.text} {verb} not {done}: {reason}.")
 
 
-def _internal(asked: GuardedChange) -> Refusal | None:
+def _internal_topic_refusal(change: GuardedChange) -> Refusal | None:
     """Return a refusal if the change applies to an internal topic and its operation does not allow that."""
-    if not asked.spares_internal or asked.subject.kind is not SubjectKind.TOPIC:
+    if not change.spares_internal or change.subject.kind is not SubjectKind.TOPIC:
         return None
-    names = asked.subject.names
-    own = next((name for name in names if is_internal_name(name)), names[0] if asked.is_internal else None)
-    if own is None:
+    names = change.subject.names
+    internal_topic = next(
+        (name for name in names if is_internal_name(name)), names[0] if change.is_internal else None
+    )
+    if internal_topic is None:
         return None
     return Refusal(
         GuardName.INTERNAL,
-        f"{own} is an internal Kafka topic and cannot be {asked.done}. Nothing was changed.",
+        f"{internal_topic} is an internal Kafka topic and cannot be {change.done}. Nothing was changed.",
     )

@@ -48,11 +48,11 @@ from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import release_of
 from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
-_WITNESSES: Final = 8
+_MAX_BROKERS_CHECKED: Final = 8
 """The maximum number of brokers queried for whether a change has reached them. Brokers learn of it at different
 times.
 """
-_WITNESS_S: Final = 1.0
+_BROKER_CHECK_TIMEOUT_S: Final = 1.0
 _DEFAULT_KEYS: Final = (
     "num.partitions",
     "default.replication.factor",
@@ -96,7 +96,7 @@ class BrokerAdmin:
             header.cluster_id,
             mode,
             addresses,
-            _receiver(mode, header, addresses),
+            _describe_receiver(mode, header, addresses),
             release_of(versions.ranges),
         )
 
@@ -114,9 +114,11 @@ class BrokerAdmin:
         header = await self.client.metadata()
         # The controller propagates changes to the other brokers, so it knows of them first.
         brokers = sorted(header.brokers, key=lambda broker: broker.id != header.controller_id)
-        describe = partial(self.client.describe_topic, name, timeout_s=min(_WITNESS_S, self._timeout_s))
+        describe = partial(
+            self.client.describe_topic, name, timeout_s=min(_BROKER_CHECK_TIMEOUT_S, self._timeout_s)
+        )
         results = await asyncio.gather(
-            *(describe(broker=broker.id) for broker in brokers[:_WITNESSES]), return_exceptions=True
+            *(describe(broker=broker.id) for broker in brokers[:_MAX_BROKERS_CHECKED]), return_exceptions=True
         )
         views = [view for view in results if not isinstance(view, BaseException)]
         failed = [view for view in results if isinstance(view, BaseException)]
@@ -127,7 +129,7 @@ class BrokerAdmin:
             raise unexpected
         return views or [await self.topic(name)]
 
-    async def _topic_configs(self, name: str) -> Mapping[str, ConfigValue]:
+    async def _describe_topic_configs(self, name: str) -> Mapping[str, ConfigValue]:
         return await self.client.on_any_broker(
             ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, name)
         )
@@ -135,7 +137,7 @@ class BrokerAdmin:
     async def overrides(self, name: str) -> Mapping[str, str] | None:
         """Return the configs set on the topic itself, or None if the principal may not read them."""
         try:
-            values = await self._topic_configs(name)
+            values = await self._describe_topic_configs(name)
         except AuthorizationError:
             return None
         return {
@@ -147,16 +149,18 @@ class BrokerAdmin:
     async def defaults(self) -> Defaults:
         """Read the defaults for new topics from the first broker that responds. All are None without permission."""
         header = await self.client.metadata()
-        last: AdapterError = NoResponseError("No brokers are available.")
+        last_error: AdapterError = NoResponseError("No brokers are available.")
         for broker in header.brokers:
             describe = partial(describe_broker_configs, broker_id=broker.id, keys=_DEFAULT_KEYS)
             try:
-                return _defaults(await self.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker.id, describe))
+                return _parse_defaults(
+                    await self.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker.id, describe)
+                )
             except AuthorizationError:
                 return Defaults()
             except AdapterError as error:
-                last = error
-        raise last
+                last_error = error
+        raise last_error
 
     async def bytes_on_disk(self, topic: TopicDescription) -> int | None:
         """Return the total size of the topic's leader replicas, or None if any size is unknown."""
@@ -179,10 +183,10 @@ class BrokerAdmin:
         """Send CreateTopics to the controller and return the topic's result."""
 
         async def send(link: Link) -> ChangeResult:
-            told = await create_topics(
-                link, [_new_topic(spec)], validate_only=validate_only, timeout_s=timeout_s * SERVER_SHARE
+            results = await create_topics(
+                link, [_to_new_topic(spec)], validate_only=validate_only, timeout_s=timeout_s * SERVER_SHARE
             )
-            return told[spec.name]
+            return results[spec.name]
 
         return await self.client.on_controller(send, timeout_s)
 
@@ -190,24 +194,24 @@ class BrokerAdmin:
         """Send DeleteTopics to the controller and return the topic's result."""
 
         async def send(link: Link) -> ChangeResult:
-            told = await delete_topics(
+            results = await delete_topics(
                 link, [OldTopic(spec.name, spec.topic_id)], timeout_s=timeout_s * SERVER_SHARE
             )
-            return told[spec.name]
+            return results[spec.name]
 
         return await self.client.on_controller(send, timeout_s)
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
         """Create a buffered writer for the topic that respects its `max.message.bytes`, if that can be read."""
-        largest = or_none(await best_effort(self._largest_batch(topic.name)))
+        largest = or_none(await best_effort(self._max_message_bytes(topic.name)))
         return BufferedWriter(Producer(self.client, timeout_s=self._timeout_s), topic, largest_batch=largest)
 
-    async def _largest_batch(self, name: str) -> int | None:
+    async def _max_message_bytes(self, name: str) -> int | None:
         """Return the topic's effective `max.message.bytes`, usually inherited from the brokers, or None if not
         reported.
         """
-        found = (await self._topic_configs(name)).get("max.message.bytes")
-        text = "" if found is None else found.value or ""
+        config = (await self._describe_topic_configs(name)).get("max.message.bytes")
+        text = "" if config is None else config.value or ""
         return int(text) if text.isdecimal() else None
 
     def confirm(self, api: ApiKey) -> None:
@@ -220,10 +224,10 @@ class BrokerAdmin:
         if self._pending_deletions is not None and (pending := await self._pending_deletions()) is not None:
             return name in pending
         # A dry run is refused while the name is marked: `AdminZkClient.validateTopicCreate` reads ZooKeeper itself.
-        answer = await self.create(CreateTopic(name, 1, 1), validate_only=True, timeout_s=self._timeout_s)
-        if answer.code == ErrorCode.TOPIC_ALREADY_EXISTS:
+        response = await self.create(CreateTopic(name, 1, 1), validate_only=True, timeout_s=self._timeout_s)
+        if response.code == ErrorCode.TOPIC_ALREADY_EXISTS:
             return True
-        return False if answer.code in (0, ErrorCode.POLICY_VIOLATION) else None
+        return False if response.code in (0, ErrorCode.POLICY_VIOLATION) else None
 
     async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         """Return the principal's authorized operations on the cluster, a group or a topic, or None if they are
@@ -234,16 +238,16 @@ class BrokerAdmin:
             describe = partial(describe_cluster, include_operations=True)
             return (await self.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)).operations or None
         if kind is SubjectKind.GROUP:
-            return await self._group_rights(name)
+            return await self._group_operations(name)
         if kind is not SubjectKind.TOPIC or name_fault(name) is not None:
             return None
         raw = await self.client.on_any_broker(
             ApiKey.METADATA, partial(fetch_metadata, topics=[name], include_operations=True)
         )
-        answer = await in_steps(MetadataDecoder().named(raw))
-        return answer.operations.get(name) if answer.topic_errors.get(name, 0) == 0 else None
+        response = await in_steps(MetadataDecoder().named(raw))
+        return response.operations.get(name) if response.topic_errors.get(name, 0) == 0 else None
 
-    async def _group_rights(self, name: str) -> frozenset[AclOperation] | None:
+    async def _group_operations(self, name: str) -> frozenset[AclOperation] | None:
         """Return the principal's authorized operations on a group, or None if they are unknown."""
         listed = await find_group(self, name)
         if (kind := listed.type) is None:
@@ -256,7 +260,7 @@ class BrokerAdmin:
         )
 
 
-def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:
+def _describe_receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:
     """Return a phrase that names the node that receives changes in this cluster mode."""
     if mode in (Mode.KRAFT, Mode.MIGRATING):
         return "any broker, which forwards it to the active controller"
@@ -265,18 +269,18 @@ def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) 
     return f"broker {header.controller_id} ({addresses[header.controller_id]}), the controller"
 
 
-def _new_topic(spec: CreateTopic) -> NewTopic:
+def _to_new_topic(spec: CreateTopic) -> NewTopic:
     """Convert a `CreateTopic` change to an entry of a CreateTopics request."""
     assignment = None if spec.assignment is None else dict(enumerate(spec.assignment))
     return NewTopic(spec.name, spec.partitions, spec.replication_factor, dict(spec.configs), assignment)
 
 
-def _defaults(values: Mapping[str, ConfigValue]) -> Defaults:
+def _parse_defaults(values: Mapping[str, ConfigValue]) -> Defaults:
     """Extract the topic defaults from a broker's configs."""
 
     def text(key: str) -> str | None:
-        found = values.get(key)
-        return None if found is None else found.value
+        config = values.get(key)
+        return None if config is None else config.value
 
     def number(key: str) -> int | None:
         digits = text(key)

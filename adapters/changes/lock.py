@@ -32,8 +32,8 @@ class Lock:
     @property
     def left_s(self) -> float | None:
         """Return the seconds until the lock closes again, or None if it is locked or stays open indefinitely."""
-        left = self._open_until - self._monotonic()
-        return left if 0 < left < math.inf else None
+        remaining = self._open_until - self._monotonic()
+        return remaining if 0 < remaining < math.inf else None
 
     def unlock(self, for_s: float) -> None:
         """Allow changes for the given number of seconds, replacing any earlier deadline."""

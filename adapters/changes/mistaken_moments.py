@@ -13,14 +13,14 @@ _EPOCH_DIGITS: Final = (10, 13, 16, 19)
 """The number of digits of an epoch time in seconds, milliseconds, microseconds and nanoseconds."""
 _FIRST_S, _LAST_S = 1_000_000_000, 4_102_444_800
 """The years 2001 to 2099."""
-_STAMP: Final = re.compile(r"20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?")
+_COMPACT_DATE: Final = re.compile(r"20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?")
 
 
 def is_like_moment(offset: int) -> bool:
     """Return whether the number resembles a time, such as `1797937200000`, `20261218` or `20261218130000`."""
     text = str(offset)
     is_epoch = len(text) in _EPOCH_DIGITS and _FIRST_S <= int(text[:10]) <= _LAST_S
-    return is_epoch or _STAMP.fullmatch(text) is not None
+    return is_epoch or _COMPACT_DATE.fullmatch(text) is not None
 
 
 def refuse_moment(offset: int, ends: Iterable[int], undone: str, option: str) -> None:

@@ -80,19 +80,19 @@ class ApplyContext:
 
     def given_up(self) -> str:
         """Report that the controller timed out before finishing the change, and return that message."""
-        return self._lost("The controller did not finish before the request timed out.")
+        return self._report_lost("The controller did not finish before the request timed out.")
 
     async def told(self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
         """Await a change request. Return `(response, None)`, or `(None, reason)` if the response was lost or
         timed out.
         """
         try:
-            told = await sending
+            response = await sending
         except (ConnectionBroke, ProtocolError) as error:
-            return None, self._lost(f"The connection was lost before the response arrived ({error}).")
+            return None, self._report_lost(f"The connection was lost before the response arrived ({error}).")
         except UnknownOutcome as error:
-            return None, self._lost(str(error))
-        return (None, self.given_up()) if _is_given_up(told) else (told, None)
+            return None, self._report_lost(str(error))
+        return (None, self.given_up()) if _has_timed_out(response) else (response, None)
 
     async def sees(self, proof: Proof[T]) -> bool:
         """Poll until the server reports the expected value, and return False if the wait times out.
@@ -101,24 +101,28 @@ class ApplyContext:
         """
 
         async def has_taken_effect() -> bool:
-            now = await best_effort(proof.read(), within_s=self.timeout_s)
-            return now is not UNKNOWN and now == proof.asked
+            actual = await best_effort(proof.read(), within_s=self.timeout_s)
+            return actual is not UNKNOWN and actual == proof.asked
 
         return await self.patience.until(has_taken_effect, bool)
 
-    def _lost(self, sentence: str) -> str:
+    def _report_lost(self, message: str) -> str:
         """Report that the response was lost and that the outcome is being checked, and return the message."""
-        self.report(ChangeProgress(ChangeStage.LOST, f"{sentence} Checking whether the change was applied."))
-        return sentence
+        self.report(ChangeProgress(ChangeStage.LOST, f"{message} Checking whether the change was applied."))
+        return message
 
 
-def _is_given_up(told: object) -> bool:
+def _has_timed_out(response: object) -> bool:
     """Return whether any part of a response is REQUEST_TIMED_OUT.
 
     That is not a refusal, because the controller may still complete the change.
     """
     parts = (
-        told.values() if isinstance(told, Mapping) else told if isinstance(told, list | tuple) else (told,)
+        response.values()
+        if isinstance(response, Mapping)
+        else response
+        if isinstance(response, list | tuple)
+        else (response,)
     )
     return any(getattr(part, "code", 0) == ErrorCode.REQUEST_TIMED_OUT for part in parts)
 
@@ -193,9 +197,9 @@ class Operation(ABC, Generic[C]):
 
         Describe is omitted, because planning has already described the resources.
         """
-        named = self.resources(change)
-        rights = (grant for grant in self.uses[0].rights if grant.operation is not AclOperation.DESCRIBE)
-        return tuple(need for grant in rights for need in grant.on(named.get(grant.kind, ())))
+        resources = self.resources(change)
+        grants = (grant for grant in self.uses[0].rights if grant.operation is not AclOperation.DESCRIBE)
+        return tuple(need for grant in grants for need in grant.on(resources.get(grant.kind, ())))
 
     def resources(self, change: C) -> Mapping[SubjectKind, Collection[str]]:
         """Return the names of the resources on which permissions are required, by resource type."""

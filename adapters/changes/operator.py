@@ -44,7 +44,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.frozen import frozen
 
-_DELETED_FOLDER: Final = "deleted-topics"
+_DELETED_TOPICS_DIRECTORY: Final = "deleted-topics"
 
 
 @frozen
@@ -52,7 +52,7 @@ class Paths:
     """The locations of the audit log and of the saved definitions of deleted topics."""
 
     audit: Path = field(default_factory=default_audit_path)
-    definitions: Path = field(default_factory=lambda: default_state_folder() / _DELETED_FOLDER)
+    definitions: Path = field(default_factory=lambda: default_state_folder() / _DELETED_TOPICS_DIRECTORY)
 
 
 class Operator:
@@ -91,7 +91,7 @@ class Operator:
         self._paths = paths or Paths()
         self.state_folder = self._paths.audit.parent
         self._audit = Audit(self._paths.audit)
-        self._patience = patience or Patience()
+        self._wait_policy = patience or Patience()
 
     async def defaults(self) -> Defaults:
         """Read the brokers' defaults for new topics."""
@@ -107,7 +107,7 @@ class Operator:
         operation = operation_of(change)
         operation.check(change)
         try:
-            identity = await self._identity(change)
+            identity = await self._verified_identity(change)
         except GuardRefused as refused:
             await asyncio.to_thread(self._audit.refused, self._unplanned_intent(change), str(refused))
             raise
@@ -117,19 +117,22 @@ class Operator:
         try:
             draft = await operation.plan(context, change)
         except AuthorizationError as error:
-            raise _with_all_rights(error, operation) from None
+            raise _with_required_permissions(error, operation) from None
         needs = operation.needs(draft.change)
-        lacking = await missing_rights(self.admin, needs, operation.undone(draft.change))
-        return self._completed(draft, identity, lacking)
+        missing = await missing_rights(self.admin, needs, operation.undone(draft.change))
+        return self._complete_plan(draft, identity, missing)
 
     async def refusals(self, change: Change) -> tuple[Refusal, ...]:
         """Return the guard objections and missing permissions for a change that cannot be planned yet."""
-        operation, identity = operation_of(change), await self._identity(change)
+        operation, identity = operation_of(change), await self._verified_identity(change)
         change = await operation.foreseen(self.admin, change)
-        lacking = await missing_rights(self.admin, operation.needs(change), operation.undone(change))
-        return (*self._guard.standing(_asked(change, identity.cluster_id, is_internal=False)), *lacking)
+        missing = await missing_rights(self.admin, operation.needs(change), operation.undone(change))
+        return (
+            *self._guard.standing(_guarded_change(change, identity.cluster_id, is_internal=False)),
+            *missing,
+        )
 
-    async def _identity(self, change: Change) -> Identity:
+    async def _verified_identity(self, change: Change) -> Identity:
         """Read the cluster's identity. Raises `GuardRefused` if one of its addresses leads to another cluster."""
         try:
             if self._verify_cluster is not None:
@@ -138,12 +141,14 @@ class Operator:
         except WrongCluster as error:
             raise wrong_cluster_refusal(error, operation_of(change).undone(change)) from error
 
-    def _completed(self, draft: Draft, identity: Identity, lacking: Sequence[Refusal]) -> Plan:
+    def _complete_plan(self, draft: Draft, identity: Identity, missing: Sequence[Refusal]) -> Plan:
         """Build the full plan from an operation's draft, adding the shell commands, confirmation and refusals."""
         change, operation = draft.change, operation_of(draft.change)
         is_internal = draft.impact is not None and draft.impact.is_internal
-        kafka_words = operation.kafka_words(change)
-        standing = self._guard.standing(_asked(change, identity.cluster_id, is_internal=is_internal))
+        kafka_args = operation.kafka_words(change)
+        objections = self._guard.standing(
+            _guarded_change(change, identity.cluster_id, is_internal=is_internal)
+        )
         return Plan(
             change=change,
             operation=operation.name,
@@ -157,9 +162,9 @@ class Operator:
             warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
             undo=draft.undo,
             command=ktui_line(operation.words(change), self._target),
-            kafka_command=kafka_line(kafka_words, self._target) if kafka_words else None,
+            kafka_command=kafka_line(kafka_args, self._target) if kafka_args else None,
             confirmation=operation.confirmation(change),
-            refusals=(*standing, *lacking),
+            refusals=(*objections, *missing),
             definitions=draft.definitions,
         )
 
@@ -195,43 +200,45 @@ class Operator:
 
     async def _apply(self, plan: Plan, typed: str | None, report: ReportProgress | None) -> Outcome:
         """Check the guards, save topic definitions, log the intent and send the change."""
-        tell = report or _tell_nobody
-        tell(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
-        intent = self._intent(plan)
+        notify = report or _ignore_progress
+        notify(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
+        intent = self._planned_intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
-            await self._pass_gate(plan, typed)
+            await self._enforce_guards(plan, typed)
             saved_to = await asyncio.to_thread(self._save_definitions, plan)
             if saved_to:
                 saved = {"saved_to": [str(path) for path in saved_to]}
                 intent = replace(intent, parameters={**intent.parameters, **saved})
             await asyncio.to_thread(self._audit.intent, intent)
         except (GuardRefused, AuthorizationError) as refused:
-            await asyncio.to_thread(_discard, saved_to)
+            await asyncio.to_thread(_delete_definitions, saved_to)
             await asyncio.to_thread(self._audit.refused, intent, str(refused))
             raise
         try:
-            outcome, audit_note = await self._send(plan, intent, tell)
+            outcome, audit_note = await self._send_and_audit(plan, intent, notify)
         except UnknownOutcome:
             raise
         except AdapterError:
-            await asyncio.to_thread(_discard, saved_to)
+            await asyncio.to_thread(_delete_definitions, saved_to)
             raise
         self._on_done(plan.change)
         notes = outcome.notes if audit_note is None else (*outcome.notes, audit_note)
         return replace(outcome, saved_to=saved_to, notes=notes)
 
-    async def _pass_gate(self, plan: Plan, typed: str | None) -> None:
+    async def _enforce_guards(self, plan: Plan, typed: str | None) -> None:
         """Raise if a guard, a missing permission, the confirmation or the final recheck forbids the change.
 
         The cluster's identity is read again, because it may have changed since planning.
         """
         operation = BY_NAME[plan.operation]
-        identity = await self._identity(plan.change)
+        identity = await self._verified_identity(plan.change)
         is_internal = plan.impact is not None and plan.impact.is_internal
-        standing = self._guard.standing(_asked(plan.change, identity.cluster_id, is_internal=is_internal))
-        lacking = [refusal for refusal in plan.refusals if refusal.guard is GuardName.PERMISSION]
-        for refusal in (*standing, *lacking):
+        objections = self._guard.standing(
+            _guarded_change(plan.change, identity.cluster_id, is_internal=is_internal)
+        )
+        missing = [refusal for refusal in plan.refusals if refusal.guard is GuardName.PERMISSION]
+        for refusal in (*objections, *missing):
             raise refusal.as_error()
         check_cluster(plan.cluster_id, identity.cluster_id)
         check_typed(
@@ -255,17 +262,19 @@ class Operator:
                 )
                 saved.append(path)
         except GuardRefused:
-            _discard(saved)
+            _delete_definitions(saved)
             raise
         return tuple(saved)
 
-    async def _send(self, plan: Plan, intent: Intent, report: ReportProgress) -> tuple[Outcome, str | None]:
+    async def _send_and_audit(
+        self, plan: Plan, intent: Intent, report: ReportProgress
+    ) -> tuple[Outcome, str | None]:
         """Apply the change and log its result, even on failure or cancellation.
 
         Returns the outcome, and a warning if the result could not be logged.
         """
-        operation, listener = BY_NAME[plan.operation], _Listener(report)
-        context = ApplyContext(self.admin, self._patience, self._target.timeout_s, listener.hear)
+        operation, listener = BY_NAME[plan.operation], _StageTracker(report)
+        context = ApplyContext(self.admin, self._wait_policy, self._target.timeout_s, listener.hear)
         result, detail = "unknown", "ktui exited before the outcome was known"
         audit_note: str | None = None
         try:
@@ -296,7 +305,7 @@ class Operator:
             operation.name, operation.subject(change), {}, cluster_id, self._target.name, self._principal
         )
 
-    def _intent(self, plan: Plan) -> Intent:
+    def _planned_intent(self, plan: Plan) -> Intent:
         """Build the audit entry for a plan."""
         parameters = BY_NAME[plan.operation].parameters(plan, plan.change)
         return Intent(
@@ -304,7 +313,7 @@ class Operator:
         )
 
 
-class _Listener:
+class _StageTracker:
     """A progress callback wrapper that remembers the latest stage of a change. The LOST stage is never overwritten."""
 
     def __init__(self, report: ReportProgress) -> None:
@@ -318,7 +327,7 @@ class _Listener:
         self._report(progress)
 
 
-def _asked(change: Change, cluster_id: str | None, *, is_internal: bool) -> GuardedChange:
+def _guarded_change(change: Change, cluster_id: str | None, *, is_internal: bool) -> GuardedChange:
     """Collect the facts about a change that the guards check."""
     operation = operation_of(change)
     return GuardedChange(
@@ -331,7 +340,7 @@ def _asked(change: Change, cluster_id: str | None, *, is_internal: bool) -> Guar
     )
 
 
-def _with_all_rights(error: AuthorizationError, operation: Operation[Any]) -> AdapterError:
+def _with_required_permissions(error: AuthorizationError, operation: Operation[Any]) -> AdapterError:
     """Return the error with all permissions that the operation requires added to its message.
 
     The first missing permission is often implied by the required ones, and the user should only have to request
@@ -340,16 +349,16 @@ def _with_all_rights(error: AuthorizationError, operation: Operation[Any]) -> Ad
     use = operation.uses[0]
     if not use.rights:
         return error
-    rights = " and ".join(grant.text for grant in use.rights)
-    return with_sentence(error, f"{str(error).rstrip('.')}. To {use.what}, you need {rights}.")
+    permissions = " and ".join(grant.text for grant in use.rights)
+    return with_sentence(error, f"{str(error).rstrip('.')}. To {use.what}, you need {permissions}.")
 
 
-def _discard(definitions: Sequence[Path]) -> None:
+def _delete_definitions(definitions: Sequence[Path]) -> None:
     """Delete the saved definition files of topics that were not deleted after all, ignoring errors."""
     for path in definitions:
         with contextlib.suppress(OSError):
             path.unlink()
 
 
-def _tell_nobody(progress: ChangeProgress) -> None:
+def _ignore_progress(progress: ChangeProgress) -> None:
     del progress

@@ -13,7 +13,7 @@ from ktui.adapters.changes.guard import GuardName, Refusal
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 
-_CODES: Final = {
+_ERROR_CODES: Final = {
     SubjectKind.TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     SubjectKind.GROUP: ErrorCode.GROUP_AUTHORIZATION_FAILED,
 }
@@ -26,27 +26,27 @@ async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str)
 
     Unknown permissions cause no refusal.
     """
-    resources = {(right.kind, right.name) for need in needs for right in need.any_of}
-    granted = await _granted(admin, resources)
+    resources = {(permission.kind, permission.name) for need in needs for permission in need.any_of}
+    granted = await _fetch_authorized_operations(admin, resources)
     return tuple(
         Refusal(
             GuardName.PERMISSION,
             f"Not authorized: {undone}. Requires {need.text}.",
-            _CODES.get(need.any_of[0].kind, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
+            _ERROR_CODES.get(need.any_of[0].kind, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
         )
         for need in needs
-        if all(_is_missing(right, granted) for right in need.any_of)
+        if all(_is_missing(permission, granted) for permission in need.any_of)
     )
 
 
-async def _granted(admin: AdminClient, resources: Collection[_Resource]) -> _Granted:
+async def _fetch_authorized_operations(admin: AdminClient, resources: Collection[_Resource]) -> _Granted:
     """Return the principal's authorized operations for each resource, with None where they are unknown."""
-    order = list(resources)
-    told = await asyncio.gather(*(best_effort(admin.rights(*resource)) for resource in order))
-    return dict(zip(order, map(or_none, told), strict=True))
+    ordered = list(resources)
+    results = await asyncio.gather(*(best_effort(admin.rights(*resource)) for resource in ordered))
+    return dict(zip(ordered, map(or_none, results), strict=True))
 
 
-def _is_missing(right: Right, granted: _Granted) -> bool:
+def _is_missing(permission: Right, granted: _Granted) -> bool:
     """Return whether the broker reported the resource's authorized operations and this permission is not among them."""
-    known = granted[right.kind, right.name]
-    return known is not None and right.operation not in known
+    known = granted[permission.kind, permission.name]
+    return known is not None and permission.operation not in known

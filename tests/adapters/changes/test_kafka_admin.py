@@ -189,7 +189,7 @@ async def test_the_controller_is_the_first_witness(
         return None
 
     monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
-    monkeypatch.setattr(kafka_admin, "_WITNESSES", 2)
+    monkeypatch.setattr(kafka_admin, "_MAX_BROKERS_CHECKED", 2)
     context.controllers = [3]
     await BrokerAdmin(context.pool).views("a")
     assert asked == [3, 1]

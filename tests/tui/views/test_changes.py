@@ -334,7 +334,7 @@ async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_
 @pytest.mark.thorough
 async def test_a_deletion_is_told_also_when_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
     admin.takes_effect = False
-    cluster.operator._patience = Patience(1.0, 0.01)
+    cluster.operator._wait_policy = Patience(1.0, 0.01)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
         await ui.until(lambda: "definition will be saved" in ui.text)
