@@ -1,4 +1,4 @@
-"""All kinds of change. What is not here cannot be made; what is here passes the gate."""
+"""The registry of all operations. Only a registered operation can run, and each one goes through `ChangeExecutor`."""
 
 from __future__ import annotations
 
@@ -85,5 +85,5 @@ _BY_CHANGE: Final = {operation.change: operation for operation in OPERATIONS}
 
 
 def operation_of(change: Change) -> Operation[Any]:
-    """The one operation for changes of this type."""
+    """Return the operation that handles this type of change."""
     return _BY_CHANGE[type(change)]

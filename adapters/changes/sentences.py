@@ -1,4 +1,4 @@
-"""A refusal of the cluster as one sentence: what was refused, why, and which right or setting it needs."""
+"""Turns Kafka error codes into messages that say what was refused, why, and which permission or setting is needed."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ LACKS_RIGHT: Final = frozenset(
 def refusal_error(
     answer: ChangeResult, undone: str, own: str | None = None, *, needs: str = ""
 ) -> RequestError:
-    """The error for an answer whose code is not 0.
+    """Return the exception for a result with a non-zero error code.
 
-    `undone`: `orders was not created`, without a full stop. `own`: what the kind of change says to this code.
-    `needs`: the rights, where that is what is missing.
+    `undone` is a phrase such as `orders was not created`, without a period. `own` is the operation's own
+    message for this code, if it has one. `needs` names the required permissions, for authorization errors.
     """
     kind = AuthorizationError if answer.code in LACKS_RIGHT else RequestError
     error = kind(answer.code, answer.code_name, own or _sentence(answer, undone, needs))
@@ -32,6 +32,7 @@ def refusal_error(
 
 
 def _sentence(answer: ChangeResult, undone: str, needs: str) -> str:
+    """Return the default message for a refused change, based on its error code."""
     match answer.code:
         case c if c in LACKS_RIGHT:
             return f"Not authorized: {undone}. Requires {needs or answer.code_name.lower()}."
@@ -51,6 +52,6 @@ def _sentence(answer: ChangeResult, undone: str, needs: str) -> str:
 
 
 def words_of(answer: ChangeResult) -> str:
-    """The cluster's own words as the end of a sentence."""
+    """Return the broker's error message as the end of a sentence (`: message.`), or just a period if there is none."""
     words = " ".join((answer.message or "").split()).rstrip(".")
     return f": {words}." if words else "."

@@ -1,4 +1,4 @@
-"""The same change as a line for a shell: ours and that of Kafka's own tools."""
+"""Formats a change as a shell command for ktui or for Kafka's own tools."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 def ktui_line(words: Sequence[str], target: ConnectionConfig) -> str:
-    """`ktui …` with the options that reach the same cluster."""
+    """Return a shell-quoted `ktui` command with these arguments and the options that connect to the same cluster."""
     return shlex.join(["ktui", *words, *_connection_words(target)])
 
 
 def kafka_line(words: Sequence[str], target: ConnectionConfig) -> str:
-    """One of Kafka's own tools, which is the first of the words."""
+    """Return a shell-quoted command for the Kafka tool named by `words[0]`, with the connection options added."""
     servers = ",".join(str(address) for address in target.bootstrap_servers) or "HOST:PORT"
     connection = ["--bootstrap-server", servers]
     if target.command_config:
@@ -24,17 +24,17 @@ def kafka_line(words: Sequence[str], target: ConnectionConfig) -> str:
 
 
 def create_words(change: CreateTopic) -> tuple[str, ...]:
-    """`topic create …`"""
+    """Return the arguments of the `ktui topic create` command for a topic."""
     return ("topic", "create", change.name, *shape_words(change))
 
 
 def create_line(change: CreateTopic, target: ConnectionConfig) -> str:
-    """`ktui topic create …` with the connection."""
+    """Return the full `ktui topic create` command for a topic, including the connection options."""
     return ktui_line(create_words(change), target)
 
 
 def shape_words(change: CreateTopic) -> list[str]:
-    """The options that our command and kafka-topics have in common."""
+    """Return the options for a new topic's partitions, replicas and configs, which ktui and kafka-topics share."""
     words: list[str] = []
     if change.assignment is not None:
         words += ["--replica-assignment", format_assignment(change.assignment)]
@@ -48,6 +48,7 @@ def shape_words(change: CreateTopic) -> list[str]:
 
 
 def _connection_words(target: ConnectionConfig) -> list[str]:
+    """Return the ktui options that select the same profile or cluster."""
     if target.name:
         return ["--profile", target.name, *target.typed_words]
     words = [*target.typed_words]

@@ -1,4 +1,4 @@
-"""Topics to create and to delete, as values, and what is wrong with them before anybody is asked."""
+"""The changes that create and delete a topic, and the parsing and validation that need no cluster."""
 
 from __future__ import annotations
 
@@ -23,32 +23,32 @@ _IN_BYTES: Final = (".bytes", ".bytes.per.second", ".throttled.rate")
 
 @frozen
 class CreateTopic(Change):
-    """A topic to create. None leaves the number to the cluster's own default."""
+    """A request to create a topic. A number that is None is left to the cluster's default."""
 
     name: str
     partitions: int | None = None
     replication_factor: int | None = None
     configs: Mapping[str, str] = field(default_factory=dict)
     assignment: tuple[tuple[int, ...], ...] | None = None
-    """Brokers of each partition, the preferred leader first; excludes the two numbers."""
+    """The brokers of each partition, preferred leader first. It cannot be combined with the two numbers."""
 
 
 @frozen
 class DeleteTopic(Change):
-    """A topic to delete: by id where the cluster has ids, so that a new topic of that name is not hit."""
+    """A request to delete a topic, by ID if the cluster has IDs, so that a new topic with the same name is spared."""
 
     name: str
     topic_id: bytes | None = None
 
 
 def check_create(spec: CreateTopic) -> None:
-    """ConfigError says which value cannot be used, and why."""
+    """Raise ConfigError for the first invalid value in a request to create a topic."""
     for fault in create_faults(spec).values():
         raise ConfigError(fault)
 
 
 def create_faults(spec: CreateTopic) -> dict[str, str]:
-    """What is wrong with it on any cluster, by the name of the field."""
+    """Return the errors, by field name, that make this topic invalid on any cluster."""
     found = {
         "name": name_fault(spec.name),
         "partitions": _number_fault("number of partitions", spec.partitions, MAX_INT32),
@@ -60,6 +60,7 @@ def create_faults(spec: CreateTopic) -> dict[str, str]:
 
 
 def _number_fault(what: str, number: int | None, most: int) -> str | None:
+    """Return an error message if the number is set and not between 1 and the maximum, or else None."""
     return (
         None
         if number is None or 1 <= number <= most
@@ -68,6 +69,7 @@ def _number_fault(what: str, number: int | None, most: int) -> str | None:
 
 
 def _config_fault(spec: CreateTopic) -> str | None:
+    """Return an error message for the first config that has no name or is not valid UTF-8, or else None."""
     for name, value in spec.configs.items():
         if not name:
             return "The config name is missing. Use NAME=VALUE."
@@ -79,6 +81,7 @@ def _config_fault(spec: CreateTopic) -> str | None:
 
 
 def _assignment_fault(spec: CreateTopic) -> str | None:
+    """Return an error message if the replica assignment is invalid or conflicts with other fields, or else None."""
     if spec.assignment is None:
         return None
     if spec.partitions is not None or spec.replication_factor is not None:
@@ -99,7 +102,10 @@ def _assignment_fault(spec: CreateTopic) -> str | None:
 
 
 def parse_assignment(text: str) -> tuple[tuple[int, ...], ...]:
-    """`1:2,2:3` as kafka-topics takes it: partitions by comma, brokers by colon; ConfigError says what is wrong."""
+    """Parse a replica assignment in the kafka-topics format, such as `1:2,2:3`. Raises ConfigError if it is invalid.
+
+    Commas separate partitions, and colons separate brokers.
+    """
     try:
         return tuple(tuple(_broker_id(part) for part in row.split(":")) for row in text.split(","))
     except ValueError as error:
@@ -110,7 +116,7 @@ def parse_assignment(text: str) -> tuple[tuple[int, ...], ...]:
 
 
 def assignment_of(text: str, now: Now) -> tuple[tuple[int, ...], ...]:
-    """The same for a field."""
+    """Parse a replica assignment from an input field. Raises ValueError if it is invalid."""
     del now
     try:
         return parse_assignment(text)
@@ -126,12 +132,12 @@ def _broker_id(text: str) -> int:
 
 
 def format_assignment(assignment: Iterable[Iterable[int]]) -> str:
-    """The reverse of `parse_assignment`."""
+    """Format a replica assignment in the kafka-topics format, such as `1:2,2:3`."""
     return ",".join(":".join(str(broker) for broker in brokers) for brokers in assignment)
 
 
 def parse_configs(pairs: Iterable[str]) -> dict[str, str]:
-    """`name=value` pairs; ConfigError names the one that is wrong or given twice."""
+    """Parse `name=value` pairs, converting durations and sizes. Raises ConfigError for an invalid or repeated pair."""
     configs: dict[str, str] = {}
     for pair in pairs:
         name, equals, value = pair.partition("=")
@@ -150,9 +156,10 @@ def parse_configs(pairs: Iterable[str]) -> dict[str, str]:
 
 
 def plain_value(name: str, text: str) -> str:
-    """`14d` for a setting in `.ms` or `.hours`, and `1 GiB` for one in bytes, as the numbers that brokers take.
+    """Convert a duration (`14d`) or size (`1 GiB`) to the plain number that brokers expect for this config.
 
-    What is not such a text, or no whole number of that unit, stays as it is: the broker refuses it.
+    Other text is returned unchanged, as is a duration that is not a whole number of the config's unit. The
+    broker rejects it if it is invalid.
     """
     if name.removeprefix("log.").startswith("retention.") and text.lower() == "forever":
         return "-1"

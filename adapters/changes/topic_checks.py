@@ -1,4 +1,4 @@
-"""Looks at a topic before it is changed: is it there, and is it still the one that was planned for?"""
+"""Checks before a change that a topic exists and is still the one that the plan was made for."""
 
 from __future__ import annotations
 
@@ -12,11 +12,14 @@ from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 _AGREE: Final = Patience(wait_s=10.0)
-"""For brokers that learn of a new topic one after the other; late, when the controller has just moved."""
+"""The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""
 
 
 async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicDescription:
-    """Raises RequestError if the topic is missing or was recreated, and AuthorizationError without Describe."""
+    """Describe a topic that must exist and, if `topic_id` is given, must have that ID.
+
+    Raises RequestError if the topic is missing or was recreated, and AuthorizationError without Describe.
+    """
     topic = await admin.topic(name)
     if topic is None:
         raise _none_there(name)
@@ -28,9 +31,10 @@ async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = No
 async def still_the_same(
     admin: AdminClient, name: str, topic_id: bytes | None, patience: Patience = _AGREE
 ) -> None:
-    """For changes that Kafka takes by name only: the last look before, at several brokers, for one may lag behind.
+    """Check that the name still refers to the planned topic, before a change that Kafka accepts only by name.
 
-    RequestError when it is another topic by now, or when the brokers do not come to agree on which one it is.
+    Several brokers are queried, because one may lag. Raises RequestError if the topic was deleted or recreated,
+    or if the brokers do not agree in time.
     """
     deadline = patience.deadline()
     while True:
@@ -54,11 +58,13 @@ def _none_there(name: str) -> RequestError:
 
 
 def _not_agreed(name: str) -> RequestError:
+    """Return the error for a topic that only some brokers report."""
     text = f"Only some brokers report topic {name}, so it is being created or deleted. Nothing was sent."
     return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
 def made_anew(name: str, topic_id: bytes | None, other: TopicDescription) -> RequestError:
+    """Return the error for a topic that was deleted and recreated since the plan was made."""
     return RequestError(
         ErrorCode.UNKNOWN_TOPIC_ID,
         "UNKNOWN_TOPIC_ID",
@@ -68,9 +74,10 @@ def made_anew(name: str, topic_id: bytes | None, other: TopicDescription) -> Req
 
 
 def id_text(topic: TopicDescription) -> str:
+    """Return the topic's ID as text, or "unknown" if it has none."""
     return topic_id_text(topic.id) or "unknown"
 
 
 def counted(number: int, noun: str) -> str:
-    """`1 partition`, `1,200 partitions`"""
+    """Format a number with a singular or plural noun, such as `1 partition` or `1,200 partitions`."""
     return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"

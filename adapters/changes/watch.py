@@ -1,4 +1,7 @@
-"""Looking until a change has taken effect: only what a server says counts, never the answer to the change alone."""
+"""Polls until a change has taken effect.
+
+Only the state that a server reports counts, never the response to the change alone.
+"""
 
 from __future__ import annotations
 
@@ -22,16 +25,17 @@ T = TypeVar("T")
 
 @frozen
 class Patience:
-    """How long to look, and how often, in seconds."""
+    """The timeout and poll interval, in seconds, for waiting until a change has taken effect."""
 
     wait_s: float = 15.0
     poll_s: float = 0.2
 
     def deadline(self) -> float:
+        """Return the monotonic time at which a wait that starts now times out."""
         return time.monotonic() + self.wait_s
 
     async def pause(self, deadline: float) -> bool:
-        """Sleep until the next look; False when the time is up."""
+        """Sleep until the next poll and return True, or return False if the deadline has passed."""
         left = deadline - time.monotonic()
         if left <= 0:
             return False
@@ -39,7 +43,9 @@ class Patience:
         return True
 
     async def until(self, look: Callable[[], Awaitable[T]], is_over: Callable[[T], bool]) -> T:
-        """Look again and again until it is over or the time is up: what was seen last."""
+        """Call `look` repeatedly until `is_over` accepts its result or the wait times out, and return the last
+        result.
+        """
         deadline = self.deadline()
         while True:
             seen = await look()
@@ -49,21 +55,22 @@ class Patience:
 
 @frozen
 class Created:
-    """The last look at a new topic. `reason` is None when every partition has a leader."""
+    """The last observed state of a new topic or new partitions. `reason` is None if every partition has a leader."""
 
     topic: TopicDescription | None
     reason: str | None
     is_final: bool = False
-    """Whether looking again would tell nothing else."""
+    """Whether further polling is pointless."""
     is_hidden: bool = False
-    """Whether this principal may not see it."""
+    """Whether the principal may not describe the topic."""
 
     def evidence(
         self, lost: str | None, is_as_asked: bool, *, made: str, done: str, unknown: str
     ) -> Evidence:
-        """`made` says that the partitions exist, without a full stop; `done`, that they have leaders too.
+        """Convert this status to the evidence for the change.
 
-        The controller answers after it has made them, so only a lost answer needs `is_as_asked` as a proof.
+        `made` says that the partitions exist, without a period. `done` says that they also have leaders. The
+        controller responds only after creating them, so `is_as_asked` matters only if the response was lost.
         """
         is_seen, is_whole = lost is None or is_as_asked, self.reason is None or self.is_hidden
         notes = (
@@ -84,21 +91,21 @@ class Created:
 
 @frozen
 class Deleted:
-    """The last look at a topic that is to be gone."""
+    """The last observed state of a topic that is being deleted."""
 
     is_gone: bool
     reason: str | None
-    """Why it is not gone, or why that cannot be seen."""
+    """The reason why the topic is not gone yet, or why that cannot be checked."""
     is_queued: bool = False
-    """Marked for deletion (ZooKeeper mode): it will finish by itself."""
+    """Whether the topic is marked for deletion (ZooKeeper mode), which finishes without further action."""
     successor: TopicDescription | None = None
-    """Another topic of the same name."""
+    """A new topic with the same name, if there is one."""
 
 
 async def watch_created(
     admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None, patience: Patience
 ) -> Created:
-    """Look until all partitions are there with a leader, or the time is up."""
+    """Poll until all partitions of a topic exist and have a leader, or the wait times out."""
     look = partial(_look_created, admin, name, topic_id, partitions)
     return await patience.until(look, lambda seen: seen.is_final)
 
@@ -106,6 +113,7 @@ async def watch_created(
 async def _look_created(
     admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None
 ) -> Created:
+    """Check once whether the brokers report all partitions of a new topic with a leader."""
     try:
         views = await admin.views(name)
         told = [topic for topic in views if topic is not None]
@@ -133,6 +141,7 @@ async def _look_created(
 
 
 def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
+    """Return a clause that lists the partitions without a leader and those of their brokers that are down."""
     indexes = topic.leaderless
     shown = ", ".join(map(str, indexes[:10])) + (", …" if len(indexes) > 10 else "")
     holders = {broker for p in topic.partitions if p.index in indexes for broker in p.replicas}
@@ -146,7 +155,7 @@ def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
 async def watch_deleted(
     admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int], patience: Patience
 ) -> Deleted:
-    """Look until the topic is gone or the time is up. `holders`: brokers that hold its replicas."""
+    """Poll until the topic is gone or the wait times out. `holders` are the brokers that hold its replicas."""
     look = partial(_look_deleted, admin, name, topic_id, holders)
     return await patience.until(look, lambda seen: seen.is_gone)
 
@@ -154,6 +163,7 @@ async def watch_deleted(
 async def _look_deleted(
     admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int]
 ) -> Deleted:
+    """Check once whether a topic is gone from the brokers' metadata and, in ZooKeeper mode, fully deleted."""
     try:
         views = [topic for topic in await admin.views(name) if topic is not None]
         if not all(_is_other(topic, topic_id) for topic in views):
@@ -179,4 +189,5 @@ async def _look_deleted(
 
 
 def _is_other(topic: TopicDescription, topic_id: bytes | None) -> bool:
+    """Return whether both topic IDs are known and differ."""
     return topic_id is not None and topic.id is not None and topic.id != topic_id

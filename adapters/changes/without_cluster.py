@@ -1,7 +1,7 @@
-"""The gate for changes of a schema registry or of Kafka Connect where no Kafka cluster is named.
+"""Creates an executor for Schema Registry and Kafka Connect changes when no Kafka cluster is configured.
 
-They ask nothing of Kafka. Every guard holds; the one for the cluster's id refuses where an id is expected and nobody
-tells it.
+These changes send nothing to Kafka, but every guard still applies. If a cluster ID is expected and none is
+reported, the change is refused.
 """
 
 from __future__ import annotations
@@ -16,22 +16,27 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConfigError
 
 AskId = Callable[[], Awaitable[str | None]]
-"""Of the Kafka cluster behind it, as a worker tells it."""
+"""A function that returns the ID of the underlying Kafka cluster, as a Connect worker reports it."""
 
 
 async def _nobody_tells() -> None:
+    """Return None, as the default when no server reports a cluster ID."""
     return None
 
 
 def operator_without_cluster(target: ConnectionConfig, cluster_id: AskId = _nobody_tells) -> Operator:
+    """Create an executor that has no Kafka connection, for Schema Registry and Kafka Connect changes."""
     return Operator(cast(AdminClient, _NoCluster(cluster_id)), target)
 
 
 class _NoCluster:
+    """A stand-in admin client that provides only the cluster ID, and raises ConfigError for anything else."""
+
     def __init__(self, cluster_id: AskId) -> None:
         self._cluster_id = cluster_id
 
     async def identity(self) -> Identity:
+        """Return an identity that has the fetched cluster ID and no brokers."""
         return Identity(await self._cluster_id(), Mode.UNKNOWN, {}, "nobody")
 
     def __getattr__(self, question: str) -> Any:

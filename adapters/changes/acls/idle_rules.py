@@ -1,4 +1,4 @@
-"""Rules that Kafka takes and that are about nobody or nothing: a denial among them denies nothing."""
+"""Warns about ACLs that Kafka accepts but that match nothing. A Deny ACL of that kind denies nothing."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ _STAR: Final = "*"
 
 
 def idle_warnings(entry: AclEntry, *, has_cidr: bool | None = None) -> Iterator[str]:
-    """What Kafka's own authorizer compares as it stands, where more was meant."""
+    """Yield a warning for each part of an ACL that will not match as intended, such as a literal `*` in a name.
+
+    The warnings follow the exact comparisons of Kafka's own authorizer.
+    """
     possible = OPERATIONS.get(ResourceKind(entry.kind), ())
     if entry.operation not in (ALL, *possible):
         asked = ", ".join(possible)
@@ -35,6 +38,7 @@ def idle_warnings(entry: AclEntry, *, has_cidr: bool | None = None) -> Iterator[
 
 
 def _host_warnings(host: str, has_cidr: bool | None) -> Iterator[str]:
+    """Yield a warning if an ACL's host can match no client. `has_cidr` says whether brokers support CIDR ranges."""
     if parse_cidr(host) is not None:
         if has_cidr is None:
             yield (

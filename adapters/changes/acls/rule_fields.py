@@ -1,4 +1,7 @@
-"""What a change of access rules asks for: rules one by one, or all that an application needs, as for kafka-acls."""
+"""The input fields of ACL changes, and the conversion between their values and ACLs.
+
+As with kafka-acls, ACLs are given individually or by the role of an application.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ _NEEDED: Final[Mapping[str, Mapping[ResourceKind, Operations]]] = {
     },
     "idempotent": {ResourceKind.CLUSTER: (AclOperation.IDEMPOTENT_WRITE,)},
 }
-"""The rules of an application (`AclCommand.getProducerResourceFilterToAcls`, `getConsumerResourceFilterToAcls`)."""
+"""The ACLs of each role (`AclCommand.getProducerResourceFilterToAcls`, `getConsumerResourceFilterToAcls`)."""
 _ROLES: Final = (
     ("consumer",), ("producer",), ("producer", "idempotent"), ("consumer", "producer"),
     ("consumer", "producer", "idempotent"),
@@ -40,7 +43,10 @@ _NAMES: Final = {
 
 
 def word_of(text: str) -> str:
-    """`describe-configs`, `DESCRIBE_CONFIGS` and `DescribeConfigs` are one; ValueError for a word that is none."""
+    """Return the canonical name of an ACL operation, ignoring case, hyphens and underscores.
+
+    Raises ValueError for an unknown operation.
+    """
     word = _OPERATION_WORDS.get(text.strip().lower().replace("-", "").replace("_", ""))
     if word is None:
         raise ValueError(
@@ -50,6 +56,7 @@ def word_of(text: str) -> str:
 
 
 def _operation(text: str, now: Now) -> str:
+    """Parse an ACL operation from an input field. Raises ValueError if it is unknown."""
     del now
     return word_of(text)
 
@@ -101,7 +108,7 @@ RULE_FIELDS: Final = (
 
 
 def rules_asked(values: Values) -> tuple[AclEntry, ...]:
-    """The rules that these values of the fields name. ConfigError."""
+    """Return the ACLs that the field values specify. Raises ConfigError if the values are incomplete or conflict."""
     way, principals = values["who"]
     permission = Permission.ALLOW if way == "allow_principal" else Permission.DENY
     named: dict[ResourceKind, Sequence[str]] = {kind: values[name] for kind, name in _NAMES.items()}
@@ -136,6 +143,10 @@ def rules_asked(values: Values) -> tuple[AclEntry, ...]:
 def _needed(
     roles: Sequence[str], named: dict[ResourceKind, Sequence[str]]
 ) -> Mapping[ResourceKind, Operations]:
+    """Return the operations that the roles need, by resource type. Raises ConfigError if the resources do not fit.
+
+    For the idempotent role, this adds the cluster to `named`.
+    """
     if "idempotent" in roles:
         if "producer" not in roles:
             raise ConfigError("The idempotent option requires the producer role.")
@@ -157,7 +168,7 @@ def _needed(
 
 
 def _hosts(values: Values, permission: Permission) -> tuple[str, ...]:
-    """Return the hosts. A form has one field for them, whatever the permission."""
+    """Return the hosts that the ACLs apply to. A form has one field for them, whatever the permission."""
     allowed, denied = values["allow_host"], values.get("deny_host")
     if "deny_host" in values and (denied if permission is Permission.ALLOW else allowed):
         raise ConfigError("Use --allow-host with --allow-principal, and --deny-host with --deny-principal.")
@@ -165,11 +176,16 @@ def _hosts(values: Values, permission: Permission) -> tuple[str, ...]:
 
 
 def _distinct(names: str | Iterable[str]) -> tuple[str, ...]:
+    """Return the names without duplicates, in order. A single string counts as one name."""
     return (names,) if isinstance(names, str) else tuple(dict.fromkeys(names))
 
 
 def rule_words(entries: Iterable[AclEntry]) -> list[tuple[str, ...]]:
-    """The options that name exactly these rules, ours and those of kafka-acls; one command where one can."""
+    """Return the options that specify exactly these ACLs, as one tuple per command and in as few commands as
+    possible.
+
+    The options work for both ktui and kafka-acls.
+    """
     by_whom: dict[tuple[str, str], list[AclEntry]] = {}
     for entry in entries:
         by_whom.setdefault((entry.principal, entry.permission), []).append(entry)
@@ -196,17 +212,22 @@ def _by_hosts(entries: Iterable[AclEntry]) -> Iterator[tuple[list[AclEntry], tup
 
 
 def _anonymous(entries: Iterable[AclEntry]) -> frozenset[AclEntry]:
+    """Return the ACLs with their principal and host cleared, so that they can be compared across both."""
     return frozenset(replace(entry, principal="", host="") for entry in entries)
 
 
 def _for_whom(values: Values, principals: Sequence[str], hosts: tuple[str, ...]) -> Values:
+    """Return the field values with their principals and hosts replaced."""
     way, _ = values["who"]
     named_hosts = () if hosts == (ANY_HOST,) else hosts
     return {**values, "who": (way, principals), way.replace("principal", "host"): named_hosts}
 
 
 def _askings(entries: Sequence[AclEntry]) -> Iterator[Values]:
-    """Values that ask for these rules of one principal and host, which `rules_asked` reads."""
+    """Yield the sets of field values that together specify these ACLs of one principal and host.
+
+    A role is used if one matches exactly. `rules_asked` is the inverse.
+    """
     patterns = [entry.pattern for entry in entries if entry.kind != ResourceKind.CLUSTER]
     whole = _values(entries, (), next(iter(patterns), Pattern.LITERAL))
     for roles in _ROLES:
@@ -227,6 +248,7 @@ def _askings(entries: Sequence[AclEntry]) -> Iterator[Values]:
 
 
 def _values(entries: Sequence[AclEntry], operations: Operations, pattern: str) -> dict[str, Any]:
+    """Return the field values for these operations on the resources of the ACLs, which share a principal and host."""
     names: dict[str, dict[str, None]] = {}
     for entry in entries:
         names.setdefault(entry.kind, {})[entry.name] = None
@@ -245,6 +267,7 @@ def _values(entries: Sequence[AclEntry], operations: Operations, pattern: str) -
 
 
 def _words(values: Values) -> Iterator[str]:
+    """Yield the command-line options for a set of field values, omitting empty and default values."""
     for field in RULE_FIELDS:
         value = values[field.name]
         if isinstance(field, OneOf):

@@ -1,4 +1,4 @@
-"""What creating and deleting access rules have in common: the rules of now, and what a change of them means."""
+"""Fetches, validates and describes ACLs for the operations that create and delete them."""
 
 from __future__ import annotations
 
@@ -30,17 +30,21 @@ _WORDS: Final = (
     (attrgetter("operation"), frozenset({ALL, *AclOperation})),
     (attrgetter("permission"), frozenset(Permission)),
 )
-"""What of a rule must be a word that is known."""
+"""The enumerated fields of an ACL, each with the values that ktui recognizes."""
 _SEEN = 20
 
 
 async def rules_now(admin: AdminClient) -> tuple[AclEntry, ...]:
-    """RequestError SECURITY_DISABLED: there is no authorizer. AuthorizationError needs Describe on Cluster."""
+    """Fetch all ACLs of the cluster.
+
+    Raises RequestError (SECURITY_DISABLED) if there is no authorizer, and AuthorizationError without Describe
+    on Cluster.
+    """
     return await admin.client.on_any_broker(ApiKey.DESCRIBE_ACLS, describe_acls)
 
 
 def check_entries(entries: Sequence[AclEntry]) -> None:
-    """ConfigError for what no authorizer takes."""
+    """Raise ConfigError if there are no ACLs, or if one of them is invalid for any authorizer."""
     if not entries:
         raise ConfigError("Specify at least one ACL.")
     for entry in entries:
@@ -56,11 +60,12 @@ def check_entries(entries: Sequence[AclEntry]) -> None:
 
 
 def principals(entries: Iterable[AclEntry]) -> tuple[str, ...]:
+    """Return the principals of the ACLs without duplicates, in order."""
     return tuple(dict.fromkeys(entry.principal for entry in entries))
 
 
 def first_of_resource(entries: Iterable[AclEntry], others: Collection[AclEntry]) -> Iterator[str]:
-    """Resources that no other rule is about, or not as a whole, in words."""
+    """Yield a description of each resource in `entries` that no ACL in `others` fully covers."""
     told = dict.fromkeys(
         resource_text(entry) for entry in entries if not any(_covers_all(other, entry) for other in others)
     )
@@ -68,14 +73,14 @@ def first_of_resource(entries: Iterable[AclEntry], others: Collection[AclEntry])
 
 
 def _covers_all(other: AclEntry, entry: AclEntry) -> bool:
-    """Whether each resource that the entry is about has the other rule too."""
+    """Return whether `other` applies to every resource that `entry` applies to."""
     if entry.pattern == Pattern.PREFIXED and other.pattern == Pattern.LITERAL:
         return other.kind == entry.kind and other.name == ANY_NAME
     return other.covers(entry.kind, entry.name)
 
 
 def resource_text(entry: AclEntry) -> str:
-    """`Topic orders`, `every Topic that begins with ord`, `the Cluster`."""
+    """Return a phrase for an ACL's resource, such as `Topic orders` or `every Topic with the prefix ord`."""
     if entry.kind == ResourceKind.CLUSTER:
         return "the Cluster"
     if entry.pattern == Pattern.PREFIXED:
@@ -84,6 +89,7 @@ def resource_text(entry: AclEntry) -> str:
 
 
 def denial_warnings(entries: Iterable[AclEntry]) -> Iterator[str]:
+    """Yield a warning for each ACL that denies an operation to all users."""
     for entry in entries:
         if entry.permission == Permission.DENY and entry.principal == ANY_PRINCIPAL:
             host = "" if entry.host == ANY_HOST else f" connecting from {entry.host}"
@@ -91,11 +97,15 @@ def denial_warnings(entries: Iterable[AclEntry]) -> Iterator[str]:
 
 
 def kafka_rule_words(entries: Sequence[AclEntry]) -> tuple[str, ...]:
-    """Those of the first command; none where kafka-acls would not find the rule: it cuts off blanks."""
+    """Return the kafka-acls options of the first command for these ACLs.
+
+    Returns () if a value has surrounding spaces, because kafka-acls trims them and would not find the ACL.
+    """
     texts = (text for entry in entries for text in (entry.principal, entry.name, entry.host))
     return () if any(text != text.strip() for text in texts) else rule_words(entries)[0]
 
 
 def texts(entries: Sequence[AclEntry], sign: str) -> tuple[str, ...]:
+    """Return one line per ACL, prefixed with `sign`. A long list is cut off with "and N more"."""
     more = (f"and {len(entries) - _SEEN} more",) if len(entries) > _SEEN else ()
     return (*(f"{sign} {entry.text}" for entry in entries[:_SEEN]), *more)

@@ -1,4 +1,4 @@
-"""What making and deleting access rules share: whom it is about, its rights, and the way from sending to seeing it."""
+"""The base classes for creating and deleting ACLs."""
 
 from __future__ import annotations
 
@@ -24,20 +24,24 @@ from ktui.frozen import frozen
 
 @frozen
 class RulesChange(Change):
+    """The base class of requests to create or delete a list of ACLs."""
+
     entries: tuple[AclEntry, ...]
     asked: tuple[AclEntry, ...] = ()
-    """With those that are as they should be already; known once it is planned."""
+    """All requested ACLs, including those that need no change. It is set during planning."""
 
 
 R = TypeVar("R", bound=RulesChange)
 
 
 class RulesOperation(Operation[R]):
+    """The base class of the operations that create and delete ACLs."""
+
     fields = RULE_FIELDS
     did: ClassVar[str]
-    """`made`"""
+    """The past participle used in result messages, such as `created`."""
     unseen: ClassVar[str]
-    """What is told when the cluster took it, and the time is up before a broker tells of it."""
+    """The message for a change that the cluster accepted but that no broker reported in time."""
 
     def asked(self, values: Values) -> R:
         return super().asked({"entries": rules_asked(values)})
@@ -53,13 +57,16 @@ class RulesOperation(Operation[R]):
 
     @abstractmethod
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
-        """What the cluster said to each; a RequestError is a no."""
+        """Send the request and return one result per ACL. A RequestError marks an ACL that was refused."""
 
     @abstractmethod
     def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
-        """Whether these rules of now show that it has taken effect."""
+        """Return whether the cluster's current ACLs (`there`) reflect the change to `entries`."""
 
     async def apply(self, context: ApplyContext, plan: Plan, change: R) -> Evidence:
+        """Send the ACL change to the controller and poll until a broker reports it. Raises RequestError if all
+        are refused.
+        """
         context.sent(plan)
         sending = context.admin.client.on_controller(
             partial(self.send, entries=change.entries), context.timeout_s
@@ -82,4 +89,5 @@ class RulesOperation(Operation[R]):
         )
 
     async def _look(self, admin: AdminClient, entries: Collection[AclEntry]) -> bool:
+        """Fetch the current ACLs and return whether they reflect the change."""
         return self.has_taken_effect(entries, await rules_now(admin))

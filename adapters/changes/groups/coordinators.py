@@ -1,4 +1,4 @@
-"""Groups as those who change them need them: where a group is kept, who is in it, and the way to its coordinator."""
+"""Finds and describes a consumer group before a change, and sends requests to its coordinator."""
 
 from __future__ import annotations
 
@@ -37,31 +37,32 @@ LIVE: Final = frozenset({
     ErrorCode.NON_EMPTY_GROUP, ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION,
     ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.STALE_MEMBER_EPOCH,
 })  # fmt: skip
-"""Codes that say: the group has members by now."""
+"""The error codes that mean that the group has active members."""
 
 
 @frozen
 class GroupThere:
-    """A group as its coordinator tells of it now."""
+    """A group's description and committed offsets, as its coordinator currently reports them."""
 
     listed: GroupListed
     seen: GroupDescription
     offsets: Mapping[TopicPartition, int]
-    """Committed ones."""
+    """The committed offsets."""
     is_new: bool = False
-    """It does not exist: it will when offsets are committed for it."""
+    """Whether the group does not exist yet. Committing offsets creates it."""
     unseen: str | None = None
-    """Why it may have offsets that are not told."""
+    """The reason why the group may have offsets that were not returned, or None."""
 
     @property
     def coordinator_text(self) -> str:
+        """Return a phrase that names the group's coordinator."""
         if self.is_new:
             return "the broker that will coordinate the group"
         return f"broker {self.listed.coordinator}, the group coordinator"
 
 
 async def find_group(admin: AdminClient, name: str) -> GroupListed:
-    """Who keeps it. Raises RequestError if there is none of that name."""
+    """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
     group, silent = await _look_for(admin, name)
     if group is not None:
         return group
@@ -72,7 +73,10 @@ async def find_group(admin: AdminClient, name: str) -> GroupListed:
 
 
 async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, list[int]]:
-    """The group as one of the brokers lists it, asked all at once, and the brokers that did not answer."""
+    """Send ListGroups to all brokers concurrently to find a group.
+
+    Returns its listing, or None and the brokers that did not respond.
+    """
     brokers = list((await admin.identity()).brokers)
     mismatches: list[WrongCluster] = []
 
@@ -96,12 +100,15 @@ async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, 
 
 
 async def group_there(admin: AdminClient, name: str) -> GroupThere:
-    """Raises RequestError if there is no such group; AuthorizationError when it may not be seen."""
+    """Fetch the members and offsets of an existing group.
+
+    Raises RequestError if the group does not exist, and AuthorizationError if it may not be described.
+    """
     return await _described(admin, await find_group(admin, name))
 
 
 async def group_there_or_new(admin: AdminClient, name: str) -> GroupThere:
-    """As `group_there`; a group that no broker knows is new, if all of them answered."""
+    """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it."""
     listed, silent = await _look_for(admin, name)
     if listed is not None:
         return await _described(admin, listed)
@@ -112,6 +119,7 @@ async def group_there_or_new(admin: AdminClient, name: str) -> GroupThere:
 
 
 async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
+    """Read a listed group's members and offsets from its coordinator. Raises AuthorizationError if either is missing."""
     name = listed.name
 
     async def read(link: Link) -> GroupTold:
@@ -134,11 +142,11 @@ async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
 
 
 async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
-    """Whether it may have offsets on topics that this principal may not describe; nobody tells them.
+    """Return whether the group may have offsets on topics that the principal may not describe.
 
-    So it may where that cannot be found out.
+    Brokers omit such offsets from their responses. The result is also True if the check fails.
     """
-    # Whoever may describe this one may mostly describe all, and it surely exists.
+    # This topic always exists, and a principal who may describe it can usually describe all topics.
     ask = partial(
         hidden_topics, kind=there.listed.type or GroupType.CLASSIC, group=there.listed.name, topics=[OFFSETS]
     )
@@ -147,7 +155,10 @@ async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
 
 
 async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collection[str], undone: str) -> None:
-    """Raises RequestError if a topic may not be described: it looks as if the group had no offsets there."""
+    """Raise AuthorizationError if the principal may not describe one of the topics.
+
+    The group would otherwise appear to have no offsets on that topic.
+    """
     asked = set(topics) - {topic for topic, _ in there.offsets}
     if not asked:
         return
@@ -161,9 +172,10 @@ async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collectio
 
 
 async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float) -> T:
-    """Send an idempotent change to the coordinator of a group, and again while the coordinator moves.
+    """Send an idempotent change to a group's coordinator, retrying while the coordinator moves.
 
-    Raises UnknownOutcome if no attempt succeeded and one of them may have been appended to the coordinator's log.
+    Raises `UnknownOutcome` if no attempt succeeded and one of them may have been appended to the coordinator's
+    log.
     """
     codes: list[int] = []
 
@@ -198,13 +210,17 @@ async def send_to_coordinator(
 
 
 async def _read_group(admin: AdminClient, group: GroupListed, send: Send[T]) -> T:
+    """Send a read request to the coordinator of a listed group."""
     return await admin.client.on_coordinator(
         ApiKey.OFFSET_FETCH, group.name, send, coordinator=group.coordinator
     )
 
 
 def refuse_live(there: GroupThere, undone: str) -> None:
-    """RequestError while members are there: what they commit would undo it, and Kafka does not take it."""
+    """Raise RequestError if the group is active.
+
+    Kafka rejects offset changes for an active group, and its members' commits would overwrite them.
+    """
     seen = there.seen
     if not seen.is_live:
         return
@@ -225,13 +241,14 @@ def refuse_live(there: GroupThere, undone: str) -> None:
 
 
 def refuse_share(there: GroupThere, undone: str) -> None:
-    """A share group keeps another kind of offsets."""
+    """Raise RequestError for a share group, which stores a different kind of offsets."""
     if there.listed.type is GroupType.SHARE:
         text = f"{undone}: this operation is not supported for share groups."
         raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
 
 
 def part_text(key: TopicPartition) -> str:
+    """Format a topic partition as `orders 3`."""
     return f"{key[0]} {key[1]}"
 
 

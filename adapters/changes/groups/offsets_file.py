@@ -1,7 +1,7 @@
-"""Offsets in a file, as `kafka-consumer-groups --reset-offsets` writes it with --export and reads it with --from-file.
+"""Reads and writes the CSV format of `kafka-consumer-groups --reset-offsets` (--export and --from-file).
 
-Source: `ConsumerGroupCommand.parseResetPlan` and `CsvUtils`. A line is `topic,partition,offset`; where it is about
-several groups, the group's name stands in front.
+A line is `topic,partition,offset`, preceded by the group's name if the file covers several groups. The format
+is defined by `ConsumerGroupCommand.parseResetPlan` and `CsvUtils`.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ from ktui.adapters.common.text_files import read_text
 GroupOffsets = dict[str, dict[TopicPartition, int]]
 _FIELDS: Final = ("group", "topic", "partition", "offset")
 _SEPARATORS: Final = (",", ";", "\t")
-"""Excel writes the one of the user's country."""
+"""The accepted separators. The one that Excel writes depends on the user's locale."""
 
 
 def offsets_text(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> str:
-    """By group; the group's name is written where there is not just one."""
+    """Format offsets by group as CSV. The group column is omitted if there is exactly one group."""
     stream = io.StringIO()
     writer = csv.writer(stream, lineterminator="\n")
     for group, parts in offsets.items():
@@ -35,7 +35,11 @@ def offsets_text(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> str:
 def read_offsets(
     path: str | Path, groups: Sequence[str], tell: Callable[[str], object] = lambda _: None
 ) -> GroupOffsets:
-    """Those of these groups; ConfigError names the line that cannot be used. `tell` hears of other groups."""
+    """Read the offsets of the given groups from a CSV file.
+
+    `tell` receives a warning if the file also covers other groups. Raises ConfigError for an invalid line, or
+    if a group has no offsets.
+    """
     found: GroupOffsets = {group: {} for group in groups}
     others: dict[str, int] = {}
     for number, line in enumerate(read_text(path).split("\n"), 1):
@@ -67,13 +71,13 @@ def read_offsets(
 
 
 def _with_blanks(group: str, line: str, groups: Sequence[str]) -> str:
-    """Blanks around a cell are dropped, unless they are part of a name that was asked for."""
+    """Return the group name with its surrounding spaces restored, if they are part of a requested name."""
     named = (one for one in groups if one.strip() == group and line.lstrip('"').startswith(one))
     return max(named, key=len, default=group)
 
 
 def _cells(line: str) -> list[str]:
-    """Cut by the separator that gives the right number of cells; empty ones at the end are not meant."""
+    """Split a line with the first separator that gives a valid number of cells, ignoring trailing empty cells."""
     cells = [line]
     for separator in _SEPARATORS:
         row = next(csv.reader([line], delimiter=separator, skipinitialspace=True), [])
@@ -86,7 +90,7 @@ def _cells(line: str) -> list[str]:
 
 
 def _is_heading(cells: Sequence[str]) -> bool:
-    """Also `sep=;`, which tells Excel what is between the cells."""
+    """Return whether the cells are the column headers or Excel's `sep=;` line."""
     return cells[0].lower().startswith("sep=") or tuple(cell.lower() for cell in cells) in (
         _FIELDS,
         _FIELDS[1:],
@@ -94,7 +98,7 @@ def _is_heading(cells: Sequence[str]) -> bool:
 
 
 def _entry(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicPartition, int]:
-    """ValueError says what is wrong."""
+    """Return the group, partition and offset of a CSV row. Raises ValueError if the row is invalid."""
     if len(cells) == len(_FIELDS):
         group, topic, partition, offset = cells
     elif len(cells) == len(_FIELDS) - 1:

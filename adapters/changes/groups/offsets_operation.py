@@ -1,4 +1,4 @@
-"""What setting and forgetting a group's offsets share: its rights, and the way from sending to what became of it."""
+"""The base classes for resetting and deleting a group's committed offsets."""
 
 from __future__ import annotations
 
@@ -25,6 +25,8 @@ from ktui.frozen import frozen
 
 @frozen
 class OffsetsChange(Change):
+    """The base class of requests to change one group's committed offsets."""
+
     group: str
 
 
@@ -32,11 +34,13 @@ O = TypeVar("O", bound=OffsetsChange)  # noqa: E741
 
 
 class OffsetsOperation(Operation[O]):
+    """The base class of the operations that reset or delete a group's committed offsets."""
+
     done = "changed"
     api: ClassVar[ApiKey]
-    """The request that `send` sends."""
+    """The API key of the request that `send` sends."""
     did: ClassVar[str]
-    """What is done to offsets: `set`."""
+    """The past participle used in result messages, such as `set`."""
 
     def subject(self, change: O) -> Subject:
         return Subject(SubjectKind.GROUP, (change.group,))
@@ -45,29 +49,34 @@ class OffsetsOperation(Operation[O]):
         return {SubjectKind.GROUP: (change.group,), SubjectKind.TOPIC: self.topics(change)}
 
     @abstractmethod
-    def topics(self, change: O) -> Collection[str]: ...
+    def topics(self, change: O) -> Collection[str]:
+        """Return the topics whose offsets change."""
 
     @abstractmethod
     def keys(self, change: O) -> Collection[TopicPartition]:
-        """The partitions whose offsets change; none: nothing is sent."""
+        """Return the partitions whose offsets change. If there are none, nothing is sent."""
 
     @abstractmethod
     async def send(self, link: Link, change: O) -> Mapping[TopicPartition, ChangeResult]:
-        """To the coordinator."""
+        """Send the change to the group's coordinator and return the result for each partition."""
 
     @abstractmethod
     async def has_taken_effect(self, admin: AdminClient, change: O) -> bool:
-        """Whether the coordinator tells of the new offsets."""
+        """Return whether the offsets that the coordinator reports reflect the change."""
 
     @abstractmethod
     def sentence(self, change: O) -> str:
-        """What was done, when it is."""
+        """Return the message for a change that succeeded."""
 
     @abstractmethod
     def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
-        """Words of our own for a refusal; None: the cluster's."""
+        """Return the operation's own explanation of a partition's error, or None to use the broker's."""
 
     async def apply(self, context: ApplyContext, plan: Plan, change: O) -> Evidence:
+        """Send the offset change to the coordinator, and verify it by polling if the response is lost.
+
+        Raises RequestError if every partition is refused.
+        """
         keys = self.keys(change)
         if not keys:
             return acknowledged(f"{change.group} is already at these offsets. Nothing was sent.")
@@ -93,6 +102,7 @@ class OffsetsOperation(Operation[O]):
         return acknowledged(f"{some} {self.did}; {part_text(key)}: {error}", is_whole=False)
 
     def _refusal(self, change: O, key: TopicPartition, told: ChangeResult) -> RequestError:
+        """Return the exception for a partition whose offset change was refused."""
         undone = f"{change.group} was not changed"
         why = self.why(key, told)
         on_group, on_topic = self.uses[0].rights

@@ -1,4 +1,4 @@
-"""What stands in partitions, asked of their leaders before offsets are set: first and end offsets, next records."""
+"""Reads records and timestamps from partition leaders to plan an offset reset."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from ktui.adapters.typed.moments import written
 
 _MOST_READ: Final = 50
 _MOST_ASKED: Final = 10
-"""Partitions of a topic: one producer writes to all of them."""
+"""The number of partitions checked for timestamps. A sample is enough, because one producer writes to all of them."""
 _LONGEST_KEY: Final = 40
 _FETCH_BYTES: Final = 1 << 16
 _MAX_READS: Final = 50
@@ -38,7 +38,10 @@ _MAX_READS: Final = 50
 async def unread_record(
     admin: AdminClient, topic: TopicDescription, index: int, offset: int, end: int
 ) -> Record | None:
-    """None: nothing is there to read now. AdapterError."""
+    """Return the first committed record from `offset` up to `end`, or None if there is none to read now.
+
+    Raises AdapterError if the fetch fails.
+    """
     stream = _committed_records(admin, topic, index, range(offset, end))
     return next(iter(await stream.first(1, max_reads=_MAX_READS)), None)
 
@@ -46,6 +49,7 @@ async def unread_record(
 def _committed_records(
     admin: AdminClient, topic: TopicDescription, index: int, offsets: range
 ) -> RecordStream:
+    """Return a read-committed stream of a partition's records in the offset range."""
     reader = PartitionReader(admin.client, topic, read_committed=True)
     return RecordStream(reader, index, offsets, fetch_bytes=_FETCH_BYTES)
 
@@ -57,7 +61,10 @@ async def unread_words(
     ends: Mapping[TopicPartition, int],
     words: Callable[[Record], str],
 ) -> dict[TopicPartition, str]:
-    """What is said of the next records in the first partitions, as far as they can be read in a short time."""
+    """Return a description of the next record at each position, formatted by `words`.
+
+    Only the first partitions are read, and those that cannot be read quickly are omitted.
+    """
     keys = [key for key, offset in places.items() if offset < ends[key]][:_MOST_READ]
     told = await asyncio.gather(
         *(best_effort(unread_record(admin, topics[key[0]], key[1], places[key], ends[key])) for key in keys)
@@ -76,7 +83,10 @@ async def refuse_without_times(
     ends: Mapping[TopicPartition, int],
     undone: str,
 ) -> None:
-    """Raises RequestError if records have no time, as of old clients: brokers find none as new as any moment."""
+    """Raise RequestError unless the records in a sample of the partitions are known to have timestamps.
+
+    Old clients write records without timestamps, and a lookup by time never finds those.
+    """
     keys = [key for key, offset in starts.items() if offset < ends[key]][:_MOST_ASKED]
     told = await asyncio.gather(
         *(best_effort(_have_times(admin, topics[key[0]], key[1], starts[key], ends[key])) for key in keys)
@@ -90,7 +100,10 @@ async def refuse_without_times(
 
 
 async def _have_times(admin: AdminClient, topic: TopicDescription, index: int, first: int, end: int) -> bool:
-    """By the newest time that the leader tells; where it tells none, by the first record (needs the right Read)."""
+    """Return whether a partition's records have timestamps.
+
+    If the leader reports no maximum timestamp, this reads the first record, which requires Read.
+    """
     results = await admin.client.max_timestamps([(topic.name, index)], LeaderMap([topic]))
     with contextlib.suppress(NotSupported):
         if all_values(results)[topic.name, index] is not None:
@@ -100,7 +113,7 @@ async def _have_times(admin: AdminClient, topic: TopicDescription, index: int, f
 
 
 def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
-    """`2026-11-23 13:00:00 UTC, key c42`"""
+    """Return a record's time and masked key, such as `2026-11-23 13:00:00 UTC, key c42`."""
     at = "no timestamp" if record.timestamp < 0 else written(record.timestamp, zone)
     if record.key is None or has_schema_prefix(record.key):
         return at
@@ -111,7 +124,7 @@ def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
 async def record_to_skip(
     admin: AdminClient, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
 ) -> Record:
-    """The record that the group would read next; Raises RequestError if there is none."""
+    """Return the record that the group would consume next. Raises RequestError if there is none."""
     undone, where = f"{group} was not changed", part_text((topic.name, index))
     if offset is None:
         text = f"{undone}: it has no committed offset for {where}."
