@@ -25,33 +25,33 @@ def refusal_error(
     `undone` is a phrase such as `orders was not created`, without a period. `own` is the operation's own
     message for this code, if it has one. `needs` names the required permissions, for authorization errors.
     """
-    kind = AuthorizationError if answer.code in LACKS_RIGHT else RequestError
-    error = kind(answer.code, answer.code_name, own or _sentence(answer, undone, needs))
+    error_class = AuthorizationError if answer.code in LACKS_RIGHT else RequestError
+    error = error_class(answer.code, answer.code_name, own or _refusal_message(answer, undone, needs))
     error.is_retriable = answer.code in (ErrorCode.THROTTLING_QUOTA_EXCEEDED, ErrorCode.NOT_CONTROLLER)
     return error
 
 
-def _sentence(answer: ChangeResult, undone: str, needs: str) -> str:
+def _refusal_message(result: ChangeResult, undone: str, needs: str) -> str:
     """Return the default message for a refused change, based on its error code."""
-    match answer.code:
+    match result.code:
         case c if c in LACKS_RIGHT:
-            return f"Not authorized: {undone}. Requires {needs or answer.code_name.lower()}."
+            return f"Not authorized: {undone}. Requires {needs or result.code_name.lower()}."
         case c if c == ErrorCode.POLICY_VIOLATION:
-            return f"{undone}: the request violates a cluster policy{words_of(answer)}"
+            return f"{undone}: the request violates a cluster policy{words_of(result)}"
         case c if c == ErrorCode.THROTTLING_QUOTA_EXCEEDED:
             wait = (
-                f". Try again in {answer.throttled_s:.0f}s"
-                if answer.throttled_s >= 1
+                f". Try again in {result.throttled_s:.0f}s"
+                if result.throttled_s >= 1
                 else ". Try again shortly"
             )
             return f"{undone}: your controller mutation quota (controller_mutation_rate) is exceeded{wait}."
         case c if c == ErrorCode.NOT_CONTROLLER:
             return f"{undone}: the active controller is changing. Try again."
-    name = answer.code_name.replace("_", " ").lower()
-    return f"{undone}: {name}{words_of(answer)}" if answer.message else f"{undone}: {answer.sentence}."
+    name = result.code_name.replace("_", " ").lower()
+    return f"{undone}: {name}{words_of(result)}" if result.message else f"{undone}: {result.sentence}."
 
 
 def words_of(answer: ChangeResult) -> str:
     """Return the broker's error message as the end of a sentence (`: message.`), or just a period if there is none."""
-    words = " ".join((answer.message or "").split()).rstrip(".")
-    return f": {words}." if words else "."
+    message = " ".join((answer.message or "").split()).rstrip(".")
+    return f": {message}." if message else "."

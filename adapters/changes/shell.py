@@ -11,7 +11,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 
 def ktui_line(words: Sequence[str], target: ConnectionConfig) -> str:
     """Return a shell-quoted `ktui` command with these arguments and the options that connect to the same cluster."""
-    return shlex.join(["ktui", *words, *_connection_words(target)])
+    return shlex.join(["ktui", *words, *_connection_args(target)])
 
 
 def kafka_line(words: Sequence[str], target: ConnectionConfig) -> str:
@@ -35,27 +35,27 @@ def create_line(change: CreateTopic, target: ConnectionConfig) -> str:
 
 def shape_words(change: CreateTopic) -> list[str]:
     """Return the options for a new topic's partitions, replicas and configs, which ktui and kafka-topics share."""
-    words: list[str] = []
+    args: list[str] = []
     if change.assignment is not None:
-        words += ["--replica-assignment", format_assignment(change.assignment)]
+        args += ["--replica-assignment", format_assignment(change.assignment)]
     if change.partitions is not None:
-        words += ["--partitions", str(change.partitions)]
+        args += ["--partitions", str(change.partitions)]
     if change.replication_factor is not None:
-        words += ["--replication-factor", str(change.replication_factor)]
+        args += ["--replication-factor", str(change.replication_factor)]
     for name, value in change.configs.items():
-        words += ["--config", f"{name}={value}"]
-    return words
+        args += ["--config", f"{name}={value}"]
+    return args
 
 
-def _connection_words(target: ConnectionConfig) -> list[str]:
+def _connection_args(target: ConnectionConfig) -> list[str]:
     """Return the ktui options that select the same profile or cluster."""
     if target.name:
         return ["--profile", target.name, *target.typed_words]
-    words = [*target.typed_words]
+    args = [*target.typed_words]
     if target.bootstrap_servers:
-        words += ["--bootstrap-server", ",".join(str(address) for address in target.bootstrap_servers)]
+        args += ["--bootstrap-server", ",".join(str(address) for address in target.bootstrap_servers)]
     elif target.zookeeper:
-        words += ["--zookeeper", target.zookeeper]
+        args += ["--zookeeper", target.zookeeper]
     if target.command_config:
-        words += ["--command-config", target.command_config]
-    return words
+        args += ["--command-config", target.command_config]
+    return args

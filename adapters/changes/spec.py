@@ -18,7 +18,7 @@ from ktui.frozen import frozen
 MAX_INT32: Final = 2**31 - 1
 MAX_INT16: Final = 2**15 - 1
 _UNITS_MS: Final = {"ms": 1, "seconds": 1_000, "minutes": 60_000, "hours": 3_600_000}
-_IN_BYTES: Final = (".bytes", ".bytes.per.second", ".throttled.rate")
+_BYTE_CONFIG_SUFFIXES: Final = (".bytes", ".bytes.per.second", ".throttled.rate")
 
 
 @frozen
@@ -43,32 +43,32 @@ class DeleteTopic(Change):
 
 def check_create(spec: CreateTopic) -> None:
     """Raise ConfigError for the first invalid value in a request to create a topic."""
-    for fault in create_faults(spec).values():
-        raise ConfigError(fault)
+    for message in create_faults(spec).values():
+        raise ConfigError(message)
 
 
 def create_faults(spec: CreateTopic) -> dict[str, str]:
     """Return the errors, by field name, that make this topic invalid on any cluster."""
-    found = {
+    errors = {
         "name": name_fault(spec.name),
-        "partitions": _number_fault("number of partitions", spec.partitions, MAX_INT32),
-        "replication_factor": _number_fault("replication factor", spec.replication_factor, MAX_INT16),
-        "assignment": _assignment_fault(spec),
-        "configs": _config_fault(spec),
+        "partitions": _range_error("number of partitions", spec.partitions, MAX_INT32),
+        "replication_factor": _range_error("replication factor", spec.replication_factor, MAX_INT16),
+        "assignment": _assignment_error(spec),
+        "configs": _config_error(spec),
     }
-    return {name: fault for name, fault in found.items() if fault is not None}
+    return {name: message for name, message in errors.items() if message is not None}
 
 
-def _number_fault(what: str, number: int | None, most: int) -> str | None:
+def _range_error(label: str, number: int | None, maximum: int) -> str | None:
     """Return an error message if the number is set and not between 1 and the maximum, or else None."""
     return (
         None
-        if number is None or 1 <= number <= most
-        else f"The {what} must be between 1 and {most:,}, not {number:,}."
+        if number is None or 1 <= number <= maximum
+        else f"The {label} must be between 1 and {maximum:,}, not {number:,}."
     )
 
 
-def _config_fault(spec: CreateTopic) -> str | None:
+def _config_error(spec: CreateTopic) -> str | None:
     """Return an error message for the first config that has no name or is not valid UTF-8, or else None."""
     for name, value in spec.configs.items():
         if not name:
@@ -80,7 +80,7 @@ def _config_fault(spec: CreateTopic) -> str | None:
     return None
 
 
-def _assignment_fault(spec: CreateTopic) -> str | None:
+def _assignment_error(spec: CreateTopic) -> str | None:
     """Return an error message if the replica assignment is invalid or conflicts with other fields, or else None."""
     if spec.assignment is None:
         return None
@@ -107,7 +107,7 @@ def parse_assignment(text: str) -> tuple[tuple[int, ...], ...]:
     Commas separate partitions, and colons separate brokers.
     """
     try:
-        return tuple(tuple(_broker_id(part) for part in row.split(":")) for row in text.split(","))
+        return tuple(tuple(_parse_broker_id(part) for part in row.split(":")) for row in text.split(","))
     except ValueError as error:
         raise ConfigError(
             f"Invalid replica assignment {text!r}: {error}. Separate brokers with colons and partitions with "
@@ -124,11 +124,11 @@ def assignment_of(text: str, now: Now) -> tuple[tuple[int, ...], ...]:
         raise ValueError(str(error)) from None
 
 
-def _broker_id(text: str) -> int:
-    bare = text.strip()
-    if not (bare.isascii() and bare.isdigit()):
-        raise ValueError(f"{bare!r} is not a broker ID" if bare else "a broker ID is missing")
-    return int(bare)
+def _parse_broker_id(text: str) -> int:
+    stripped = text.strip()
+    if not (stripped.isascii() and stripped.isdigit()):
+        raise ValueError(f"{stripped!r} is not a broker ID" if stripped else "a broker ID is missing")
+    return int(stripped)
 
 
 def format_assignment(assignment: Iterable[Iterable[int]]) -> str:
@@ -168,7 +168,7 @@ def plain_value(name: str, text: str) -> str:
     unit_ms = _UNITS_MS.get(name.rpartition(".")[2])
     try:
         if unit_ms is None:
-            return str(size_bytes(text)) if name.endswith(_IN_BYTES) else text
+            return str(size_bytes(text)) if name.endswith(_BYTE_CONFIG_SUFFIXES) else text
         count, rest = divmod(duration_ms(text), unit_ms)
     except ValueError:
         return text

@@ -11,7 +11,7 @@ from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
-_AGREE: Final = Patience(wait_s=10.0)
+_PROPAGATION_WAIT: Final = Patience(wait_s=10.0)
 """The wait for all brokers to learn of a new topic, which takes longer just after a controller change."""
 
 
@@ -22,14 +22,14 @@ async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = No
     """
     topic = await admin.topic(name)
     if topic is None:
-        raise _none_there(name)
+        raise _topic_missing_error(name)
     if topic_id is not None and topic.id != topic_id:
         raise made_anew(name, topic_id, topic)
     return topic
 
 
 async def still_the_same(
-    admin: AdminClient, name: str, topic_id: bytes | None, patience: Patience = _AGREE
+    admin: AdminClient, name: str, topic_id: bytes | None, patience: Patience = _PROPAGATION_WAIT
 ) -> None:
     """Check that the name still refers to the planned topic, before a change that Kafka accepts only by name.
 
@@ -42,22 +42,22 @@ async def still_the_same(
             views = await admin.views(name)
         except AuthorizationError:
             return
-        told = [topic for topic in views if topic is not None]
-        others = [topic for topic in told if topic_id is not None and topic.id != topic_id]
-        if not told:
-            raise _none_there(name)
-        if len(told) == len(views) and not others:
+        reported = [topic for topic in views if topic is not None]
+        others = [topic for topic in reported if topic_id is not None and topic.id != topic_id]
+        if not reported:
+            raise _topic_missing_error(name)
+        if len(reported) == len(views) and not others:
             return
-        if len(others) == len(told) or not await patience.pause(deadline):
-            raise made_anew(name, topic_id, others[0]) if others else _not_agreed(name)
+        if len(others) == len(reported) or not await patience.pause(deadline):
+            raise made_anew(name, topic_id, others[0]) if others else _brokers_disagree_error(name)
 
 
-def _none_there(name: str) -> RequestError:
+def _topic_missing_error(name: str) -> RequestError:
     text = f"Topic {name} does not exist, or you are not authorized to describe it."
     return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
-def _not_agreed(name: str) -> RequestError:
+def _brokers_disagree_error(name: str) -> RequestError:
     """Return the error for a topic that only some brokers report."""
     text = f"Only some brokers report topic {name}, so it is being created or deleted. Nothing was sent."
     return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)

@@ -36,10 +36,10 @@ class Patience:
 
     async def pause(self, deadline: float) -> bool:
         """Sleep until the next poll and return True, or return False if the deadline has passed."""
-        left = deadline - time.monotonic()
-        if left <= 0:
+        remaining = deadline - time.monotonic()
+        if remaining <= 0:
             return False
-        await asyncio.sleep(min(self.poll_s, left))
+        await asyncio.sleep(min(self.poll_s, remaining))
         return True
 
     async def until(self, look: Callable[[], Awaitable[T]], is_over: Callable[[T], bool]) -> T:
@@ -48,9 +48,9 @@ class Patience:
         """
         deadline = self.deadline()
         while True:
-            seen = await look()
-            if is_over(seen) or not await self.pause(deadline):
-                return seen
+            status = await look()
+            if is_over(status) or not await self.pause(deadline):
+                return status
 
 
 @frozen
@@ -106,23 +106,23 @@ async def watch_created(
     admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None, patience: Patience
 ) -> Created:
     """Poll until all partitions of a topic exist and have a leader, or the wait times out."""
-    look = partial(_look_created, admin, name, topic_id, partitions)
-    return await patience.until(look, lambda seen: seen.is_final)
+    check = partial(_check_creation, admin, name, topic_id, partitions)
+    return await patience.until(check, lambda status: status.is_final)
 
 
-async def _look_created(
+async def _check_creation(
     admin: AdminClient, name: str, topic_id: bytes | None, partitions: int | None
 ) -> Created:
     """Check once whether the brokers report all partitions of a new topic with a leader."""
     try:
         views = await admin.views(name)
-        told = [topic for topic in views if topic is not None]
-        if other := next((topic for topic in told if _is_other(topic, topic_id)), None):
+        reported = [topic for topic in views if topic is not None]
+        if other := next((topic for topic in reported if _has_different_id(topic, topic_id)), None):
             reason = "it has since been deleted and recreated"
             return Created(other, reason, is_final=True)
-        if len(told) < len(views):
-            return Created(told[0] if told else None, "not all brokers report it yet")
-        worst = max(told, key=lambda topic: (-len(topic.partitions), len(topic.leaderless)))
+        if len(reported) < len(views):
+            return Created(reported[0] if reported else None, "not all brokers report it yet")
+        worst = max(reported, key=lambda topic: (-len(topic.partitions), len(topic.leaderless)))
         if partitions is not None and len(worst.partitions) < partitions:
             return Created(
                 worst, f"the brokers report only {len(worst.partitions)} of {partitions} partitions"
@@ -146,27 +146,27 @@ def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
     shown = ", ".join(map(str, indexes[:10])) + (", …" if len(indexes) > 10 else "")
     holders = {broker for p in topic.partitions if p.index in indexes for broker in p.replicas}
     down = sorted(holders - set(live))
-    why = f" ({named_brokers(down)} down)" if down else ""
+    cause = f" ({named_brokers(down)} down)" if down else ""
     if len(indexes) == 1:
-        return f"partition {shown} has no leader{why}"
-    return f"{len(indexes)} partitions have no leader{why}: {shown}"
+        return f"partition {shown} has no leader{cause}"
+    return f"{len(indexes)} partitions have no leader{cause}: {shown}"
 
 
 async def watch_deleted(
     admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int], patience: Patience
 ) -> Deleted:
     """Poll until the topic is gone or the wait times out. `holders` are the brokers that hold its replicas."""
-    look = partial(_look_deleted, admin, name, topic_id, holders)
-    return await patience.until(look, lambda seen: seen.is_gone)
+    check = partial(_check_deletion, admin, name, topic_id, holders)
+    return await patience.until(check, lambda status: status.is_gone)
 
 
-async def _look_deleted(
+async def _check_deletion(
     admin: AdminClient, name: str, topic_id: bytes | None, holders: Collection[int]
 ) -> Deleted:
     """Check once whether a topic is gone from the brokers' metadata and, in ZooKeeper mode, fully deleted."""
     try:
         views = [topic for topic in await admin.views(name) if topic is not None]
-        if not all(_is_other(topic, topic_id) for topic in views):
+        if not all(_has_different_id(topic, topic_id) for topic in views):
             return Deleted(False, "some brokers still report it")
         admin.confirm(ApiKey.DELETE_TOPICS)
         topic = views[0] if views else None
@@ -177,17 +177,17 @@ async def _look_deleted(
     except AdapterError as error:
         return Deleted(False, f"its state cannot be checked: {error}")
     if is_marked is None:
-        unseen = "checking that its replicas are gone requires ZooKeeper access or the Create permission"
-        return Deleted(False, unseen, is_queued=True)
+        requirement = "checking that its replicas are gone requires ZooKeeper access or the Create permission"
+        return Deleted(False, requirement, is_queued=True)
     if not is_marked:
         return Deleted(True, None)
     down = missing_brokers(holders, identity)
-    why = "the controller has not finished deleting it"
+    reason = "the controller has not finished deleting it"
     if down:
-        why = f"{named_brokers(down)} down, and offline replicas cannot be removed until their broker comes back"
-    return Deleted(False, why, is_queued=True)
+        reason = f"{named_brokers(down)} down, and offline replicas cannot be removed until their broker comes back"
+    return Deleted(False, reason, is_queued=True)
 
 
-def _is_other(topic: TopicDescription, topic_id: bytes | None) -> bool:
+def _has_different_id(topic: TopicDescription, topic_id: bytes | None) -> bool:
     """Return whether both topic IDs are known and differ."""
     return topic_id is not None and topic.id is not None and topic.id != topic_id

@@ -19,17 +19,17 @@ AskId = Callable[[], Awaitable[str | None]]
 """A function that returns the ID of the underlying Kafka cluster, as a Connect worker reports it."""
 
 
-async def _nobody_tells() -> None:
+async def _unknown_cluster_id() -> None:
     """Return None, as the default when no server reports a cluster ID."""
     return None
 
 
-def operator_without_cluster(target: ConnectionConfig, cluster_id: AskId = _nobody_tells) -> Operator:
+def operator_without_cluster(target: ConnectionConfig, cluster_id: AskId = _unknown_cluster_id) -> Operator:
     """Create an executor that has no Kafka connection, for Schema Registry and Kafka Connect changes."""
-    return Operator(cast(AdminClient, _NoCluster(cluster_id)), target)
+    return Operator(cast(AdminClient, _ClusterlessAdmin(cluster_id)), target)
 
 
-class _NoCluster:
+class _ClusterlessAdmin:
     """A stand-in admin client that provides only the cluster ID, and raises ConfigError for anything else."""
 
     def __init__(self, cluster_id: AskId) -> None:

@@ -20,18 +20,18 @@ def idle_warnings(entry: AclEntry, *, has_cidr: bool | None = None) -> Iterator[
     """
     possible = OPERATIONS.get(ResourceKind(entry.kind), ())
     if entry.operation not in (ALL, *possible):
-        asked = ", ".join(possible)
-        yield f"{entry.operation} has no effect on a {entry.kind} resource. The operations that apply are {asked}."
+        applicable = ", ".join(possible)
+        yield f"{entry.operation} has no effect on a {entry.kind} resource. The operations that apply are {applicable}."
     stem = entry.name.removesuffix(_STAR)
     if _STAR in entry.name and not (entry.name == ANY_NAME and entry.pattern == Pattern.LITERAL):
         yield (
             f'The * in {entry.name} is not a wildcard. To match names that start with "{stem}", use that name '
             "with the prefixed pattern type."
         )
-    kind, _, who = entry.principal.partition(":")
+    kind, _, user = entry.principal.partition(":")
     if kind != _USER and kind.strip().lower() == _USER.lower():
-        yield f"{entry.principal} matches no user, because the principal type must match exactly. Use {_USER}:{who}."
-    elif _STAR in who and who != _STAR:
+        yield f"{entry.principal} matches no user, because the principal type must match exactly. Use {_USER}:{user}."
+    elif _STAR in user and user != _STAR:
         yield f"The * in {entry.principal} is not a wildcard. The only wildcard principal is {_USER}:*."
     if entry.host != ANY_HOST:
         yield from _host_warnings(entry.host, has_cidr)

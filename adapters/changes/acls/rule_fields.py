@@ -16,8 +16,8 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, Now, OneOf, Values, whole_line
 
 Operations = Sequence[str]
-_OPERATION_WORDS: Final = {word.lower(): word for word in (ALL, *(which.value for which in AclOperation))}
-_NEEDED: Final[Mapping[str, Mapping[ResourceKind, Operations]]] = {
+_OPERATION_NAMES: Final = {word.lower(): word for word in (ALL, *(which.value for which in AclOperation))}
+_ROLE_OPERATIONS: Final[Mapping[str, Mapping[ResourceKind, Operations]]] = {
     "consumer": {
         ResourceKind.TOPIC: (AclOperation.READ, AclOperation.DESCRIBE),
         ResourceKind.GROUP: (AclOperation.READ,),
@@ -29,11 +29,11 @@ _NEEDED: Final[Mapping[str, Mapping[ResourceKind, Operations]]] = {
     "idempotent": {ResourceKind.CLUSTER: (AclOperation.IDEMPOTENT_WRITE,)},
 }
 """The ACLs of each role (`AclCommand.getProducerResourceFilterToAcls`, `getConsumerResourceFilterToAcls`)."""
-_ROLES: Final = (
+_ROLE_COMBINATIONS: Final = (
     ("consumer",), ("producer",), ("producer", "idempotent"), ("consumer", "producer"),
     ("consumer", "producer", "idempotent"),
 )  # fmt: skip
-_NAMES: Final = {
+_RESOURCE_FIELDS: Final = {
     ResourceKind.TOPIC: "topic",
     ResourceKind.GROUP: "group",
     ResourceKind.TRANSACTIONAL_ID: "transactional_id",
@@ -47,15 +47,15 @@ def word_of(text: str) -> str:
 
     Raises ValueError for an unknown operation.
     """
-    word = _OPERATION_WORDS.get(text.strip().lower().replace("-", "").replace("_", ""))
-    if word is None:
+    operation = _OPERATION_NAMES.get(text.strip().lower().replace("-", "").replace("_", ""))
+    if operation is None:
         raise ValueError(
-            f"unknown operation {text!r}; valid operations are {', '.join(_OPERATION_WORDS.values())}"
+            f"unknown operation {text!r}; valid operations are {', '.join(_OPERATION_NAMES.values())}"
         )
-    return word
+    return operation
 
 
-def _operation(text: str, now: Now) -> str:
+def _parse_operation_field(text: str, now: Now) -> str:
     """Parse an ACL operation from an input field. Raises ValueError if it is unknown."""
     del now
     return word_of(text)
@@ -72,7 +72,7 @@ RULE_FIELDS: Final = (
     )),
     Field("operations", "Operations",
           "Operation, e.g. Read, Write, Describe or All (repeatable).", option="--operation", metavar="OP",
-          read=_operation,
+          read=_parse_operation_field,
           is_many=True, hint="Read, Write, Describe, …, All; or pick a role below"),
     Field("consumer", "Consumer",
           "Use the ACLs that a consumer needs: Read and Describe on its topics, and Read on its group.",
@@ -109,24 +109,24 @@ RULE_FIELDS: Final = (
 
 def rules_asked(values: Values) -> tuple[AclEntry, ...]:
     """Return the ACLs that the field values specify. Raises ConfigError if the values are incomplete or conflict."""
-    way, principals = values["who"]
-    permission = Permission.ALLOW if way == "allow_principal" else Permission.DENY
-    named: dict[ResourceKind, Sequence[str]] = {kind: values[name] for kind, name in _NAMES.items()}
+    choice, principals = values["who"]
+    permission = Permission.ALLOW if choice == "allow_principal" else Permission.DENY
+    named: dict[ResourceKind, Sequence[str]] = {kind: values[name] for kind, name in _RESOURCE_FIELDS.items()}
     named[ResourceKind.CLUSTER] = (CLUSTER_NAME,) if values["cluster"] else ()
-    roles = [role for role in _NEEDED if values[role]]
+    roles = [role for role in _ROLE_OPERATIONS if values[role]]
     if roles:
         if permission is Permission.DENY or values["operations"]:
             raise ConfigError(
                 "The consumer and producer roles cannot be combined with an operation or with Deny."
             )
-        wanted = _needed(roles, named)
+        wanted = _operations_for_roles(roles, named)
     else:
         wanted = {kind: values["operations"] for kind, names in named.items() if names}
         if not wanted or not values["operations"]:
             raise ConfigError(
                 "Specify an operation and a resource, such as a topic, or use the consumer or producer role."
             )
-    hosts, pattern = _hosts(values, permission), values["resource_pattern_type"]
+    hosts, pattern = _hosts_from_values(values, permission), values["resource_pattern_type"]
     return tuple(
         AclEntry(
             principal, kind, name, Pattern.LITERAL if roles and kind is ResourceKind.CLUSTER else pattern, operation,
@@ -140,7 +140,7 @@ def rules_asked(values: Values) -> tuple[AclEntry, ...]:
     )  # fmt: skip
 
 
-def _needed(
+def _operations_for_roles(
     roles: Sequence[str], named: dict[ResourceKind, Sequence[str]]
 ) -> Mapping[ResourceKind, Operations]:
     """Return the operations that the roles need, by resource type. Raises ConfigError if the resources do not fit.
@@ -157,7 +157,7 @@ def _needed(
         raise ConfigError("The consumer role requires a group.")
     wanted: dict[ResourceKind, list[str]] = {}
     for role in roles:
-        for kind, operations in _NEEDED[role].items():
+        for kind, operations in _ROLE_OPERATIONS[role].items():
             wanted.setdefault(kind, []).extend(operations)
     for kind, names in named.items():
         if names and kind not in wanted:
@@ -167,7 +167,7 @@ def _needed(
     return wanted
 
 
-def _hosts(values: Values, permission: Permission) -> tuple[str, ...]:
+def _hosts_from_values(values: Values, permission: Permission) -> tuple[str, ...]:
     """Return the hosts that the ACLs apply to. A form has one field for them, whatever the permission."""
     allowed, denied = values["allow_host"], values.get("deny_host")
     if "deny_host" in values and (denied if permission is Permission.ALLOW else allowed):
@@ -186,52 +186,52 @@ def rule_words(entries: Iterable[AclEntry]) -> list[tuple[str, ...]]:
 
     The options work for both ktui and kafka-acls.
     """
-    by_whom: dict[tuple[str, str], list[AclEntry]] = {}
+    by_principal: dict[tuple[str, str], list[AclEntry]] = {}
     for entry in entries:
-        by_whom.setdefault((entry.principal, entry.permission), []).append(entry)
+        by_principal.setdefault((entry.principal, entry.permission), []).append(entry)
     commands: dict[tuple[frozenset[AclEntry], tuple[str, ...]], tuple[list[AclEntry], list[str]]] = {}
-    for (principal, _), own in by_whom.items():
-        for alike, hosts in _by_hosts(own):
-            commands.setdefault((_anonymous(alike), hosts), (alike, []))[1].append(principal)
+    for (principal, _), principal_acls in by_principal.items():
+        for acls, hosts in _group_by_hosts(principal_acls):
+            commands.setdefault((_without_principal_and_host(acls), hosts), (acls, []))[1].append(principal)
     return [
-        tuple(_words(_for_whom(values, principals, hosts)))
-        for (_, hosts), (alike, principals) in commands.items()
-        for values in _askings(alike)
+        tuple(_option_args(_with_principals_and_hosts(values, principals, hosts)))
+        for (_, hosts), (acls, principals) in commands.items()
+        for values in _field_value_sets(acls)
     ]
 
 
-def _by_hosts(entries: Iterable[AclEntry]) -> Iterator[tuple[list[AclEntry], tuple[str, ...]]]:
+def _group_by_hosts(entries: Iterable[AclEntry]) -> Iterator[tuple[list[AclEntry], tuple[str, ...]]]:
     """Group the hosts that have the same ACLs. Yields the ACLs of the first host, and all hosts of the group."""
     by_host: dict[str, list[AclEntry]] = {}
     for entry in entries:
         by_host.setdefault(entry.host, []).append(entry)
     groups: dict[frozenset[AclEntry], list[str]] = {}
-    for host, own in by_host.items():
-        groups.setdefault(_anonymous(own), []).append(host)
+    for host, host_acls in by_host.items():
+        groups.setdefault(_without_principal_and_host(host_acls), []).append(host)
     return ((by_host[hosts[0]], tuple(hosts)) for hosts in groups.values())
 
 
-def _anonymous(entries: Iterable[AclEntry]) -> frozenset[AclEntry]:
+def _without_principal_and_host(entries: Iterable[AclEntry]) -> frozenset[AclEntry]:
     """Return the ACLs with their principal and host cleared, so that they can be compared across both."""
     return frozenset(replace(entry, principal="", host="") for entry in entries)
 
 
-def _for_whom(values: Values, principals: Sequence[str], hosts: tuple[str, ...]) -> Values:
+def _with_principals_and_hosts(values: Values, principals: Sequence[str], hosts: tuple[str, ...]) -> Values:
     """Return the field values with their principals and hosts replaced."""
-    way, _ = values["who"]
+    choice, _ = values["who"]
     named_hosts = () if hosts == (ANY_HOST,) else hosts
-    return {**values, "who": (way, principals), way.replace("principal", "host"): named_hosts}
+    return {**values, "who": (choice, principals), choice.replace("principal", "host"): named_hosts}
 
 
-def _askings(entries: Sequence[AclEntry]) -> Iterator[Values]:
+def _field_value_sets(entries: Sequence[AclEntry]) -> Iterator[Values]:
     """Yield the sets of field values that together specify these ACLs of one principal and host.
 
     A role is used if one matches exactly. `rules_asked` is the inverse.
     """
     patterns = [entry.pattern for entry in entries if entry.kind != ResourceKind.CLUSTER]
-    whole = _values(entries, (), next(iter(patterns), Pattern.LITERAL))
-    for roles in _ROLES:
-        application = {**whole, **dict.fromkeys(roles, True), "cluster": False}
+    base_values = _field_values(entries, (), next(iter(patterns), Pattern.LITERAL))
+    for roles in _ROLE_COMBINATIONS:
+        application = {**base_values, **dict.fromkeys(roles, True), "cluster": False}
         with contextlib.suppress(ConfigError):
             if {*rules_asked(application)} == {*entries}:
                 yield application
@@ -239,15 +239,15 @@ def _askings(entries: Sequence[AclEntry]) -> Iterator[Values]:
     operations: dict[tuple[str, str, str], list[str]] = {}
     for entry in entries:
         operations.setdefault((entry.kind, entry.name, entry.pattern), []).append(entry.operation)
-    alike: dict[tuple[str, Operations], list[AclEntry]] = {}
+    grouped: dict[tuple[str, Operations], list[AclEntry]] = {}
     for entry in entries:
-        done = tuple(operations[entry.kind, entry.name, entry.pattern])
-        alike.setdefault((entry.pattern, done), []).append(entry)
-    for (pattern, words), some in alike.items():
-        yield _values(some, words, pattern)
+        resource_operations = tuple(operations[entry.kind, entry.name, entry.pattern])
+        grouped.setdefault((entry.pattern, resource_operations), []).append(entry)
+    for (pattern, group_operations), acls in grouped.items():
+        yield _field_values(acls, group_operations, pattern)
 
 
-def _values(entries: Sequence[AclEntry], operations: Operations, pattern: str) -> dict[str, Any]:
+def _field_values(entries: Sequence[AclEntry], operations: Operations, pattern: str) -> dict[str, Any]:
     """Return the field values for these operations on the resources of the ACLs, which share a principal and host."""
     names: dict[str, dict[str, None]] = {}
     for entry in entries:
@@ -256,8 +256,8 @@ def _values(entries: Sequence[AclEntry], operations: Operations, pattern: str) -
     return {
         "who": (f"{verb}_principal", (entries[0].principal,)),
         "operations": operations,
-        **dict.fromkeys(_NEEDED, False),
-        **{name: tuple(names.get(kind, ())) for kind, name in _NAMES.items()},
+        **dict.fromkeys(_ROLE_OPERATIONS, False),
+        **{name: tuple(names.get(kind, ())) for kind, name in _RESOURCE_FIELDS.items()},
         "cluster": ResourceKind.CLUSTER in names,
         "resource_pattern_type": pattern,
         "allow_host": (),
@@ -266,16 +266,16 @@ def _values(entries: Sequence[AclEntry], operations: Operations, pattern: str) -
     }
 
 
-def _words(values: Values) -> Iterator[str]:
+def _option_args(values: Values) -> Iterator[str]:
     """Yield the command-line options for a set of field values, omitting empty and default values."""
     for field in RULE_FIELDS:
         value = values[field.name]
         if isinstance(field, OneOf):
-            way, value = value
-            field = next(one for one in field.ways if one.name == way)
+            choice, value = value
+            field = next(option for option in field.ways if option.name == choice)
         if not value or value == field.first:
             continue
-        for each in value if field.is_many else (value,):
+        for item in value if field.is_many else (value,):
             yield field.option
             if not field.is_flag:
-                yield each
+                yield item

@@ -24,14 +24,14 @@ from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError
 
-_WORDS: Final = (
+_KNOWN_VALUES: Final = (
     (attrgetter("kind"), frozenset(ResourceKind)),
     (attrgetter("pattern"), frozenset(Pattern)),
     (attrgetter("operation"), frozenset({ALL, *AclOperation})),
     (attrgetter("permission"), frozenset(Permission)),
 )
 """The enumerated fields of an ACL, each with the values that ktui recognizes."""
-_SEEN = 20
+_MAX_LISTED = 20
 
 
 async def rules_now(admin: AdminClient) -> tuple[AclEntry, ...]:
@@ -48,7 +48,9 @@ def check_entries(entries: Sequence[AclEntry]) -> None:
     if not entries:
         raise ConfigError("Specify at least one ACL.")
     for entry in entries:
-        unknown = next((word(entry) for word, known in _WORDS if word(entry) not in known), None)
+        unknown = next(
+            (get_field(entry) for get_field, known in _KNOWN_VALUES if get_field(entry) not in known), None
+        )
         if unknown is not None:
             raise ConfigError(f"ktui does not recognize {unknown!r}, so it cannot create or delete this ACL.")
         if ":" not in entry.principal:
@@ -66,10 +68,10 @@ def principals(entries: Iterable[AclEntry]) -> tuple[str, ...]:
 
 def first_of_resource(entries: Iterable[AclEntry], others: Collection[AclEntry]) -> Iterator[str]:
     """Yield a description of each resource in `entries` that no ACL in `others` fully covers."""
-    told = dict.fromkeys(
+    descriptions = dict.fromkeys(
         resource_text(entry) for entry in entries if not any(_covers_all(other, entry) for other in others)
     )
-    yield from told
+    yield from descriptions
 
 
 def _covers_all(other: AclEntry, entry: AclEntry) -> bool:
@@ -107,5 +109,5 @@ def kafka_rule_words(entries: Sequence[AclEntry]) -> tuple[str, ...]:
 
 def texts(entries: Sequence[AclEntry], sign: str) -> tuple[str, ...]:
     """Return one line per ACL, prefixed with `sign`. A long list is cut off with "and N more"."""
-    more = (f"and {len(entries) - _SEEN} more",) if len(entries) > _SEEN else ()
-    return (*(f"{sign} {entry.text}" for entry in entries[:_SEEN]), *more)
+    more = (f"and {len(entries) - _MAX_LISTED} more",) if len(entries) > _MAX_LISTED else ()
+    return (*(f"{sign} {entry.text}" for entry in entries[:_MAX_LISTED]), *more)

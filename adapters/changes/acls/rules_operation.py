@@ -71,23 +71,23 @@ class RulesOperation(Operation[R]):
         sending = context.admin.client.on_controller(
             partial(self.send, entries=change.entries), context.timeout_s
         )
-        told, lost = await context.told(sending)
-        answers = dict(zip(change.entries, told or (), strict=False))
-        refused = {entry: answer for entry, answer in answers.items() if isinstance(answer, RequestError)}
-        taken = [entry for entry in change.entries if entry not in refused]
-        if not taken:
+        response, lost = await context.told(sending)
+        results = dict(zip(change.entries, response or (), strict=False))
+        refused = {entry: result for entry, result in results.items() if isinstance(result, RequestError)}
+        accepted = [entry for entry in change.entries if entry not in refused]
+        if not accepted:
             raise next(iter(refused.values()))
-        rules = counted(len(change.entries), "ACL")
+        count_text = counted(len(change.entries), "ACL")
         return Evidence(
             lost,
-            await context.sees(Proof(True, partial(self._look, context.admin, taken))),
-            done=f"{self.did.capitalize()} {f'{len(taken)} of {rules}' if refused else rules}.",
+            await context.sees(Proof(True, partial(self._is_applied, context.admin, accepted))),
+            done=f"{self.did.capitalize()} {f'{len(accepted)} of {count_text}' if refused else count_text}.",
             unknown=f"It is unknown whether the ACLs were {self.did}.",
             unseen=self.unseen,
             is_whole=not refused,
             notes=tuple(f"Not {self.did}: {entry.text}: {error}" for entry, error in refused.items()),
         )
 
-    async def _look(self, admin: AdminClient, entries: Collection[AclEntry]) -> bool:
+    async def _is_applied(self, admin: AdminClient, entries: Collection[AclEntry]) -> bool:
         """Fetch the current ACLs and return whether they reflect the change."""
         return self.has_taken_effect(entries, await rules_now(admin))

@@ -32,7 +32,7 @@ from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
 T = TypeVar("T")
-_NOBODY: Final = -1
+_NO_COORDINATOR: Final = -1
 LIVE: Final = frozenset({
     ErrorCode.NON_EMPTY_GROUP, ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION,
     ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.STALE_MEMBER_EPOCH,
@@ -63,16 +63,16 @@ class GroupThere:
 
 async def find_group(admin: AdminClient, name: str) -> GroupListed:
     """Return the group's listing, which names its coordinator. Raises RequestError if no broker lists the group."""
-    group, silent = await _look_for(admin, name)
+    group, silent = await _search_brokers(admin, name)
     if group is not None:
         return group
-    doubt = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
+    caveat = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
-    text = f"Group {name} does not exist, or you are not authorized to describe it{doubt}."
+    text = f"Group {name} does not exist, or you are not authorized to describe it{caveat}."
     raise RequestError(code, name_of(code), text)
 
 
-async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, list[int]]:
+async def _search_brokers(admin: AdminClient, name: str) -> tuple[GroupListed | None, list[int]]:
     """Send ListGroups to all brokers concurrently to find a group.
 
     Returns its listing, or None and the brokers that did not respond.
@@ -89,14 +89,14 @@ async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, 
             mismatches.append(mismatch)
             raise
 
-    told = await asyncio.gather(*(best_effort(groups_of(broker)) for broker in brokers))
+    listings = await asyncio.gather(*(best_effort(groups_of(broker)) for broker in brokers))
     if mismatches:  # This is the true reason, and "there is no such group" would hide it.
         raise mismatches[0]
-    for groups in told:
+    for groups in listings:
         for group in () if groups is UNKNOWN else groups:
             if group.name == name:
                 return group, []
-    return None, [broker for broker, groups in zip(brokers, told, strict=True) if groups is UNKNOWN]
+    return None, [broker for broker, groups in zip(brokers, listings, strict=True) if groups is UNKNOWN]
 
 
 async def group_there(admin: AdminClient, name: str) -> GroupThere:
@@ -104,21 +104,21 @@ async def group_there(admin: AdminClient, name: str) -> GroupThere:
 
     Raises RequestError if the group does not exist, and AuthorizationError if it may not be described.
     """
-    return await _described(admin, await find_group(admin, name))
+    return await _describe_group(admin, await find_group(admin, name))
 
 
 async def group_there_or_new(admin: AdminClient, name: str) -> GroupThere:
     """Fetch a group's members and offsets, or return a new empty group if all brokers respond and none lists it."""
-    listed, silent = await _look_for(admin, name)
+    listed, silent = await _search_brokers(admin, name)
     if listed is not None:
-        return await _described(admin, listed)
+        return await _describe_group(admin, listed)
     if silent:
         return await group_there(admin, name)
-    unborn = GroupListed(name, _NOBODY, GroupType.CLASSIC, "", None)
-    return GroupThere(unborn, GroupDescription(name, "Empty", (), ""), {}, is_new=True)
+    placeholder = GroupListed(name, _NO_COORDINATOR, GroupType.CLASSIC, "", None)
+    return GroupThere(placeholder, GroupDescription(name, "Empty", (), ""), {}, is_new=True)
 
 
-async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
+async def _describe_group(admin: AdminClient, listed: GroupListed) -> GroupThere:
     """Read a listed group's members and offsets from its coordinator. Raises AuthorizationError if either is missing."""
     name = listed.name
 
@@ -131,14 +131,14 @@ async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
             )
         return group
 
-    told = await _read_group(admin, listed, read)
-    if told.seen is None or told.offsets is None:
-        text = f"{name} was not changed: its members or offsets could not be read ({told.reason})."
+    response = await _read_from_coordinator(admin, listed, read)
+    if response.seen is None or response.offsets is None:
+        text = f"{name} was not changed: its members or offsets could not be read ({response.reason})."
         raise AuthorizationError(
             ErrorCode.GROUP_AUTHORIZATION_FAILED, name_of(ErrorCode.GROUP_AUTHORIZATION_FAILED), text
         )
-    offsets = {key: committed.offset for key, committed in told.offsets.items()}
-    return GroupThere(listed, told.seen, offsets, unseen=told.reason if told.is_partial else None)
+    offsets = {key: committed.offset for key, committed in response.offsets.items()}
+    return GroupThere(listed, response.seen, offsets, unseen=response.reason if response.is_partial else None)
 
 
 async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
@@ -147,11 +147,11 @@ async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
     Brokers omit such offsets from their responses. The result is also True if the check fails.
     """
     # This topic always exists, and a principal who may describe it can usually describe all topics.
-    ask = partial(
+    request = partial(
         hidden_topics, kind=there.listed.type or GroupType.CLASSIC, group=there.listed.name, topics=[OFFSETS]
     )
-    told = await best_effort(_read_group(admin, there.listed, ask))
-    return told is UNKNOWN or bool(told)
+    hidden = await best_effort(_read_from_coordinator(admin, there.listed, request))
+    return hidden is UNKNOWN or bool(hidden)
 
 
 async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collection[str], undone: str) -> None:
@@ -159,12 +159,14 @@ async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collectio
 
     The group would otherwise appear to have no offsets on that topic.
     """
-    asked = set(topics) - {topic for topic, _ in there.offsets}
-    if not asked:
+    without_offsets = set(topics) - {topic for topic, _ in there.offsets}
+    if not without_offsets:
         return
     group = there.listed
-    ask = partial(hidden_topics, kind=group.type or GroupType.CLASSIC, group=group.name, topics=sorted(asked))
-    hidden = await _read_group(admin, group, ask)
+    request = partial(
+        hidden_topics, kind=group.type or GroupType.CLASSIC, group=group.name, topics=sorted(without_offsets)
+    )
+    hidden = await _read_from_coordinator(admin, group, request)
     if hidden:
         code, names = ErrorCode.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
         text = f"{undone}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
@@ -204,12 +206,12 @@ async def send_to_coordinator(
 
     An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """
-    listed, _ = await before_change(_look_for(admin, name))
+    listed, _ = await before_change(_search_brokers(admin, name))
     coordinator = None if listed is None else listed.coordinator
     return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 
 
-async def _read_group(admin: AdminClient, group: GroupListed, send: Send[T]) -> T:
+async def _read_from_coordinator(admin: AdminClient, group: GroupListed, send: Send[T]) -> T:
     """Send a read request to the coordinator of a listed group."""
     return await admin.client.on_coordinator(
         ApiKey.OFFSET_FETCH, group.name, send, coordinator=group.coordinator
@@ -221,21 +223,21 @@ def refuse_live(there: GroupThere, undone: str) -> None:
 
     Kafka rejects offset changes for an active group, and its members' commits would overwrite them.
     """
-    seen = there.seen
-    if not seen.is_live:
+    description = there.seen
+    if not description.is_live:
         return
-    clients = sorted({member.client_id for member in seen.members})
+    clients = sorted({member.client_id for member in description.members})
     shown = ", ".join(clients[:3]) + (", …" if len(clients) > 3 else "")
-    who = (
-        f"has {counted(len(seen.members), 'active member')} ({shown})"
-        if seen.members
-        else f"is in state {seen.state}"
+    activity = (
+        f"has {counted(len(description.members), 'active member')} ({shown})"
+        if description.members
+        else f"is in state {description.state}"
     )
-    them = "the consumer" if len(seen.members) == 1 else "the consumers"
+    consumers = "the consumer" if len(description.members) == 1 else "the consumers"
     raise RequestError(
         ErrorCode.NON_EMPTY_GROUP,
         name_of(ErrorCode.NON_EMPTY_GROUP),
-        f"{undone}: the group {who}. Stop {them} first, because offsets can only be changed while the group "
+        f"{undone}: the group {activity}. Stop {consumers} first, because offsets can only be changed while the group "
         "is inactive. A consumer that was killed remains a member until its session times out.",
     )
 

@@ -26,9 +26,11 @@ def offsets_text(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> str:
     """Format offsets by group as CSV. The group column is omitted if there is exactly one group."""
     stream = io.StringIO()
     writer = csv.writer(stream, lineterminator="\n")
-    for group, parts in offsets.items():
+    for group, partitions in offsets.items():
         name = () if len(offsets) == 1 else (group,)
-        writer.writerows((*name, topic, index, offset) for (topic, index), offset in sorted(parts.items()))
+        writer.writerows(
+            (*name, topic, index, offset) for (topic, index), offset in sorted(partitions.items())
+        )
     return stream.getvalue()
 
 
@@ -43,12 +45,12 @@ def read_offsets(
     found: GroupOffsets = {group: {} for group in groups}
     others: dict[str, int] = {}
     for number, line in enumerate(read_text(path).split("\n"), 1):
-        cells = _cells(line)
-        if not any(cells) or _is_heading(cells):
+        cells = _split_cells(line)
+        if not any(cells) or _is_header(cells):
             continue
         try:
-            group, key, offset = _entry(cells, groups)
-            group = _with_blanks(group, line, groups)
+            group, key, offset = _parse_row(cells, groups)
+            group = _restore_group_spaces(group, line, groups)
             if found.get(group, {}).get(key, offset) != offset:
                 raise ValueError(f"an earlier line has a different offset for {key[0]}-{key[1]}")
         except ValueError as error:
@@ -64,19 +66,19 @@ def read_offsets(
             else ""
         )
         tell(f"{path}: ignoring the lines of group {group!r} (first at line {number}){more}")
-    missing = next((group for group, parts in found.items() if not parts), None)
+    missing = next((group for group, partitions in found.items() if not partitions), None)
     if missing is not None:
         raise ConfigError(f"{path} has no offsets for {missing}.")
     return found
 
 
-def _with_blanks(group: str, line: str, groups: Sequence[str]) -> str:
+def _restore_group_spaces(group: str, line: str, groups: Sequence[str]) -> str:
     """Return the group name with its surrounding spaces restored, if they are part of a requested name."""
-    named = (one for one in groups if one.strip() == group and line.lstrip('"').startswith(one))
-    return max(named, key=len, default=group)
+    candidates = (name for name in groups if name.strip() == group and line.lstrip('"').startswith(name))
+    return max(candidates, key=len, default=group)
 
 
-def _cells(line: str) -> list[str]:
+def _split_cells(line: str) -> list[str]:
     """Split a line with the first separator that gives a valid number of cells, ignoring trailing empty cells."""
     cells = [line]
     for separator in _SEPARATORS:
@@ -89,7 +91,7 @@ def _cells(line: str) -> list[str]:
     return [line.strip()]
 
 
-def _is_heading(cells: Sequence[str]) -> bool:
+def _is_header(cells: Sequence[str]) -> bool:
     """Return whether the cells are the column headers or Excel's `sep=;` line."""
     return cells[0].lower().startswith("sep=") or tuple(cell.lower() for cell in cells) in (
         _FIELDS,
@@ -97,7 +99,7 @@ def _is_heading(cells: Sequence[str]) -> bool:
     )
 
 
-def _entry(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicPartition, int]:
+def _parse_row(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicPartition, int]:
     """Return the group, partition and offset of a CSV row. Raises ValueError if the row is invalid."""
     if len(cells) == len(_FIELDS):
         group, topic, partition, offset = cells
@@ -107,10 +109,10 @@ def _entry(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicParti
         group, (topic, partition, offset) = groups[0], cells
     else:
         raise ValueError("expected topic,partition,offset")
-    return group, (topic, _number(partition, "partition")), _number(offset, "offset")
+    return group, (topic, _parse_whole_number(partition, "partition")), _parse_whole_number(offset, "offset")
 
 
-def _number(text: str, what: str) -> int:
+def _parse_whole_number(text: str, label: str) -> int:
     if not (text.isascii() and text.isdigit()):
-        raise ValueError(f"invalid {what} {text!r}: expected a whole number")
+        raise ValueError(f"invalid {label} {text!r}: expected a whole number")
     return int(text)

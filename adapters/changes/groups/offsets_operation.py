@@ -83,28 +83,28 @@ class OffsetsOperation(Operation[O]):
         context.sent(plan)
         send = partial(self.send, change=change)
         sending = change_group(context.admin, self.api, change.group, send, context.timeout_s)
-        told, lost = await context.told(sending)
-        if told is None:
+        results, lost = await context.told(sending)
+        if results is None:
             return Evidence(
                 lost,
                 await context.sees(Proof(True, partial(self.has_taken_effect, context.admin, change))),
                 done=self.sentence(change),
                 unknown=f"It is unknown whether the offsets of {change.group} were {self.did}.",
             )
-        refused = {key: one for key, one in told.items() if one.code}
+        refused = {key: result for key, result in results.items() if result.code}
         if not refused:
             return acknowledged(self.sentence(change))
         key, first = next(iter(refused.items()))
-        error = self._refusal(change, key, first)
+        error = self._partition_error(change, key, first)
         if len(refused) == len(keys):
             raise error
-        some = f"{len(keys) - len(refused)} of {counted(len(keys), 'offset')}"
-        return acknowledged(f"{some} {self.did}; {part_text(key)}: {error}", is_whole=False)
+        count_text = f"{len(keys) - len(refused)} of {counted(len(keys), 'offset')}"
+        return acknowledged(f"{count_text} {self.did}; {part_text(key)}: {error}", is_whole=False)
 
-    def _refusal(self, change: O, key: TopicPartition, told: ChangeResult) -> RequestError:
+    def _partition_error(self, change: O, key: TopicPartition, result: ChangeResult) -> RequestError:
         """Return the exception for a partition whose offset change was refused."""
         undone = f"{change.group} was not changed"
-        why = self.why(key, told)
+        reason = self.why(key, result)
         on_group, on_topic = self.uses[0].rights
         needs = f"{on_group.operation} on group {change.group} and {on_topic.operation} on topic {key[0]}"
-        return refusal_error(told, undone, None if why is None else f"{undone}: {why}.", needs=needs)
+        return refusal_error(result, undone, None if reason is None else f"{undone}: {reason}.", needs=needs)

@@ -26,10 +26,10 @@ from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
 from ktui.adapters.typed.moments import written
 
-_MOST_READ: Final = 50
-_MOST_ASKED: Final = 10
+_MAX_PREVIEWED_PARTITIONS: Final = 50
+_MAX_CHECKED_PARTITIONS: Final = 10
 """The number of partitions checked for timestamps. A sample is enough, because one producer writes to all of them."""
-_LONGEST_KEY: Final = 40
+_MAX_KEY_LENGTH: Final = 40
 _FETCH_BYTES: Final = 1 << 16
 _MAX_READS: Final = 50
 """The search for the next record ends after this many responses that hold only aborted records."""
@@ -65,13 +65,13 @@ async def unread_words(
 
     Only the first partitions are read, and those that cannot be read quickly are omitted.
     """
-    keys = [key for key, offset in places.items() if offset < ends[key]][:_MOST_READ]
-    told = await asyncio.gather(
+    keys = [key for key, offset in places.items() if offset < ends[key]][:_MAX_PREVIEWED_PARTITIONS]
+    records = await asyncio.gather(
         *(best_effort(unread_record(admin, topics[key[0]], key[1], places[key], ends[key])) for key in keys)
     )
     return {
         key: words(record)
-        for key, record in zip(keys, told, strict=True)
+        for key, record in zip(keys, records, strict=True)
         if record is not UNKNOWN and record is not None
     }
 
@@ -87,19 +87,21 @@ async def refuse_without_times(
 
     Old clients write records without timestamps, and a lookup by time never finds those.
     """
-    keys = [key for key, offset in starts.items() if offset < ends[key]][:_MOST_ASKED]
-    told = await asyncio.gather(
-        *(best_effort(_have_times(admin, topics[key[0]], key[1], starts[key], ends[key])) for key in keys)
+    keys = [key for key, offset in starts.items() if offset < ends[key]][:_MAX_CHECKED_PARTITIONS]
+    results = await asyncio.gather(
+        *(best_effort(_has_timestamps(admin, topics[key[0]], key[1], starts[key], ends[key])) for key in keys)
     )
-    for key, have_times in zip(keys, told, strict=True):
-        if have_times is True:
+    for key, has_timestamps in zip(keys, results, strict=True):
+        if has_timestamps is True:
             continue
-        why = "could not be checked for timestamps" if have_times is UNKNOWN else "have no timestamps"
-        text = f"{undone}: the records in {part_text(key)} {why}. Specify an offset instead."
+        problem = "could not be checked for timestamps" if has_timestamps is UNKNOWN else "have no timestamps"
+        text = f"{undone}: the records in {part_text(key)} {problem}. Specify an offset instead."
         raise RequestError(ErrorCode.INVALID_TIMESTAMP, name_of(ErrorCode.INVALID_TIMESTAMP), text)
 
 
-async def _have_times(admin: AdminClient, topic: TopicDescription, index: int, first: int, end: int) -> bool:
+async def _has_timestamps(
+    admin: AdminClient, topic: TopicDescription, index: int, first: int, end: int
+) -> bool:
     """Return whether a partition's records have timestamps.
 
     If the leader reports no maximum timestamp, this reads the first record, which requires Read.
@@ -114,11 +116,11 @@ async def _have_times(admin: AdminClient, topic: TopicDescription, index: int, f
 
 def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
     """Return a record's time and masked key, such as `2026-11-23 13:00:00 UTC, key c42`."""
-    at = "no timestamp" if record.timestamp < 0 else written(record.timestamp, zone)
+    timestamp = "no timestamp" if record.timestamp < 0 else written(record.timestamp, zone)
     if record.key is None or has_schema_prefix(record.key):
-        return at
+        return timestamp
     text = Decoder(masks=masks).read(record.key, record.topic, RecordPart.KEY, headers=record.headers).text
-    return f"{at}, key {text if len(text) <= _LONGEST_KEY else text[: _LONGEST_KEY - 1] + '…'}"
+    return f"{timestamp}, key {text if len(text) <= _MAX_KEY_LENGTH else text[: _MAX_KEY_LENGTH - 1] + '…'}"
 
 
 async def record_to_skip(
@@ -134,11 +136,11 @@ async def record_to_skip(
         stream = _committed_records(admin, topic, index, range(offset, end))
         if records := await stream.first(1, max_reads=_MAX_READS):
             return records[0]
-        text = f"{undone}: {_why_no_record(stream, where, offset)}"
+        text = f"{undone}: {_explain_missing_record(stream, where, offset)}"
     raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
 
 
-def _why_no_record(stream: RecordStream, where: str, offset: int) -> str:
+def _explain_missing_record(stream: RecordStream, where: str, offset: int) -> str:
     """Explain why a stream that started at `offset` returned no record, and what to do."""
     reached = stream.position
     if stream.is_held_back:
