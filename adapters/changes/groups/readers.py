@@ -1,4 +1,4 @@
-"""Which groups read a topic right now, for whoever is about to end it."""
+"""Finds the consumer groups that read a topic, to warn before a destructive change."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ from ktui.frozen import frozen
 
 _NAMED: Final = 3
 _DESCRIBED: Final = 50
-"""Of one coordinator at most; those with members go first."""
+"""The maximum number of groups described per coordinator. Groups with members come first."""
 
 
 @frozen
 class ReadingGroup:
-    """A group that has committed offsets of the topic or has members which read it."""
+    """A group that has committed offsets on a topic or has members that consume it."""
 
     group: str
     members: int
-    """Those that have partitions of this topic; of a group whose assignment is not told, all."""
+    """The number of members assigned to the topic. A member whose assignment is not reported counts too."""
     lag: int | None
-    """On this topic; None: not known, nothing committed, or committed beyond the end."""
+    """The lag on the topic, or None if it is unknown, nothing is committed, or an offset is beyond the end."""
 
 
 async def readers_of(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
@@ -55,9 +55,10 @@ async def readers_of(admin: AdminClient, topic: TopicDescription) -> tuple[Readi
 
 
 async def readers_before_deletion(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
-    """Like `readers_of`, but raise AdapterError if no active consumer was found while some groups are offline.
+    """Return the groups that consume the topic, raising AdapterError if none is active while some groups are offline.
 
-    No broker lists a group whose offsets partition has no leader. Seeing that needs Describe on `__consumer_offsets`.
+    No broker lists a group whose offsets partition has no leader. Detecting that requires Describe on
+    `__consumer_offsets`.
     """
     readers = await readers_of(admin, topic)
     if not any(reader.members for reader in readers):
@@ -69,7 +70,7 @@ async def readers_before_deletion(admin: AdminClient, topic: TopicDescription) -
 
 
 def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
-    """Who is hit when the topic ends; None: it could not be found out in time."""
+    """Yield a warning that names the active groups, or says that they are unknown if `readers` is None."""
     if readers is None:
         yield (
             "Cannot determine which groups are consuming this topic: a broker did not respond, or a coordinator "
@@ -85,11 +86,13 @@ def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
 
 
 def _text(reader: ReadingGroup) -> str:
+    """Return a group's name with its member count and lag."""
     lag = "" if reader.lag is None else f", lag {reader.lag:,}"
     return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
 
 
 async def _at_one(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupTold]:
+    """Return the details of the groups on one coordinator that consume the topic, by name."""
     groups = await list_groups(link, broker)
     indexes = [partition.index for partition in topic.partitions]
     found: list[GroupListed] = []
@@ -103,6 +106,7 @@ async def _at_one(link: Link, broker: int, topic: TopicDescription) -> dict[str,
 def _reader(
     name: str, told: GroupTold, topic: TopicDescription, extents: Mapping[int, OffsetRange]
 ) -> ReadingGroup:
+    """Count a group's members and total lag on one topic."""
     members = told.seen.members if told.seen is not None else ()
     reading = sum(member.assigned is None or _holds(member, topic) for member in members)
     offsets = {index: one for (of, index), one in (told.offsets or {}).items() if of == topic.name}
@@ -114,5 +118,8 @@ def _reader(
 
 
 def _holds(member: Member, topic: TopicDescription) -> bool:
-    """A task of Kafka Streams may have a number that this topic has no partition for."""
+    """Return whether the member is assigned an existing partition of the topic.
+
+    A Kafka Streams task may have a number for which this topic has no partition.
+    """
     return any(index < len(topic.partitions) for index in (member.assigned or {}).get(topic.name, ()))

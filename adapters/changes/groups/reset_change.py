@@ -1,4 +1,4 @@
-"""What a reset of offsets asks for: where to, and in which partitions."""
+"""The change that resets a group's offsets, and its input fields."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ from ktui.adapters.typed.moments import written
 from ktui.frozen import frozen
 
 _BETWEEN: Final = re.compile(r"[\s,;]")
-"""In no name of a topic: somebody meant several."""
+"""Characters that no topic name contains, and which suggest that the user meant several topics."""
 
 
 class ResetTarget(StrEnum):
-    """Where to; the words are the options of the command."""
+    """The position to which offsets are reset. The values are the names of the command's options."""
 
     EARLIEST = "to-earliest"
     LATEST = "to-latest"
     OFFSET = "to-offset"
     TIME = "to-time"
-    """The first record that is as new: milliseconds since the epoch."""
+    """The first record at or after a time, given in epoch milliseconds."""
     SHIFT = "shift-by"
     SKIP = "skip-record"
-    """Behind the record that would be read next."""
+    """The offset after the record that would be consumed next."""
     FILE = "from-file"
-    """Another one for each partition."""
+    """A separate offset for each partition, read from a file."""
 
 
 NEEDS_VALUE: Final = frozenset({ResetTarget.OFFSET, ResetTarget.TIME, ResetTarget.SHIFT})
@@ -40,7 +40,7 @@ NEEDS_VALUE: Final = frozenset({ResetTarget.OFFSET, ResetTarget.TIME, ResetTarge
 
 @frozen
 class Move:
-    """Of one partition; None: nothing is committed."""
+    """The planned change of one partition's committed offset. `before` is None if nothing is committed."""
 
     topic: str
     index: int
@@ -50,38 +50,44 @@ class Move:
 
 @frozen
 class ResetOffsets(OffsetsChange):
-    """`only`: topics with partition indexes (None: all of it); empty: every partition that has an offset."""
+    """A request to reset a group's offsets to the target `aim`.
+
+    `only` lists topics with their partition indexes, or with None for all partitions. If it is empty, every
+    partition that has a committed offset is reset.
+    """
 
     aim: ResetTarget
     value: int = 0
     only: tuple[tuple[str, tuple[int, ...] | None], ...] = ()
     moves: tuple[Move, ...] = ()
-    """Known once it is planned; partitions that are there already are left out."""
+    """The offset changes, set during planning. Partitions that are already at the target are omitted."""
     stays: Mapping[TopicPartition, int] = field(default_factory=dict, hash=False)
-    """Those, with their offsets."""
+    """The offsets of the partitions that are already at the target."""
     zone: tzinfo | None = UTC
-    """In which a time is written for people. None: this machine's."""
+    """The time zone in which times are displayed, or None for the local one."""
     file: str = ""
-    """Where the offsets of `listed` come from."""
+    """The file from which the offsets in `listed` were read."""
     listed: Mapping[TopicPartition, int] = field(default_factory=dict, hash=False)
 
     @property
     def time_text(self) -> str:
+        """Return the formatted target time, or an empty string if the target is not a time."""
         return written(self.value, self.zone) if self.aim is ResetTarget.TIME else ""
 
     @property
     def offsets(self) -> dict[TopicPartition, int]:
-        """All that the group has afterwards in the partitions that it is about."""
+        """Return the offsets that all selected partitions will have after the reset."""
         return {**self.stays, **{(move.topic, move.index): move.after for move in self.moves}}
 
     @property
     def topics(self) -> tuple[str, ...]:
+        """Return the selected topics or, if none were selected, the topics whose offsets change."""
         names = [name for name, _ in self.only] or [move.topic for move in self.moves]
         return tuple(dict.fromkeys(names))
 
 
 def reset_to_file(group: str, file: str, offsets: Mapping[TopicPartition, int]) -> ResetOffsets:
-    """To what stands in a file."""
+    """Create the change that resets a group to the offsets read from a file."""
     indexes: dict[str, list[int]] = {}
     for topic, index in sorted(offsets):
         indexes.setdefault(topic, []).append(index)
@@ -90,7 +96,7 @@ def reset_to_file(group: str, file: str, offsets: Mapping[TopicPartition, int]) 
 
 
 def parse_only(text: str) -> tuple[str, tuple[int, ...] | None]:
-    """`orders` or `orders:0,2`; ConfigError says what is wrong."""
+    """Parse `orders` or `orders:0,2` into a topic and its partitions (None for all). Raises ConfigError if invalid."""
     name, colon, numbers = text.partition(":")
     name = name.strip()
     parts = [part.strip() for part in numbers.split(",")] if colon else []
@@ -102,6 +108,7 @@ def parse_only(text: str) -> tuple[str, tuple[int, ...] | None]:
 
 
 def _partitions(text: str, now: Now) -> tuple[str, tuple[int, ...] | None]:
+    """Parse a topic with optional partitions from an input field. Raises ValueError if it is invalid."""
     del now
     try:
         return parse_only(text)
@@ -137,4 +144,7 @@ FIELDS: Final = (
           option="--topic", metavar="TOPIC[:P,P]", read=_partitions, is_many=True,
           hint="orders or orders:0,2 (needed to skip); empty: all"),
 )  # fmt: skip
-"""The ways have the names of `ResetTarget`. A form opens on the first: the most likely one, and the least harmful."""
+"""The input fields. The alternatives are named after the `ResetTarget` values.
+
+A form opens on the first alternative, which is the most likely and the least harmful.
+"""

@@ -1,5 +1,6 @@
-"""What moves of partitions share: the planner (racks first, then load), the throttle, the progress.
+"""Plans, throttles and monitors partition reassignments.
 
-A throttle is set before a move and taken off by whoever waits for its end. One that was left behind is
-found and cleared.
+Start in `planner.py`, which places replicas by rack and then by load. `move_throttle.py` sets a throttle before
+a reassignment, and the process that waits for completion (`completion.py`) removes it. `throttle.py` finds and
+clears throttles that were left behind.
 """

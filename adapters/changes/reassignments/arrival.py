@@ -1,4 +1,4 @@
-"""Moves that were sent, watched until they have ended."""
+"""Waits for submitted reassignments to finish."""
 
 from __future__ import annotations
 
@@ -19,17 +19,21 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NoResponseError
 
 _SELDOM: Final = 5
-"""A move takes its time: the pause between two looks is this many times the usual one."""
+"""The multiple of the usual poll interval that is used for reassignments, which are slow."""
 _BLIND: Final = 20
-"""While nobody tells whether anything moves, we wait this many times as long as for other changes."""
+"""The multiple of the usual timeout for which polling continues while reassignments cannot be listed."""
 Misplaced = Mapping[TopicPartition, Replicas | None]
-"""Partitions that are not where they should be, with the brokers that they are on; None: they are gone."""
+"""The current replicas of partitions that are not on their target brokers, with None for a missing partition."""
 
 
 async def watch_moves(
     context: ApplyContext, asked: Mapping[TopicPartition, Replicas], throttle: MoveThrottle
 ) -> Misplaced | Unknown:
-    """Wait as long as anything moves; then those that are not where they should be. NoResponseError."""
+    """Wait until the reassignments have ended, and return the partitions that are not on their target brokers.
+
+    Returns UNKNOWN if the final check fails. Raises NoResponseError if the cluster stops reporting
+    reassignments.
+    """
     deadline = context.patience.deadline()
     while True:
         running = await _running(context)
@@ -41,14 +45,17 @@ async def watch_moves(
             context.waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
             await asyncio.sleep(context.patience.poll_s * _SELDOM)
             continue
-        # What is neither moving nor in its place may only not be told yet.
+        # If a partition is neither moving nor in place, the metadata may just be stale.
         left = await _misplaced(context.admin, asked)
         if left == {} or not await context.patience.pause(deadline):
             return left
 
 
 async def _running(context: ApplyContext) -> Mapping[TopicPartition, Reassignment]:
-    """What is being moved. A move outlasts a controller, so they are asked for long; then NoResponseError."""
+    """Return the running reassignments. Raises NoResponseError if they cannot be listed for a long time.
+
+    The retries are generous because a reassignment survives a controller failover.
+    """
     until = time.monotonic() + _BLIND * context.patience.wait_s
     while True:
         running = await best_effort(
@@ -63,6 +70,7 @@ async def _running(context: ApplyContext) -> Mapping[TopicPartition, Reassignmen
 
 
 async def _misplaced(admin: AdminClient, asked: Mapping[TopicPartition, Replicas]) -> Misplaced | Unknown:
+    """Return the partitions whose replicas differ from the target, or UNKNOWN if the topics cannot be described."""
     topics = await best_effort(admin.topics_named(sorted({topic for topic, _ in asked})))
     if topics is UNKNOWN:
         return UNKNOWN
@@ -71,7 +79,7 @@ async def _misplaced(admin: AdminClient, asked: Mapping[TopicPartition, Replicas
 
 
 def why_left(left: Misplaced) -> Iterator[str]:
-    """Of the first one."""
+    """Yield an explanation for the first misplaced partition, if there is one."""
     for (topic, index), brokers in list(left.items())[:1]:
         if brokers is None:
             yield f"{topic}-{index} no longer exists, or you are not authorized to describe it."

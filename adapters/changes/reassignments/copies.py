@@ -1,4 +1,4 @@
-"""How many bytes a move copies, to which brokers, and whether they have room for them."""
+"""Estimates how much data a reassignment copies to each broker, and whether the disks can hold it."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ Placement = Mapping[TopicPartition, Replicas]
 async def copy_warnings(
     admin: AdminClient, now: Placement, moves: Placement, up: Collection[int], stored: Mapping[int, int]
 ) -> tuple[str, ...]:
-    """Asks the brokers that hold these partitions or will; nothing where no replica is copied."""
+    """Query the log directories of the brokers involved, and return warnings about the data to be copied.
+
+    Returns () if no replica is added.
+    """
     copied = {key: new for key, new in moves.items() if set(new) - set(now[key])}
     wanted: dict[str, list[int]] = {}
     for topic, index in copied:
@@ -40,7 +43,11 @@ async def copy_warnings(
 def copy_sentences(
     now: Placement, moves: Placement, disks: Mapping[int, LogDirs], stored: Mapping[int, int] | None = None
 ) -> tuple[str, ...]:
-    """A partition counts with its largest replica: the others may lag behind. `stored`: bytes by broker."""
+    """Return messages that say how much data each broker receives and whether it has enough disk space.
+
+    A partition's size is that of its largest replica, because the others may lag. `stored` holds the bytes per
+    broker.
+    """
     gets, loses = Counter[int](), Counter[int]()
     for (topic, index), new in moves.items():
         held = (disks[broker].replica_bytes.get(topic, {}) for broker in now[topic, index] if broker in disks)
@@ -70,7 +77,7 @@ def copy_sentences(
 
 
 def _new_fullest(stored: Mapping[int, int], gets: Counter[int], loses: Counter[int]) -> tuple[str, ...]:
-    """Whoever makes room on the fullest broker should know if that only shifts the load."""
+    """Return a warning if relieving the fullest broker would make another broker even fuller."""
     then = {broker: held + gets[broker] - loses[broker] for broker, held in stored.items()}
     before, after = (max(each, key=each.__getitem__, default=-1) for each in (stored, then))
     if before == after or not loses[before] or then[after] <= stored[before]:
@@ -79,7 +86,10 @@ def _new_fullest(stored: Mapping[int, int], gets: Counter[int], loses: Counter[i
 
 
 def _free(disks: LogDirs | None) -> int | None:
-    """Only of a broker with one directory: several may share a volume, and the broker chooses among them."""
+    """Return a broker's usable disk space, or None unless it has exactly one log directory.
+
+    Several directories may share a volume, and the broker chooses among them.
+    """
     return disks.directories[0].usable_bytes if disks is not None and len(disks.directories) == 1 else None
 
 

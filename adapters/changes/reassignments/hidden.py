@@ -1,7 +1,7 @@
-"""What a broker holds of topics that this login may not describe.
+"""Detects replicas on a broker that belong to topics the principal may not describe.
 
-Metadata leaves them out, so a plan that takes everything off a broker does not have them. The broker's directories name
-them all the same, to whoever may Describe the cluster.
+Metadata omits those topics, so a plan to drain the broker misses them. DescribeLogDirs still lists them for any
+principal with Describe on the cluster.
 """
 
 from __future__ import annotations
@@ -19,22 +19,23 @@ from ktui.adapters.client.requests.metadata.missing import missing_names
 from ktui.frozen import frozen
 
 _WITHIN_S: Final = 10.0
-"""A broker with many replicas takes a while."""
+"""The timeout for listing a broker's replicas, which is slow if it has many."""
 
 
 @frozen
 class Hidden:
-    """Why a broker may not be as empty as it looks."""
+    """A warning that a drained broker may still hold replicas that the principal cannot see."""
 
     sentence: str
     is_down: bool = False
-    """Whether the broker is not up, so that nobody can tell."""
+    """Whether the broker is down and therefore could not be checked."""
 
 
 async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bool]) -> Hidden | None:
-    """None: nothing. `is_seen`: whether a topic is known to this login; the others are asked for.
+    """Return a warning if the broker has, or may have, replicas of topics the principal may not describe, else None.
 
-    Never an AdapterError: it would be told as one of the moves that were made before.
+    `is_seen` says whether a topic is already known to be visible. The other topics are looked up. This never
+    raises AdapterError, which would be reported as a failure of the preceding reassignments.
     """
     identity = await best_effort(admin.identity())
     if identity is not UNKNOWN and broker not in identity.brokers:
@@ -56,11 +57,11 @@ async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bo
 
 
 async def _held(admin: AdminClient, broker: int, is_seen: Callable[[str], bool]) -> dict[str, int]:
-    """The number of partitions by topic."""
+    """Return the number of partitions on the broker for each topic that the principal may not describe."""
     told = await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
     held = {name: len(sizes) for name, sizes in told.replica_bytes.items() if not is_seen(name)}
     if not held:
         return {}
-    # Directories outlast topics for a while, and some of Kafka's own are of none.
+    # Directories outlive deleted topics for a while, and some of Kafka's own belong to no topic.
     missing = await admin.client.on_any_broker(ApiKey.METADATA, partial(missing_names, names=list(held)))
     return {name: held[name] for name in missing.hidden}

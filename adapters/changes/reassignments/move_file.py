@@ -1,7 +1,8 @@
-"""Moves from a file, as kafka-reassign-partitions writes and reads it.
+"""Reads reassignments from a JSON file in the kafka-reassign-partitions format.
 
-Source: `ReassignPartitionsCommand.parsePartitionReassignmentData`. Directories of brokers (`log_dirs`) are not asked
-for: ktui moves replicas between brokers only. Newer tools name them in every file that they save for the way back.
+The format is defined by `ReassignPartitionsCommand.parsePartitionReassignmentData`. `log_dirs` is ignored,
+because ktui only moves replicas between brokers. Newer Kafka tools include it in every rollback file that they
+save.
 """
 
 from __future__ import annotations
@@ -21,9 +22,9 @@ _PROPOSED: Final = "Proposed partition reassignment configuration"
 
 
 def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> dict[TopicPartition, Replicas]:
-    """The brokers that each partition is to have; ConfigError says what is wrong, and where.
+    """Return the target replicas of each partition in the file. Raises ConfigError if the file is invalid.
 
-    `tell` gets a sentence on what in the file is not done.
+    `tell` receives a warning if part of the file is ignored.
     """
     try:
         document = read_json(path)
@@ -56,7 +57,7 @@ def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> di
 
 
 def _move(row: object) -> tuple[TopicPartition, Replicas]:
-    """ValueError says what is wrong."""
+    """Return the partition and replicas of one JSON entry. Raises ValueError if the entry is invalid."""
     if not isinstance(row, dict):
         raise ValueError("expected an object with topic, partition and replicas")
     topic, brokers = row.get("topic"), row.get("replicas")
@@ -73,6 +74,7 @@ def _move(row: object) -> tuple[TopicPartition, Replicas]:
 
 
 def _number(value: object, what: str) -> int:
+    """Return a JSON number or digit string as a non-negative integer. Raises ValueError otherwise."""
     if isinstance(value, str) and value.isascii() and value.isdigit():
         return int(value)
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:

@@ -1,4 +1,4 @@
-"""The throttle of one move: put on before it, taken off after it; what stood there before is put back."""
+"""Sets the replication throttle for one reassignment, and restores the previous configs afterwards."""
 
 from __future__ import annotations
 
@@ -29,20 +29,25 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.frozen import frozen
 
 SAME_MOMENT_S: Final = 10.0
-"""A move that is seen so soon after this one began with it: its throttle may have been there first."""
+"""The window in which another reassignment counts as started together with this one. Its throttle may have been
+set first.
+"""
 
 
 @frozen
 class Ended:
-    """What became of the throttle at the end of the move."""
+    """The result of removing a throttle after a reassignment."""
 
     notes: tuple[str, ...] = ()
     is_left: bool = False
-    """Whether something of it could not be taken off."""
+    """Whether part of the throttle could not be removed."""
 
 
 class MoveThrottle:
-    """Remembers what it has changed, so that a part that was put on can be taken off as well."""
+    """The replication throttle of one reassignment.
+
+    It records each config that it changes, so that a partly applied throttle can also be removed.
+    """
 
     def __init__(
         self,
@@ -51,22 +56,25 @@ class MoveThrottle:
         moves: Mapping[TopicPartition, Replicas],
         timeout_s: float,
     ) -> None:
-        """`now`: the replicas that the partitions have before the move."""
+        """Create the throttle. `now` holds the replicas before the reassignment, and `moves` the target replicas."""
         self._admin = admin
         self._now = now
         self._moves = moves
         self._timeout_s = timeout_s
         self._before: dict[int, Values] = {}
-        """By broker: its own rates before the move."""
+        """Each broker's own throttle rates before the reassignment."""
         self._busy: frozenset[int] = frozenset()
-        """Brokers where something was being moved before: a throttle there belongs to that."""
+        """The brokers that were already part of another reassignment, which owns any throttle found there."""
         self._began_at = time.monotonic()
         self._added: dict[str, Mapping[str, frozenset[str]]] = {}
-        """By topic and setting: the entries to take away after the move."""
+        """The throttled-replica entries to remove afterwards, by topic and config."""
 
     async def put_on(self, rate: int) -> None:
-        """Raises RequestError if a broker or a topic does not take it; what was set before that stays set."""
-        # Not known: whatever stands there before is put back at the end.
+        """Set the throttle rate on the brokers involved, and the throttled replicas on the topics.
+
+        Raises RequestError if a broker or topic rejects its config. Configs that were already set stay set.
+        """
+        # If the running reassignments are unknown, all previous rates are restored at the end.
         running = or_none(await best_effort(running_moves(self._admin, self._timeout_s))) or {}
         self._busy = brokers_of(running.values())
         involved = {broker for key, new in self._moves.items() for broker in (*self._now[key], *new)}
@@ -87,12 +95,18 @@ class MoveThrottle:
             await self._alter(ConfigOwner.topic(topic), _changed(before, longer))
 
     def see(self, running: Mapping[TopicPartition, Reassignment]) -> None:
-        """What is being moved now. Two that begin together find each other's throttle, and no move that it is for."""
+        """Record the brokers of other reassignments that started at about the same time as this one.
+
+        Two reassignments that start together each find the other's throttle before they can see what it is for.
+        """
         if time.monotonic() < self._began_at + SAME_MOMENT_S:
             self._busy |= brokers_of(one for key, one in running.items() if key not in self._moves)
 
     async def take_off(self) -> Ended:
-        """But not where other partitions are still being moved: it may be theirs as well."""
+        """Remove the throttle and restore the previous rates.
+
+        Brokers with other running reassignments stay throttled, because those may depend on it.
+        """
         if not self._before:
             return Ended()
         running = await best_effort(running_moves(self._admin, self._timeout_s), within_s=self._timeout_s)
@@ -111,7 +125,7 @@ class MoveThrottle:
         return Ended((*left, *self._notes(done, others)), is_left=bool(failed))
 
     async def _shorten_lists(self) -> dict[str, AdapterError]:
-        """What failed, and why."""
+        """Remove this reassignment's entries from the topics' throttled replicas, and return the errors by topic."""
         failed: dict[str, AdapterError] = {}
         try:
             lists = await lists_of(self._admin, tuple(self._added))
@@ -127,7 +141,10 @@ class MoveThrottle:
         return failed
 
     async def _put_rates_back(self, others: Collection[int]) -> dict[str, AdapterError]:
-        """What failed, and why."""
+        """Restore or clear each broker's throttle rates, and return the errors by broker.
+
+        `others` are the brokers that other running reassignments involve.
+        """
         failed: dict[str, AdapterError] = {}
         for broker, before in self._before.items():
             if broker in others and not before:
@@ -141,6 +158,7 @@ class MoveThrottle:
         return failed
 
     def _notes(self, done: Collection[int], others: frozenset[int]) -> Iterator[str]:
+        """Yield notes about brokers that stay throttled, are back at an earlier rate, or lost their earlier rate."""
         staying = sorted(others & set(done))
         if staying:
             ids = ", ".join(map(str, staying))
@@ -163,23 +181,28 @@ class MoveThrottle:
             )
 
     async def _alter(self, owner: ConfigOwner, values: Values) -> None:
+        """Set or delete configs of a topic or broker, unless there are none to change."""
         if values:
             await alter(self._admin, owner, values, self._timeout_s)
 
 
 def brokers_of(moves: Iterable[Reassignment]) -> frozenset[int]:
-    """All that have a part in these moves."""
+    """Return all brokers that hold a replica in these reassignments."""
     return frozenset(broker for one in moves for broker in one.replicas)
 
 
 def _changed(now: Values, wanted: Values) -> Values:
+    """Return the wanted configs that differ from the current ones."""
     return {key: value for key, value in wanted.items() if value != now.get(key)}
 
 
 def _entries(
     now: Mapping[TopicPartition, Replicas], moves: Mapping[TopicPartition, Replicas]
 ) -> Mapping[str, Mapping[str, tuple[str, ...]]]:
-    """By topic and setting: leaders are throttled for the replicas of now, followers for those that are added."""
+    """Return the `partition:broker` entries to throttle, by topic and config.
+
+    The leader throttle covers the current replicas, and the follower throttle covers the added ones.
+    """
     found: dict[str, dict[str, tuple[str, ...]]] = {}
     for (topic, index), new in moves.items():
         before = now[topic, index]

@@ -1,4 +1,4 @@
-"""From a picture of the cluster to the partitions that a change is about. Pure."""
+"""Pure functions that select the partitions for an election or reassignment from a cluster snapshot."""
 
 from __future__ import annotations
 
@@ -16,15 +16,18 @@ from ktui.adapters.cluster.problems.storage import AMBER_FROM
 from ktui.adapters.common.errors import ConfigError, RequestError
 
 Running = Mapping[TopicPartition, Reassignment]
-"""Moves that are under way (`moving.running_moves`)."""
+"""The reassignments in progress, as `running_moves` returns them."""
 Topics = Collection[str] | Mapping[str, Collection[int]]
-"""Their names; as a mapping, only the partitions with these indexes."""
+"""Topic names, or a mapping from topic names to the selected partition indexes."""
 
 
 def rows_of(
     snapshot: ClusterSnapshot, topics: Topics | None = None
 ) -> Iterator[tuple[TopicPartition, Partition]]:
-    """Of these topics, or of all. RequestError for a topic that is not there."""
+    """Yield the selected partitions with their keys, or all partitions if `topics` is None.
+
+    Raises RequestError if a topic does not exist.
+    """
     for name in topics or ():
         if snapshot.topics.get(name) is None:
             text = f"Topic {name} does not exist, or you are not authorized to describe it."
@@ -40,9 +43,9 @@ def rows_of(
 def not_preferred(
     snapshot: ClusterSnapshot, topics: Collection[str] | None = None, broker: int | None = None
 ) -> dict[str, tuple[int, ...]]:
-    """Partitions that another replica leads than their first one, which is in sync: those that an election helps.
+    """Return, by topic, the partitions whose preferred replica is in sync but is not the leader.
 
-    `broker`: only those that would come to it.
+    If `broker` is given, only partitions that prefer that broker are returned.
     """
     found: dict[str, list[int]] = {}
     for (topic, index), row in rows_of(snapshot, topics):
@@ -56,14 +59,17 @@ def not_preferred(
 def moves_to_factor(
     snapshot: ClusterSnapshot, topics: Topics, factor: int, running: Running
 ) -> Mapping[TopicPartition, Replicas]:
-    """So that each partition of these topics has this many replicas."""
+    """Return the reassignments that give each selected partition this replication factor."""
     return with_factor(_as_they_will_be(rows_of(snapshot, topics), running), factor, takers(snapshot))
 
 
 def moves_off(
     snapshot: ClusterSnapshot, broker: int, topics: Topics | None, running: Running
 ) -> Mapping[TopicPartition, Replicas]:
-    """So that the broker has nothing of these topics (None: of any) any more."""
+    """Return the reassignments that move the selected topics (all, if None) off a broker.
+
+    Raises ConfigError if the broker does not exist.
+    """
     if snapshot.broker(broker) is None:
         raise ConfigError(f"Broker {broker} does not exist in this cluster.")
     rows = _as_they_will_be(rows_of(snapshot, topics), running)
@@ -73,7 +79,10 @@ def moves_off(
 def _as_they_will_be(
     rows: Iterable[tuple[TopicPartition, Partition]], running: Running
 ) -> Iterator[tuple[TopicPartition, Partition]]:
-    """While a partition is moved, Kafka tells of its old and its new replicas together."""
+    """Yield the partitions with the replicas that they will have once their running reassignments finish.
+
+    During a reassignment, Kafka reports the old and new replicas together.
+    """
     for key, row in rows:
         move = running.get(key)
         if move is not None:
@@ -82,7 +91,7 @@ def _as_they_will_be(
 
 
 def takers(snapshot: ClusterSnapshot) -> Brokers:
-    """The brokers that are up, with how many replicas and bytes they have."""
+    """Return the brokers that are up, with their racks, replica counts, sizes and spare disk space."""
     racks = {broker.id: broker.rack for broker in snapshot.brokers if broker.state is BrokerState.UP}
     load = Counter({broker: share.replicas for broker, share in snapshot.shares.items()})
     told = snapshot.sizes.by_broker
@@ -91,7 +100,11 @@ def takers(snapshot: ClusterSnapshot) -> Brokers:
 
 
 def _room(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
-    """Only of brokers with one directory: several may share a volume, and the broker chooses among them."""
+    """Yield each broker with the bytes it can add before its disk reaches the warning threshold.
+
+    Brokers with several log directories are skipped, because those may share a volume and the broker chooses
+    among them.
+    """
     for broker, disks in snapshot.sizes.directories.items():
         if len(disks) == 1 and disks[0].total_bytes is not None and disks[0].usable_bytes is not None:
             yield broker, disks[0].usable_bytes - (1 - AMBER_FROM) * disks[0].total_bytes

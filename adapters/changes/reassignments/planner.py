@@ -1,9 +1,9 @@
-"""Which brokers partitions should be on: another replication factor, or none of them on one broker. Pure.
+"""Pure functions that place replicas, to change the replication factor or to drain a broker.
 
-Racks first, then load: a new replica goes to the rack that the partition uses least, there to the broker with the
-fewest replicas; the lowest id decides what is left. A large replica that leaves a broker goes to the one with the
-fewest bytes instead, of those that have room for it. Replicas that stay, stay in their order, so that no leader moves
-without need.
+A new replica goes to the rack that the partition uses least, and there to the broker with the fewest replicas.
+The lowest ID breaks ties. A large replica that leaves a broker goes instead to the broker with the fewest
+bytes, among those with enough disk space. Remaining replicas keep their order, so that no leader moves
+needlessly.
 """
 
 from __future__ import annotations
@@ -19,23 +19,29 @@ from ktui.adapters.common.errors import ConfigError
 
 Replicas = tuple[int, ...]
 _LARGE_SHARE: Final = 0.01
-"""Of its broker's bytes. Many smaller ones are spread by their number, or all would go to one broker."""
+"""The share of its broker's bytes from which a replica counts as large.
+
+Smaller replicas are spread by count, because otherwise they would all go to one broker.
+"""
 _LEAST_LARGE: Final = 1 << 20
 
 
 @dataclass
 class Brokers:
-    """Those that may take replicas, with their racks, and how many they have; grows with what is planned."""
+    """The brokers that can receive replicas, with their racks and load. Planning updates the load as it goes."""
 
     racks: Mapping[int, str | None]
     load: Counter[int] = field(default_factory=Counter)
     stored: Counter[int] = field(default_factory=Counter)
-    """Their bytes; empty unless each of them told its own."""
+    """The bytes stored on each broker. It is empty unless all brokers reported their size."""
     room: dict[int, float] = field(default_factory=dict)
-    """Bytes that they can take before their disks count as full, where that is known."""
+    """The bytes that each broker can add before its disk counts as full, where known."""
 
     def best(self, replicas: Replicas, large: int = 0) -> int | None:
-        """For one more replica, whose bytes are given if it is `large`; None when each has one already."""
+        """Return the best broker for an additional replica, or None if every broker already has one.
+
+        `large` is the replica's size in bytes if it counts as large, and otherwise 0.
+        """
         load = self.stored if large and self.stored else self.load
         lacks = {broker: large - room for broker, room in self.room.items() if large and room < large}
         used = Counter(self.racks.get(broker) for broker in replicas)
@@ -47,10 +53,11 @@ class Brokers:
         )
 
     def worst(self, row: Partition, replicas: Replicas) -> int:
-        """The replica to take away first: one that is not in sync, of a broker that is down, of a rack that has more.
+        """Return the replica to remove first when the replication factor is lowered.
 
-        The preferred leader is the last to go of those that are as good. The last one in sync stays on a broker that is
-        down: nobody else has all records.
+        Out-of-sync replicas go first, then those on brokers that are down, then those in the most used rack.
+        Among otherwise equal replicas, the preferred leader goes last. The last in-sync replica stays even if
+        its broker is down, because no other replica has all records.
         """
         used = Counter(self.racks.get(broker) for broker in replicas)
         return max(
@@ -69,7 +76,10 @@ class Brokers:
 def with_factor(
     rows: Iterable[tuple[TopicPartition, Partition]], factor: int, brokers: Brokers
 ) -> dict[TopicPartition, Replicas]:
-    """Moves after which each partition has this many replicas; ConfigError when there are too few brokers."""
+    """Return the new replicas of each partition that must change to reach the replication factor.
+
+    Raises ConfigError if there are too few brokers.
+    """
     if not 1 <= factor <= len(brokers.racks):
         raise ConfigError(
             f"Replication factor {factor} must be between 1 and the number of brokers that are up "
@@ -95,9 +105,10 @@ def off_broker(
     brokers: Brokers,
     sizes: Mapping[str, Mapping[int, int]] | None = None,
 ) -> dict[TopicPartition, Replicas]:
-    """Moves after which the broker has no replica; ConfigError when nobody can take one.
+    """Return the new replicas of each partition on the broker, with that broker replaced by another.
 
-    `sizes`: the bytes of its replicas, by topic and index.
+    `sizes` holds the size of the broker's replicas, by topic and partition. Raises ConfigError if no broker can
+    take a replica.
     """
     others = replace(brokers, racks={id_: rack for id_, rack in brokers.racks.items() if id_ != broker})
     large = max(_LEAST_LARGE, _LARGE_SHARE * brokers.stored[broker])
@@ -120,7 +131,10 @@ def off_broker(
 
 
 def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
-    """`stuck`: topics that every other broker has already, with how many copies they have."""
+    """Return the error message for a drain that leaves too few brokers.
+
+    `stuck` maps the topics that are already on every other broker to their replication factor.
+    """
     what = f"{len(stuck)} topics need" if len(stuck) > 1 else f"{next(iter(stuck))} needs"
     remain = (
         f"only {left} {'brokers remain' if left > 1 else 'broker remains'}" if left else "no brokers remain"
@@ -132,6 +146,7 @@ def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
 
 
 def _taken(brokers: Brokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
+    """Choose a broker for a new replica and add it to that broker's load. Raises ConfigError if there is none."""
     best = brokers.best(replicas, large)
     if best is None:
         raise ConfigError(f"No broker is available for another replica of {key[0]}-{key[1]}.")

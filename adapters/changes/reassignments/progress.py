@@ -1,4 +1,4 @@
-"""Partitions that are being moved now: which, and how far their new replicas are."""
+"""Reads the running reassignments and how much data their new replicas have copied."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ktui.frozen import frozen
 
 @frozen
 class Moving:
-    """Bytes are None where a broker does not tell its sizes."""
+    """The progress of one partition's reassignment. Byte counts are None if a broker does not report its sizes."""
 
     topic: str
     partition: int
@@ -26,22 +26,22 @@ class Moving:
     removing: tuple[int, ...]
     replicas: tuple[int, ...]
     copied_bytes: int | None
-    """On the new replicas, together."""
+    """The total size of the new replicas so far."""
     total_bytes: int | None
-    """What they will hold: the leader's bytes, once for each."""
+    """The expected total size of the new replicas: the leader's size times their number."""
     read_at: float | None = None
-    """`time.monotonic()` of the bytes."""
+    """The `time.monotonic()` value at which the sizes were read."""
 
     @property
     def share(self) -> float | None:
-        """From 0 to 1."""
+        """Return the fraction copied, from 0 to 1, or None if the sizes are unknown."""
         if self.copied_bytes is None or self.total_bytes is None:
             return None
         return 1.0 if self.total_bytes <= 0 else min(1.0, self.copied_bytes / self.total_bytes)
 
 
 async def running_moves(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
-    """By topic and partition; AuthorizationError needs Describe on Cluster."""
+    """Fetch the running reassignments by partition. Raises AuthorizationError without Describe on Cluster."""
     told = await admin.client.on_controller(
         lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s
     )
@@ -49,7 +49,7 @@ async def running_moves(admin: AdminClient, timeout_s: float) -> dict[TopicParti
 
 
 async def look_at_moves(admin: AdminClient, timeout_s: float) -> tuple[Moving, ...]:
-    """All that are running, in order, with their bytes as far as brokers tell them."""
+    """Return the progress of all running reassignments, sorted by partition."""
     running = await running_moves(admin, timeout_s)
     if not running:
         return ()
@@ -68,6 +68,8 @@ _Sizes = Mapping[int, Mapping[str, Mapping[int, int]] | None]
 
 
 async def _sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
+    """Return each broker's replica sizes by topic and partition, or None for a broker whose request fails."""
+
     async def ask(broker: int) -> Mapping[str, Mapping[int, int]] | None:
         try:
             return (
@@ -81,6 +83,7 @@ async def _sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
 
 
 def _moving(key: TopicPartition, one: Reassignment, leader: int, sizes: _Sizes, read_at: float) -> Moving:
+    """Compute the progress of one reassignment from the sizes of its leader and new replicas."""
     topic, index = key
 
     def held(broker: int) -> int | None:

@@ -1,4 +1,4 @@
-"""Where the partitions of a move are, and whether that is still what its plan showed."""
+"""Reads the current replicas of partitions, and checks that they still match a plan."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.adapters.common.errors import RequestError
 async def replicas_now(
     admin: AdminClient, keys: Collection[TopicPartition]
 ) -> dict[TopicPartition, Replicas]:
-    """RequestError for a partition that is not there."""
+    """Fetch the current replicas of the partitions. Raises RequestError if one does not exist."""
     topics = await admin.topics_named(sorted({topic for topic, _ in keys}))
     now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
     for key in keys:
@@ -25,7 +25,10 @@ async def replicas_now(
 
 
 async def refuse_other_replicas(admin: AdminClient, planned: Mapping[TopicPartition, Replicas]) -> None:
-    """A copy that somebody has added since would be taken away, and the plan did not show that."""
+    """Raise RequestError if a partition's replicas have changed since the plan was made.
+
+    Otherwise, a replica that was added in the meantime would be removed without appearing in the plan.
+    """
     for (topic, index), replicas in (await replicas_now(admin, planned)).items():
         if replicas != planned[topic, index]:
             text = (

@@ -1,7 +1,7 @@
-"""The settings that throttle moves: rates on the brokers, and on the topics the replicas that count.
+"""Reads and changes the replication throttle configs: rates on brokers, and throttled replicas on topics.
 
-Source: `ReassignPartitionsCommand` (tools): the same four settings. What one move puts on and takes off again:
-`move_throttle`.
+These are the same four configs that `ReassignPartitionsCommand` uses. See `move_throttle` for the throttle of a
+single reassignment.
 """
 
 from __future__ import annotations
@@ -37,34 +37,35 @@ FOLLOWER_REPLICAS: Final = "follower.replication.throttled.replicas"
 REPLICAS: Final = (LEADER_REPLICAS, FOLLOWER_REPLICAS)
 CLEAR: Final = "ktui partition reassignments --clear-throttle"
 Values = Mapping[str, str | None]
-"""By setting, those that were set while the server ran. None: set, but the value is not told (Kafka 2.4)."""
+"""Dynamically set configs by name. A value is None if it is set but the broker does not report it (Kafka 2.4)."""
 
 
 @frozen
 class Throttled:
-    """What is throttled now."""
+    """The brokers and topics that currently have a replication throttle."""
 
     brokers: Mapping[int, int | None]
-    """Bytes a second by broker; None: throttled, to a rate that the broker does not tell."""
+    """The rate of each throttled broker in bytes per second, or None if the broker does not report it."""
     topics: tuple[str, ...]
-    """Those with a list of throttled replicas; one that says "all" is left out, since no move makes it."""
+    """The topics that have a list of throttled replicas. `*` does not count, because no reassignment sets it."""
     unread: tuple[int, ...] = ()
-    """Brokers that could not be asked."""
+    """The brokers whose configs could not be read."""
     down: tuple[int, ...] = ()
-    """Brokers that are not up: their throttle is kept for them until they are back."""
+    """The brokers that are down. Any throttle on them persists until they are back."""
     damaged: Mapping[str, str] = field(default_factory=dict)
-    """By topic: a list with an empty entry, which keeps brokers from 2.6 to 3.2 from starting."""
+    """The lists with an empty entry, by topic. Such a list keeps brokers from 2.6 to 3.2 from starting."""
 
     missing_right: AuthorizationError | None = None
-    """Why brokers are unread, where it is for that."""
+    """The authorization error, if that is why a broker's configs could not be read."""
 
     @property
     def is_on(self) -> bool:
+        """Return whether any broker or topic is throttled."""
         return bool(self.brokers or self.topics)
 
 
 async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[int] = ()) -> Throttled:
-    """Which brokers are throttled, and which of these topics. `known`: brokers that should be there."""
+    """Find out which brokers, and which of these topics, are throttled. `known` lists the brokers that should be up."""
     up = (await admin.identity()).brokers
     told = await asyncio.gather(*(rates_of(admin, broker) for broker in up), return_exceptions=True)
     brokers: dict[int, int | None] = {}
@@ -91,7 +92,7 @@ async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[i
 
 
 async def rates_of(admin: AdminClient, broker: int) -> Values:
-    """The broker's own, as the broker tells them."""
+    """Return the throttle rates that are set dynamically on this particular broker."""
     values = await read_configs(admin, ConfigOwner.broker(broker))
     return {
         key: value.value
@@ -101,7 +102,7 @@ async def rates_of(admin: AdminClient, broker: int) -> Values:
 
 
 async def lists_of(admin: AdminClient, topics: Sequence[str]) -> Mapping[str, Values]:
-    """By topic; those that may not be read, or are not there, are left out."""
+    """Return the throttled-replica configs by topic, omitting topics that are missing or may not be read."""
     if not topics:
         return {}
     told = await admin.client.on_any_broker(
@@ -117,7 +118,10 @@ async def lists_of(admin: AdminClient, topics: Sequence[str]) -> Mapping[str, Va
 async def take_off(
     admin: AdminClient, brokers: Collection[int], topics: Iterable[str], timeout_s: float
 ) -> dict[ConfigOwner, AdapterError]:
-    """All but lists that say "all". Why it could not be taken off, by broker and topic."""
+    """Delete the throttle configs of these brokers and topics, and return the errors by resource.
+
+    A throttled-replica list of `*` is kept.
+    """
     failed: dict[ConfigOwner, AdapterError] = {}
     for topic in topics:
         try:
@@ -136,7 +140,10 @@ async def take_off(
 
 
 async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_s: float) -> None:
-    """Set these, and delete those that are None. Raises RequestError if the cluster says no."""
+    """Set configs on a broker or topic, deleting those whose value is None. Retries once if the response is lost.
+
+    Raises RequestError if the cluster refuses the change.
+    """
     resource = (owner.kind, owner.name)
     steps = [
         (key, ConfigStep.DELETE if value is None else ConfigStep.SET, value) for key, value in values.items()
@@ -153,7 +160,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
             told = await admin.client.on_controller(
                 lambda link: alter_configs(link, {resource: steps}), timeout_s
             )
-        if told[resource].code == ErrorCode.REQUEST_TIMED_OUT:  # No refusal: it may be done all the same.
+        if told[resource].code == ErrorCode.REQUEST_TIMED_OUT:  # Not a refusal: it may still be applied.
             raise ProtocolError(told[resource].sentence)
         return told[resource]
 
@@ -161,7 +168,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
         one = await send()
     except (ConnectionBroke, ProtocolError) as lost:
         try:
-            one = await send()  # Doing it twice is doing it once.
+            one = await send()  # The request is idempotent.
         except AdapterError:
             raise lost from None
         if one.code:
@@ -172,9 +179,11 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
 
 
 def _least(rates: Values) -> int | None:
+    """Return the lowest of a broker's throttle rates, or None if none is reported."""
     told = [int(rate) for rate in rates.values() if rate is not None and rate.isdecimal()]
     return min(told, default=None)
 
 
 def _is_of_moves(values: Values) -> bool:
+    """Return whether a topic lists individual throttled replicas, as a reassignment does, rather than `*`."""
     return any(value is not None and entries(value) != (ALL,) for value in values.values())

@@ -1,4 +1,4 @@
-"""Partitions and their moves as people ask for them, in the shell and in a form."""
+"""The input fields of a reassignment, and the parsing of partitions and assignments that users type."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ MOVE_FIELDS: Final = (
 
 @frozen
 class WantedMoves:
-    """What was asked for, one way of several."""
+    """The user's choice of reassignment: a replication factor, a broker to drain, explicit assignments or a file."""
 
     topics: Topics = ()
     factor: int | None = None
@@ -57,11 +57,14 @@ class WantedMoves:
 
     @property
     def drained(self) -> int | None:
-        """The broker that is to hold nothing afterwards."""
+        """Return the broker that will be emptied completely, or None if there is none or only some topics move."""
         return None if self.topics else self.from_broker
 
     def told(self, note: Callable[[str], object]) -> Mapping[TopicPartition, Replicas] | None:
-        """The moves that were told one by one, of the topics asked for; None: they are to be chosen."""
+        """Return the assignments that were typed or given in a file, limited to the selected topics.
+
+        Returns None if ktui is to plan them. Raises ConfigError if they are invalid or miss a selected topic.
+        """
         if self.file is None and not self.moves:
             return None
         told = parse_moves(self.moves) if self.file is None else read_moves(Path(self.file), note)
@@ -75,7 +78,7 @@ class WantedMoves:
         return {key: replicas for key, replicas in told.items() if not self.topics or key[0] in self.topics}
 
     def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[TopicPartition, Replicas]:
-        """The moves to another replication factor, or off a broker."""
+        """Compute the reassignments that change the replication factor or drain the broker."""
         if self.factor is not None:
             return moves_to_factor(snapshot, self.topics, self.factor, running)
         assert self.from_broker is not None
@@ -86,7 +89,10 @@ NOTHING_WANTED: Final = WantedMoves()
 
 
 def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
-    """`orders` and `orders:0,3`; ConfigError says what is wrong. A topic that is named without indexes has none."""
+    """Parse arguments such as `orders` and `orders:0,3` into partition indexes by topic.
+
+    A topic that is named without indexes maps to (). Raises ConfigError for an invalid argument.
+    """
     chosen: ChosenPartitions = {}
     whole = set[str]()
     for word in words:
@@ -102,7 +108,7 @@ def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
 
 
 def parse_moves(words: Sequence[str]) -> dict[TopicPartition, Replicas]:
-    """`orders:0=1:2:3`; ConfigError says what is wrong."""
+    """Parse assignments such as `orders:0=1:2:3` into replicas by partition. Raises ConfigError if one is invalid."""
     moves: dict[TopicPartition, Replicas] = {}
     for word in words:
         which, equals, brokers = word.partition("=")
@@ -120,6 +126,7 @@ def parse_moves(words: Sequence[str]) -> dict[TopicPartition, Replicas]:
 
 
 def _index(text: str, word: str) -> int:
+    """Parse a partition index or broker ID. Raises ConfigError, quoting the whole argument, if it is not a number."""
     bare = text.strip()
     if not (bare.isascii() and bare.isdigit()):
         raise ConfigError(

@@ -1,4 +1,4 @@
-"""Whose settings: those of a topic, of one broker, of all brokers; and how a value is shown."""
+"""Reads and formats the configs of a topic, a broker or the cluster-wide broker defaults."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from ktui.adapters.typed.fields import Field, OneOf, each_line, whole_number
 from ktui.frozen import frozen
 
 ALL_BROKERS: Final = ""
-"""The name of what is set for all brokers at once (`ConfigResource`: the empty name of a broker)."""
+"""The resource name of the cluster-wide broker defaults: an empty broker name in `ConfigResource`."""
 SECRET: Final = "***"
 _MOST_ASKED: Final = 3
 _LOOKS_SECRET: Final = re.compile(r"password|secret|jaas\.config|credential|keystore\.key", re.IGNORECASE)
@@ -31,25 +31,29 @@ _LOOKS_SECRET: Final = re.compile(r"password|secret|jaas\.config|credential|keys
 
 @frozen
 class ConfigOwner:
-    """A topic by name, a broker by id, or all brokers."""
+    """A resource that has configs: a topic, one broker, or the defaults for all brokers."""
 
     kind: ResourceType
     name: str
 
     @staticmethod
     def topic(name: str) -> ConfigOwner:
+        """Create the owner for a topic's configs."""
         return ConfigOwner(ResourceType.TOPIC, name)
 
     @staticmethod
     def broker(broker_id: int) -> ConfigOwner:
+        """Create the owner for one broker's configs."""
         return ConfigOwner(ResourceType.BROKER, str(broker_id))
 
     @staticmethod
     def all_brokers() -> ConfigOwner:
+        """Create the owner for the cluster-wide broker defaults."""
         return ConfigOwner(ResourceType.BROKER, ALL_BROKERS)
 
     @property
     def subject(self) -> Subject:
+        """Return this resource as the subject of a change."""
         if self.kind is ResourceType.TOPIC:
             return Subject.topics(self.name)
         return (
@@ -60,27 +64,27 @@ class ConfigOwner:
 
     @property
     def text(self) -> str:
-        """`orders`, `broker 3`, `all brokers`"""
+        """Return a short description, such as `orders`, `broker 3` or `all brokers`."""
         if self.kind is ResourceType.TOPIC:
             return self.name
         return f"broker {self.name}" if self.name != ALL_BROKERS else "all brokers"
 
     @property
     def subject_text(self) -> str:
-        """As the beginning of a sentence about what was done: `orders was`, `all brokers were`"""
+        """Return the resource with its verb, to start a sentence: `orders was` or `all brokers were`."""
         is_all = self.kind is ResourceType.BROKER and self.name == ALL_BROKERS
         return f"{self.text} {'were' if is_all else 'was'}"
 
     @property
     def words(self) -> tuple[str, ...]:
-        """The options that name it, ours and those of kafka-configs."""
+        """Return the options that select this resource, for both ktui and kafka-configs."""
         if self.kind is ResourceType.TOPIC:
             return ("--topic", self.name)
         return ("--broker", self.name) if self.name != ALL_BROKERS else ("--broker-defaults",)
 
     @property
     def own_source(self) -> ConfigSource:
-        """Where values come from that were set on it."""
+        """Return the config source that brokers report for values set directly on this resource."""
         if self.kind is ResourceType.TOPIC:
             return ConfigSource.TOPIC
         return ConfigSource.BROKER_DEFAULT if self.name == ALL_BROKERS else ConfigSource.BROKER
@@ -107,7 +111,7 @@ SETTING_FIELDS: Final = (
 
 
 def owners_of(way: str, value: Any) -> tuple[ConfigOwner, ...]:
-    """Of the field `whose`: several topics, or one of the others."""
+    """Return the resources that the `whose` field selects: several topics, one broker or all brokers."""
     if way == "topic":
         return tuple(map(ConfigOwner.topic, dict.fromkeys(value)))
     return (ConfigOwner.broker(value) if way == "broker" else ConfigOwner.all_brokers(),)
@@ -116,10 +120,10 @@ def owners_of(way: str, value: Any) -> tuple[ConfigOwner, ...]:
 async def read_configs(
     admin: AdminClient, owner: ConfigOwner, *, with_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
-    """All values in force, by key.
+    """Return the effective configs of a resource, by key.
 
-    Of all brokers: what was set for them at once, and what a broker has where nothing was; a value that was set on that
-    broker alone is left out.
+    For all brokers, these are the cluster-wide defaults, plus one broker's values for the keys that have none.
+    A value that was set dynamically on only that broker is reported as unknown.
     """
     if owner.kind is ResourceType.TOPIC:
         return await admin.client.on_any_broker(
@@ -143,7 +147,7 @@ async def read_configs(
         )
         if of_one is not UNKNOWN:
             break
-    else:  # Without them it would look as if there were no such settings.
+    else:  # Without a broker's values, those configs would appear not to exist.
         raise NoResponseError("No broker returned its configs.")
     return {
         **{name: _not_set_live(value) for name, value in of_one.items()},
@@ -152,17 +156,22 @@ async def read_configs(
 
 
 def _not_set_live(value: ConfigValue) -> ConfigValue:
+    """Return a broker config with its value replaced by unknown if it was set dynamically."""
     if value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT):
         return replace(value, value=None, source=ConfigSource.UNKNOWN)
     return value
 
 
 def plain(value: str) -> tuple[str | Decimal, ...]:
-    """A value, however it is written: brokers tell `01000` as 1000, `TRUE` as true and `a, b` as a,b."""
+    """Return a form of a config value that can be compared regardless of its spelling.
+
+    Brokers report `01000` as 1000, `TRUE` as true and `a, b` as a,b.
+    """
     return tuple(_plain(part.strip()) for part in value.split(","))
 
 
 def _plain(text: str) -> str | Decimal:
+    """Return a boolean in lower case, a finite number as a Decimal, and any other text unchanged."""
     if text.lower() in ("true", "false"):
         return text.lower()
     try:
@@ -173,7 +182,7 @@ def _plain(text: str) -> str | Decimal:
 
 
 def shown(value: ConfigValue | None) -> str:
-    """A value with where it comes from, for people; secrets as ***."""
+    """Format a config's value and source for display, masking secrets as ***."""
     if value is None:
         return "unknown"
     text = SECRET if value.is_sensitive else "(none)" if value.value is None else value.value
@@ -181,11 +190,15 @@ def shown(value: ConfigValue | None) -> str:
 
 
 def for_people(key: str, value: str) -> str:
-    """`7d` for 604800000 ms. It is exact, and can be typed again; what is not whole seconds stays a number."""
+    """Format a `.ms` value as a duration, such as `7d` for 604800000.
+
+    The result is exact and is valid as input. Other values, and those that are not whole seconds, are
+    unchanged.
+    """
     is_time = key.endswith(".ms") and value.isascii() and value.isdigit() and value.endswith("000")
     return duration_text(int(value)) if is_time else value
 
 
 def hidden(key: str, value: str, secret_keys: Collection[str]) -> str:
-    """The value, or *** for a key that is secret by the broker's word or by its name."""
+    """Return *** if the key is in `secret_keys` or its name suggests a secret, and otherwise the value."""
     return SECRET if key in secret_keys or _LOOKS_SECRET.search(key) else value
