@@ -21,8 +21,8 @@ from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_group
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
-_NAMED: Final = 3
-_DESCRIBED: Final = 50
+_MAX_NAMED_GROUPS: Final = 3
+_MAX_DESCRIBED_GROUPS: Final = 50
 """The maximum number of groups described per coordinator. Groups with members come first."""
 
 
@@ -43,14 +43,18 @@ async def readers_of(admin: AdminClient, topic: TopicDescription) -> tuple[Readi
     Raises AdapterError if a broker does not respond.
     """
     brokers = list((await admin.identity()).brokers)
-    told = await asyncio.gather(
+    results = await asyncio.gather(
         *(
-            admin.client.on_broker(ApiKey.LIST_GROUPS, broker, partial(_at_one, broker=broker, topic=topic))
+            admin.client.on_broker(
+                ApiKey.LIST_GROUPS, broker, partial(_read_groups_on_broker, broker=broker, topic=topic)
+            )
             for broker in brokers
         )
     )
-    extents = await extents_of(admin, topic)
-    readers = [_reader(name, one, topic, extents) for groups in told for name, one in groups.items()]
+    ranges = await extents_of(admin, topic)
+    readers = [
+        _summarize_group(name, group, topic, ranges) for groups in results for name, group in groups.items()
+    ]
     return tuple(sorted(readers, key=lambda reader: (-reader.members, reader.group)))
 
 
@@ -80,44 +84,52 @@ def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     live = [reader for reader in readers if reader.members]
     if not live:
         return
-    shown = ", ".join(_text(reader) for reader in live[:_NAMED])
-    more = f" and {len(live) - _NAMED} more" if len(live) > _NAMED else ""
+    shown = ", ".join(_describe_group(reader) for reader in live[:_MAX_NAMED_GROUPS])
+    more = f" and {len(live) - _MAX_NAMED_GROUPS} more" if len(live) > _MAX_NAMED_GROUPS else ""
     yield f"This topic is being consumed by {shown}{more}."
 
 
-def _text(reader: ReadingGroup) -> str:
+def _describe_group(reader: ReadingGroup) -> str:
     """Return a group's name with its member count and lag."""
     lag = "" if reader.lag is None else f", lag {reader.lag:,}"
     return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
 
 
-async def _at_one(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupTold]:
+async def _read_groups_on_broker(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupTold]:
     """Return the details of the groups on one coordinator that consume the topic, by name."""
     groups = await list_groups(link, broker)
     indexes = [partition.index for partition in topic.partitions]
     found: list[GroupListed] = []
-    for some in batches(groups, AT_ONCE):
-        names, _ = await readers_among(link, some, topic.name, indexes)
-        found += [group for group in some if group.name in names]
+    for batch in batches(groups, AT_ONCE):
+        names, _ = await readers_among(link, batch, topic.name, indexes)
+        found += [group for group in batch if group.name in names]
     found.sort(key=lambda group: group.state in EMPTY_STATES)
-    return await read_groups(link, found[:_DESCRIBED])
+    return await read_groups(link, found[:_MAX_DESCRIBED_GROUPS])
 
 
-def _reader(
-    name: str, told: GroupTold, topic: TopicDescription, extents: Mapping[int, OffsetRange]
+def _summarize_group(
+    name: str, group: GroupTold, topic: TopicDescription, ranges: Mapping[int, OffsetRange]
 ) -> ReadingGroup:
     """Count a group's members and total lag on one topic."""
-    members = told.seen.members if told.seen is not None else ()
-    reading = sum(member.assigned is None or _holds(member, topic) for member in members)
-    offsets = {index: one for (of, index), one in (told.offsets or {}).items() if of == topic.name}
+    members = group.seen.members if group.seen is not None else ()
+    reading = sum(member.assigned is None or _is_assigned_to(member, topic) for member in members)
+    offsets = {
+        index: committed
+        for (topic_name, index), committed in (group.offsets or {}).items()
+        if topic_name == topic.name
+    }
     is_known = bool(offsets) and all(
-        index in extents and not one.is_beyond(extents[index].end) for index, one in offsets.items()
+        index in ranges and not committed.is_beyond(ranges[index].end) for index, committed in offsets.items()
     )
-    lags = (one.lag(extents[index].end, extents[index].first) for index, one in offsets.items() if is_known)
+    lags = (
+        committed.lag(ranges[index].end, ranges[index].first)
+        for index, committed in offsets.items()
+        if is_known
+    )
     return ReadingGroup(name, reading, sum(lags) if is_known else None)
 
 
-def _holds(member: Member, topic: TopicDescription) -> bool:
+def _is_assigned_to(member: Member, topic: TopicDescription) -> bool:
     """Return whether the member is assigned an existing partition of the topic.
 
     A Kafka Streams task may have a number for which this topic has no partition.

@@ -16,7 +16,7 @@ from ktui.adapters.typed.fields import Field, Now, OneOf, moment, signed_number,
 from ktui.adapters.typed.moments import written
 from ktui.frozen import frozen
 
-_BETWEEN: Final = re.compile(r"[\s,;]")
+_SEPARATOR: Final = re.compile(r"[\s,;]")
 """Characters that no topic name contains, and which suggest that the user meant several topics."""
 
 
@@ -91,7 +91,7 @@ def reset_to_file(group: str, file: str, offsets: Mapping[TopicPartition, int]) 
     indexes: dict[str, list[int]] = {}
     for topic, index in sorted(offsets):
         indexes.setdefault(topic, []).append(index)
-    only = tuple((topic, tuple(some)) for topic, some in indexes.items())
+    only = tuple((topic, tuple(partitions)) for topic, partitions in indexes.items())
     return ResetOffsets(group, ResetTarget.FILE, only=only, file=file, listed=offsets)
 
 
@@ -100,14 +100,14 @@ def parse_only(text: str) -> tuple[str, tuple[int, ...] | None]:
     name, colon, numbers = text.partition(":")
     name = name.strip()
     parts = [part.strip() for part in numbers.split(",")] if colon else []
-    if not name or _BETWEEN.search(name) or any(not (part.isascii() and part.isdigit()) for part in parts):
+    if not name or _SEPARATOR.search(name) or any(not (part.isascii() and part.isdigit()) for part in parts):
         raise ConfigError(
             f"Invalid value {text!r}: expected a topic, or a topic with partitions, e.g. orders:0,2."
         )
     return name, tuple(int(part) for part in parts) if colon else None
 
 
-def _partitions(text: str, now: Now) -> tuple[str, tuple[int, ...] | None]:
+def _parse_selection_field(text: str, now: Now) -> tuple[str, tuple[int, ...] | None]:
     """Parse a topic with optional partitions from an input field. Raises ValueError if it is invalid."""
     del now
     try:
@@ -141,7 +141,7 @@ FIELDS: Final = (
     Field("only", "Topics",
           "Reset only this topic or these partitions (repeatable). Required for a new group.  [default: "
           "all with committed offsets]",
-          option="--topic", metavar="TOPIC[:P,P]", read=_partitions, is_many=True,
+          option="--topic", metavar="TOPIC[:P,P]", read=_parse_selection_field, is_many=True,
           hint="orders or orders:0,2 (needed to skip); empty: all"),
 )  # fmt: skip
 """The input fields. The alternatives are named after the `ResetTarget` values.

@@ -18,9 +18,9 @@ from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NoResponseError
 
-_SELDOM: Final = 5
+_POLL_INTERVAL_FACTOR: Final = 5
 """The multiple of the usual poll interval that is used for reassignments, which are slow."""
-_BLIND: Final = 20
+_OUTAGE_WAIT_FACTOR: Final = 20
 """The multiple of the usual timeout for which polling continues while reassignments cannot be listed."""
 Misplaced = Mapping[TopicPartition, Replicas | None]
 """The current replicas of partitions that are not on their target brokers, with None for a missing partition."""
@@ -36,46 +36,48 @@ async def watch_moves(
     """
     deadline = context.patience.deadline()
     while True:
-        running = await _running(context)
+        running = await _list_with_retries(context)
         throttle.see(running)
         moving = asked.keys() & running.keys()
         if moving:
             deadline = context.patience.deadline()
             done = len(asked) - len(moving)
             context.waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
-            await asyncio.sleep(context.patience.poll_s * _SELDOM)
+            await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
             continue
         # If a partition is neither moving nor in place, the metadata may just be stale.
-        left = await _misplaced(context.admin, asked)
-        if left == {} or not await context.patience.pause(deadline):
-            return left
+        misplaced = await _find_misplaced(context.admin, asked)
+        if misplaced == {} or not await context.patience.pause(deadline):
+            return misplaced
 
 
-async def _running(context: ApplyContext) -> Mapping[TopicPartition, Reassignment]:
+async def _list_with_retries(context: ApplyContext) -> Mapping[TopicPartition, Reassignment]:
     """Return the running reassignments. Raises NoResponseError if they cannot be listed for a long time.
 
     The retries are generous because a reassignment survives a controller failover.
     """
-    until = time.monotonic() + _BLIND * context.patience.wait_s
+    deadline = time.monotonic() + _OUTAGE_WAIT_FACTOR * context.patience.wait_s
     while True:
         running = await best_effort(
             running_moves(context.admin, context.timeout_s), within_s=context.timeout_s
         )
         if running is not UNKNOWN:
             return running
-        if time.monotonic() > until:
+        if time.monotonic() > deadline:
             raise NoResponseError("The cluster has stopped reporting its reassignments.")
         context.waiting("Cannot list the reassignments in progress. Retrying.")
-        await asyncio.sleep(context.patience.poll_s * _SELDOM)
+        await asyncio.sleep(context.patience.poll_s * _POLL_INTERVAL_FACTOR)
 
 
-async def _misplaced(admin: AdminClient, asked: Mapping[TopicPartition, Replicas]) -> Misplaced | Unknown:
+async def _find_misplaced(
+    admin: AdminClient, targets: Mapping[TopicPartition, Replicas]
+) -> Misplaced | Unknown:
     """Return the partitions whose replicas differ from the target, or UNKNOWN if the topics cannot be described."""
-    topics = await best_effort(admin.topics_named(sorted({topic for topic, _ in asked})))
+    topics = await best_effort(admin.topics_named(sorted({topic for topic, _ in targets})))
     if topics is UNKNOWN:
         return UNKNOWN
-    now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
-    return {key: now.get(key) for key, new in asked.items() if set(now.get(key, ())) != set(new)}
+    current = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
+    return {key: current.get(key) for key, new in targets.items() if set(current.get(key, ())) != set(new)}
 
 
 def why_left(left: Misplaced) -> Iterator[str]:

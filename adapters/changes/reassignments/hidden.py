@@ -18,7 +18,7 @@ from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.missing import missing_names
 from ktui.frozen import frozen
 
-_WITHIN_S: Final = 10.0
+_TIMEOUT_S: Final = 10.0
 """The timeout for listing a broker's replicas, which is slow if it has many."""
 
 
@@ -41,7 +41,7 @@ async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bo
     if identity is not UNKNOWN and broker not in identity.brokers:
         text = f"Broker {broker} is down, so ktui cannot check it for topics that you are not authorized to describe."
         return Hidden(text, is_down=True)
-    held = await best_effort(_held(admin, broker, is_seen), within_s=_WITHIN_S)
+    held = await best_effort(_count_hidden_partitions(admin, broker, is_seen), within_s=_TIMEOUT_S)
     if held is UNKNOWN:
         return Hidden(
             f"Broker {broker} could not be checked for topics that you are not authorized to describe."
@@ -56,10 +56,12 @@ async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bo
     )
 
 
-async def _held(admin: AdminClient, broker: int, is_seen: Callable[[str], bool]) -> dict[str, int]:
+async def _count_hidden_partitions(
+    admin: AdminClient, broker: int, is_seen: Callable[[str], bool]
+) -> dict[str, int]:
     """Return the number of partitions on the broker for each topic that the principal may not describe."""
-    told = await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
-    held = {name: len(sizes) for name, sizes in told.replica_bytes.items() if not is_seen(name)}
+    log_dirs = await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
+    held = {name: len(sizes) for name, sizes in log_dirs.replica_bytes.items() if not is_seen(name)}
     if not held:
         return {}
     # Directories outlive deleted topics for a while, and some of Kafka's own belong to no topic.

@@ -45,7 +45,7 @@ def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> di
     moves: dict[TopicPartition, Replicas] = {}
     for number, row in enumerate(rows, 1):
         try:
-            key, replicas = _move(row)
+            key, replicas = _parse_entry(row)
         except ValueError as error:
             raise ConfigError(f'{path}: entry {number} in "partitions": {error}.') from None
         if key in moves:
@@ -56,27 +56,27 @@ def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> di
     return moves
 
 
-def _move(row: object) -> tuple[TopicPartition, Replicas]:
+def _parse_entry(row: object) -> tuple[TopicPartition, Replicas]:
     """Return the partition and replicas of one JSON entry. Raises ValueError if the entry is invalid."""
     if not isinstance(row, dict):
         raise ValueError("expected an object with topic, partition and replicas")
     topic, brokers = row.get("topic"), row.get("replicas")
     if not isinstance(topic, str) or not topic:
         raise ValueError("topic is missing or is not a string")
-    partition = _number(row.get("partition"), "partition")
+    partition = _parse_whole_number(row.get("partition"), "partition")
     if not isinstance(brokers, list):
         raise ValueError("replicas must be a list of broker IDs, e.g. [1, 2]")
-    replicas = tuple(_number(broker, "broker ID") for broker in brokers)
+    replicas = tuple(_parse_whole_number(broker, "broker ID") for broker in brokers)
     directories = row.get("log_dirs")
     if directories is not None and (not isinstance(directories, list) or len(directories) != len(replicas)):
         raise ValueError("log_dirs must be a list of the same length as replicas")
     return (topic, partition), replicas
 
 
-def _number(value: object, what: str) -> int:
+def _parse_whole_number(value: object, label: str) -> int:
     """Return a JSON number or digit string as a non-negative integer. Raises ValueError otherwise."""
     if isinstance(value, str) and value.isascii() and value.isdigit():
         return int(value)
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(f"{value!r} is not a valid {what}" if value is not None else f"{what} is missing")
+        raise ValueError(f"{value!r} is not a valid {label}" if value is not None else f"{label} is missing")
     return value

@@ -81,8 +81,8 @@ class MoveThrottle:
         up = (await self._admin.identity()).brokers
         for broker in sorted(involved & up.keys()):
             self._before[broker] = await rates_of(self._admin, broker)
-            await self._alter(ConfigOwner.broker(broker), dict.fromkeys(RATES, str(rate)))
-        wanted = _entries(self._now, self._moves)
+            await self._alter_configs(ConfigOwner.broker(broker), dict.fromkeys(RATES, str(rate)))
+        wanted = _throttled_replica_entries(self._now, self._moves)
         lists = await lists_of(self._admin, tuple(wanted))
         moving = running.keys() & self._moves.keys()
         for topic, settings in wanted.items():
@@ -91,8 +91,8 @@ class MoveThrottle:
                 key: frozenset(added) - kept_after(before.get(key), topic, moving)
                 for key, added in settings.items()
             }
-            longer = {key: merged(before.get(key), added) for key, added in settings.items()}
-            await self._alter(ConfigOwner.topic(topic), _changed(before, longer))
+            extended = {key: merged(before.get(key), added) for key, added in settings.items()}
+            await self._alter_configs(ConfigOwner.topic(topic), _changed_values(before, extended))
 
     def see(self, running: Mapping[TopicPartition, Reassignment]) -> None:
         """Record the brokers of other reassignments that started at about the same time as this one.
@@ -100,7 +100,7 @@ class MoveThrottle:
         Two reassignments that start together each find the other's throttle before they can see what it is for.
         """
         if time.monotonic() < self._began_at + SAME_MOMENT_S:
-            self._busy |= brokers_of(one for key, one in running.items() if key not in self._moves)
+            self._busy |= brokers_of(move for key, move in running.items() if key not in self._moves)
 
     async def take_off(self) -> Ended:
         """Remove the throttle and restore the previous rates.
@@ -116,31 +116,33 @@ class MoveThrottle:
                 f"it, run: {CLEAR}"
             )
             return Ended((text,), is_left=True)
-        others = brokers_of(one for key, one in running.items() if key not in self._moves)
-        topics = await self._shorten_lists()
-        brokers = await self._put_rates_back(others)
-        failed = [f"{one} ({why})" for one, why in (*topics.items(), *brokers.items())]
-        left = [f"The throttle may still be set on {one}. To remove it, run: {CLEAR}" for one in failed]
+        others = brokers_of(move for key, move in running.items() if key not in self._moves)
+        topics = await self._remove_replica_entries()
+        brokers = await self._restore_rates(others)
+        failed = [f"{resource} ({error})" for resource, error in (*topics.items(), *brokers.items())]
+        left = [
+            f"The throttle may still be set on {resource}. To remove it, run: {CLEAR}" for resource in failed
+        ]
         done = [broker for broker in self._before if f"broker {broker}" not in brokers]
-        return Ended((*left, *self._notes(done, others)), is_left=bool(failed))
+        return Ended((*left, *self._removal_notes(done, others)), is_left=bool(failed))
 
-    async def _shorten_lists(self) -> dict[str, AdapterError]:
+    async def _remove_replica_entries(self) -> dict[str, AdapterError]:
         """Remove this reassignment's entries from the topics' throttled replicas, and return the errors by topic."""
         failed: dict[str, AdapterError] = {}
         try:
             lists = await lists_of(self._admin, tuple(self._added))
         except AdapterError as error:
             return {f"topic {topic}": error for topic in self._added}
-        for topic, now in lists.items():
+        for topic, current in lists.items():
             added = self._added[topic]
-            shorter = {key: without(value, added.get(key, ())) for key, value in now.items()}
+            shorter = {key: without(value, added.get(key, ())) for key, value in current.items()}
             try:
-                await self._alter(ConfigOwner.topic(topic), _changed(now, shorter))
+                await self._alter_configs(ConfigOwner.topic(topic), _changed_values(current, shorter))
             except AdapterError as error:
                 failed[f"topic {topic}"] = error
         return failed
 
-    async def _put_rates_back(self, others: Collection[int]) -> dict[str, AdapterError]:
+    async def _restore_rates(self, others: Collection[int]) -> dict[str, AdapterError]:
         """Restore or clear each broker's throttle rates, and return the errors by broker.
 
         `others` are the brokers that other running reassignments involve.
@@ -152,12 +154,12 @@ class MoveThrottle:
             is_over = broker in self._busy and broker not in others
             rates = {key: None if is_over else before.get(key) for key in RATES}
             try:
-                await self._alter(ConfigOwner.broker(broker), rates)
+                await self._alter_configs(ConfigOwner.broker(broker), rates)
             except AdapterError as error:
                 failed[f"broker {broker}"] = error
         return failed
 
-    def _notes(self, done: Collection[int], others: frozenset[int]) -> Iterator[str]:
+    def _removal_notes(self, done: Collection[int], others: frozenset[int]) -> Iterator[str]:
         """Yield notes about brokers that stay throttled, are back at an earlier rate, or lost their earlier rate."""
         staying = sorted(others & set(done))
         if staying:
@@ -166,12 +168,14 @@ class MoveThrottle:
                 f"The throttle remains on broker {ids}, where other reassignments are in progress. When they "
                 f"finish, run: {CLEAR}"
             )
-        stood = [broker for broker in done if self._before[broker] and broker not in self._busy | others]
-        lost = [broker for broker in stood if None in self._before[broker].values()]
-        again = [broker for broker in stood if broker not in lost]
-        if again:
+        previously_throttled = [
+            broker for broker in done if self._before[broker] and broker not in self._busy | others
+        ]
+        lost = [broker for broker in previously_throttled if None in self._before[broker].values()]
+        restored = [broker for broker in previously_throttled if broker not in lost]
+        if restored:
             yield (
-                f"{named_brokers(again).capitalize()} back at the throttle rate from before this reassignment. To "
+                f"{named_brokers(restored).capitalize()} back at the throttle rate from before this reassignment. To "
                 f"remove the throttle, run: {CLEAR}"
             )
         if lost:
@@ -180,7 +184,7 @@ class MoveThrottle:
                 "reported, so it could not be restored."
             )
 
-    async def _alter(self, owner: ConfigOwner, values: Values) -> None:
+    async def _alter_configs(self, owner: ConfigOwner, values: Values) -> None:
         """Set or delete configs of a topic or broker, unless there are none to change."""
         if values:
             await alter(self._admin, owner, values, self._timeout_s)
@@ -188,27 +192,27 @@ class MoveThrottle:
 
 def brokers_of(moves: Iterable[Reassignment]) -> frozenset[int]:
     """Return all brokers that hold a replica in these reassignments."""
-    return frozenset(broker for one in moves for broker in one.replicas)
+    return frozenset(broker for move in moves for broker in move.replicas)
 
 
-def _changed(now: Values, wanted: Values) -> Values:
+def _changed_values(current: Values, wanted: Values) -> Values:
     """Return the wanted configs that differ from the current ones."""
-    return {key: value for key, value in wanted.items() if value != now.get(key)}
+    return {key: value for key, value in wanted.items() if value != current.get(key)}
 
 
-def _entries(
-    now: Mapping[TopicPartition, Replicas], moves: Mapping[TopicPartition, Replicas]
+def _throttled_replica_entries(
+    current: Mapping[TopicPartition, Replicas], moves: Mapping[TopicPartition, Replicas]
 ) -> Mapping[str, Mapping[str, tuple[str, ...]]]:
     """Return the `partition:broker` entries to throttle, by topic and config.
 
     The leader throttle covers the current replicas, and the follower throttle covers the added ones.
     """
-    found: dict[str, dict[str, tuple[str, ...]]] = {}
+    by_topic: dict[str, dict[str, tuple[str, ...]]] = {}
     for (topic, index), new in moves.items():
-        before = now[topic, index]
+        before = current[topic, index]
         adding = [broker for broker in new if broker not in before]
-        lists = found.setdefault(topic, {})
+        lists = by_topic.setdefault(topic, {})
         for key, brokers in ((LEADER_REPLICAS, before), (FOLLOWER_REPLICAS, adding)):
             if brokers:
                 lists[key] = (*lists.get(key, ()), *(f"{index}:{broker}" for broker in brokers))
-    return found
+    return by_topic

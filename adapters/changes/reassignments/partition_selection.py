@@ -60,7 +60,7 @@ def moves_to_factor(
     snapshot: ClusterSnapshot, topics: Topics, factor: int, running: Running
 ) -> Mapping[TopicPartition, Replicas]:
     """Return the reassignments that give each selected partition this replication factor."""
-    return with_factor(_as_they_will_be(rows_of(snapshot, topics), running), factor, takers(snapshot))
+    return with_factor(_with_target_replicas(rows_of(snapshot, topics), running), factor, takers(snapshot))
 
 
 def moves_off(
@@ -72,11 +72,11 @@ def moves_off(
     """
     if snapshot.broker(broker) is None:
         raise ConfigError(f"Broker {broker} does not exist in this cluster.")
-    rows = _as_they_will_be(rows_of(snapshot, topics), running)
+    rows = _with_target_replicas(rows_of(snapshot, topics), running)
     return off_broker(rows, broker, takers(snapshot), snapshot.sizes.replicas.get(broker))
 
 
-def _as_they_will_be(
+def _with_target_replicas(
     rows: Iterable[tuple[TopicPartition, Partition]], running: Running
 ) -> Iterator[tuple[TopicPartition, Partition]]:
     """Yield the partitions with the replicas that they will have once their running reassignments finish.
@@ -94,12 +94,12 @@ def takers(snapshot: ClusterSnapshot) -> Brokers:
     """Return the brokers that are up, with their racks, replica counts, sizes and spare disk space."""
     racks = {broker.id: broker.rack for broker in snapshot.brokers if broker.state is BrokerState.UP}
     load = Counter({broker: share.replicas for broker, share in snapshot.shares.items()})
-    told = snapshot.sizes.by_broker
-    are_all_told = all(broker in told or not load[broker] for broker in racks)
-    return Brokers(racks, load, Counter(told if are_all_told else {}), dict(_room(snapshot)))
+    sizes = snapshot.sizes.by_broker
+    are_sizes_complete = all(broker in sizes or not load[broker] for broker in racks)
+    return Brokers(racks, load, Counter(sizes if are_sizes_complete else {}), dict(_disk_headroom(snapshot)))
 
 
-def _room(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
+def _disk_headroom(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
     """Yield each broker with the bytes it can add before its disk reaches the warning threshold.
 
     Brokers with several log directories are skipped, because those may share a volume and the broker chooses

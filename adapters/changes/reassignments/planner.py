@@ -23,7 +23,7 @@ _LARGE_SHARE: Final = 0.01
 
 Smaller replicas are spread by count, because otherwise they would all go to one broker.
 """
-_LEAST_LARGE: Final = 1 << 20
+_MIN_LARGE_BYTES: Final = 1 << 20
 
 
 @dataclass
@@ -43,12 +43,14 @@ class Brokers:
         `large` is the replica's size in bytes if it counts as large, and otherwise 0.
         """
         load = self.stored if large and self.stored else self.load
-        lacks = {broker: large - room for broker, room in self.room.items() if large and room < large}
+        shortfall = {
+            broker: large - headroom for broker, headroom in self.room.items() if large and headroom < large
+        }
         used = Counter(self.racks.get(broker) for broker in replicas)
-        free = [broker for broker in self.racks if broker not in replicas]
+        candidates = [broker for broker in self.racks if broker not in replicas]
         return min(
-            free,
-            key=lambda broker: (used[self.racks[broker]], lacks.get(broker, 0), load[broker], broker),
+            candidates,
+            key=lambda broker: (used[self.racks[broker]], shortfall.get(broker, 0), load[broker], broker),
             default=None,
         )
 
@@ -89,11 +91,11 @@ def with_factor(
     for key, row in rows:
         replicas = row.replicas
         while len(replicas) > factor:
-            gone = brokers.worst(row, replicas)
-            brokers.load[gone] -= 1
-            replicas = tuple(broker for broker in replicas if broker != gone)
+            removed = brokers.worst(row, replicas)
+            brokers.load[removed] -= 1
+            replicas = tuple(broker for broker in replicas if broker != removed)
         while len(replicas) < factor:
-            replicas = (*replicas, _taken(brokers, key, replicas))
+            replicas = (*replicas, _place_replica(brokers, key, replicas))
         if replicas != row.replicas:
             moves[key] = replicas
     return moves
@@ -111,16 +113,16 @@ def off_broker(
     take a replica.
     """
     others = replace(brokers, racks={id_: rack for id_, rack in brokers.racks.items() if id_ != broker})
-    large = max(_LEAST_LARGE, _LARGE_SHARE * brokers.stored[broker])
+    large = max(_MIN_LARGE_BYTES, _LARGE_SHARE * brokers.stored[broker])
     held = [(key, row.replicas) for key, row in rows if broker in row.replicas]
     stuck = {key[0]: len(replicas) for key, replicas in held if others.racks.keys() <= set(replicas)}
     if stuck:
-        raise ConfigError(_too_few(stuck, broker, len(others.racks)))
+        raise ConfigError(_too_few_brokers_message(stuck, broker, len(others.racks)))
     moves: dict[TopicPartition, Replicas] = {}
     for key, replicas in held:
         staying = tuple(other for other in replicas if other != broker)
         size = (sizes or {}).get(key[0], {}).get(key[1], 0)
-        new = _taken(others, key, staying, size if size >= large else 0)
+        new = _place_replica(others, key, staying, size if size >= large else 0)
         if others.stored:
             others.stored[new] += size
         if new in others.room:
@@ -130,22 +132,24 @@ def off_broker(
     return moves
 
 
-def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
+def _too_few_brokers_message(stuck: Mapping[str, int], broker: int, remaining: int) -> str:
     """Return the error message for a drain that leaves too few brokers.
 
     `stuck` maps the topics that are already on every other broker to their replication factor.
     """
-    what = f"{len(stuck)} topics need" if len(stuck) > 1 else f"{next(iter(stuck))} needs"
+    subject = f"{len(stuck)} topics need" if len(stuck) > 1 else f"{next(iter(stuck))} needs"
     remain = (
-        f"only {left} {'brokers remain' if left > 1 else 'broker remains'}" if left else "no brokers remain"
+        f"only {remaining} {'brokers remain' if remaining > 1 else 'broker remains'}"
+        if remaining
+        else "no brokers remain"
     )
     return (
-        f"{what} {max(stuck.values())} replicas, but without broker {broker} {remain}. Select only the topics "
+        f"{subject} {max(stuck.values())} replicas, but without broker {broker} {remain}. Select only the topics "
         "that can be reassigned, or add a broker."
     )
 
 
-def _taken(brokers: Brokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
+def _place_replica(brokers: Brokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
     """Choose a broker for a new replica and add it to that broker's load. Raises ConfigError if there is none."""
     best = brokers.best(replicas, large)
     if best is None:

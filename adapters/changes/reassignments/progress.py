@@ -42,10 +42,10 @@ class Moving:
 
 async def running_moves(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
     """Fetch the running reassignments by partition. Raises AuthorizationError without Describe on Cluster."""
-    told = await admin.client.on_controller(
+    response = await admin.client.on_controller(
         lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s
     )
-    return {(topic, index): one for topic, rows in told.items() for index, one in rows.items()}
+    return {(topic, index): move for topic, rows in response.items() for index, move in rows.items()}
 
 
 async def look_at_moves(admin: AdminClient, timeout_s: float) -> tuple[Moving, ...]:
@@ -55,19 +55,20 @@ async def look_at_moves(admin: AdminClient, timeout_s: float) -> tuple[Moving, .
         return ()
     topics = await admin.topics_named(sorted({topic for topic, _ in running}))
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
-    asked = {broker for one in running.values() for broker in one.adding}
-    asked |= {leaders.get(key, -1) for key in running} - {-1}
+    brokers = {broker for move in running.values() for broker in move.adding}
+    brokers |= {leaders.get(key, -1) for key in running} - {-1}
     with timed() as timing:
-        sizes = await _sizes(admin, asked)
+        sizes = await _fetch_replica_sizes(admin, brokers)
     return tuple(
-        _moving(key, one, leaders.get(key, -1), sizes, timing.at) for key, one in sorted(running.items())
+        _partition_progress(key, move, leaders.get(key, -1), sizes, timing.at)
+        for key, move in sorted(running.items())
     )
 
 
 _Sizes = Mapping[int, Mapping[str, Mapping[int, int]] | None]
 
 
-async def _sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
+async def _fetch_replica_sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
     """Return each broker's replica sizes by topic and partition, or None for a broker whose request fails."""
 
     async def ask(broker: int) -> Mapping[str, Mapping[int, int]] | None:
@@ -78,29 +79,31 @@ async def _sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
         except AdapterError:
             return None
 
-    order = sorted(brokers)
-    return dict(zip(order, await asyncio.gather(*map(ask, order)), strict=True))
+    ordered = sorted(brokers)
+    return dict(zip(ordered, await asyncio.gather(*map(ask, ordered)), strict=True))
 
 
-def _moving(key: TopicPartition, one: Reassignment, leader: int, sizes: _Sizes, read_at: float) -> Moving:
+def _partition_progress(
+    key: TopicPartition, move: Reassignment, leader: int, sizes: _Sizes, read_at: float
+) -> Moving:
     """Compute the progress of one reassignment from the sizes of its leader and new replicas."""
     topic, index = key
 
     def held(broker: int) -> int | None:
-        told = sizes.get(broker)
-        return None if told is None else told.get(topic, {}).get(index, 0)
+        broker_sizes = sizes.get(broker)
+        return None if broker_sizes is None else broker_sizes.get(topic, {}).get(index, 0)
 
-    whole = held(leader)
-    parts = [held(broker) for broker in one.adding]
-    known = [part for part in parts if part is not None]
+    leader_size = held(leader)
+    new_sizes = [held(broker) for broker in move.adding]
+    known = [size for size in new_sizes if size is not None]
     return Moving(
         topic,
         index,
         leader,
-        one.adding,
-        one.removing,
-        one.replicas,
-        sum(known) if len(known) == len(parts) else None,
-        None if whole is None else whole * len(one.adding),
+        move.adding,
+        move.removing,
+        move.replicas,
+        sum(known) if len(known) == len(new_sizes) else None,
+        None if leader_size is None else leader_size * len(move.adding),
         read_at,
     )

@@ -16,12 +16,12 @@ async def replicas_now(
 ) -> dict[TopicPartition, Replicas]:
     """Fetch the current replicas of the partitions. Raises RequestError if one does not exist."""
     topics = await admin.topics_named(sorted({topic for topic, _ in keys}))
-    now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
+    current = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
     for key in keys:
-        if key not in now:
+        if key not in current:
             text = f"Partition {key[0]}-{key[1]} does not exist, or you are not authorized to describe it."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
-    return {key: now[key] for key in keys}
+    return {key: current[key] for key in keys}
 
 
 async def refuse_other_replicas(admin: AdminClient, planned: Mapping[TopicPartition, Replicas]) -> None:

@@ -67,18 +67,18 @@ class Throttled:
 async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[int] = ()) -> Throttled:
     """Find out which brokers, and which of these topics, are throttled. `known` lists the brokers that should be up."""
     up = (await admin.identity()).brokers
-    told = await asyncio.gather(*(rates_of(admin, broker) for broker in up), return_exceptions=True)
+    results = await asyncio.gather(*(rates_of(admin, broker) for broker in up), return_exceptions=True)
     brokers: dict[int, int | None] = {}
     unread: list[int] = []
-    for broker, rates in zip(up, told, strict=True):
+    for broker, rates in zip(up, results, strict=True):
         if isinstance(rates, BaseException):
             unread.append(broker)
         elif rates:
-            brokers[broker] = _least(rates)
+            brokers[broker] = _lowest_rate(rates)
     lists = await lists_of(admin, tuple(topics))
     return Throttled(
         brokers,
-        tuple(name for name, values in lists.items() if _is_of_moves(values)),
+        tuple(name for name, values in lists.items() if _has_explicit_replicas(values)),
         tuple(unread),
         tuple(sorted(set(known) - up.keys())),
         {
@@ -87,7 +87,7 @@ async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[i
             for value in values.values()
             if value is not None and is_damaged(value)
         },
-        next((rates for rates in told if isinstance(rates, AuthorizationError)), None),
+        next((rates for rates in results if isinstance(rates, AuthorizationError)), None),
     )
 
 
@@ -105,12 +105,12 @@ async def lists_of(admin: AdminClient, topics: Sequence[str]) -> Mapping[str, Va
     """Return the throttled-replica configs by topic, omitting topics that are missing or may not be read."""
     if not topics:
         return {}
-    told = await admin.client.on_any_broker(
+    response = await admin.client.on_any_broker(
         ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, topics, REPLICAS)
     )
     return {
         topic: {value.name: value.value for value in values.values() if value.source is ConfigSource.TOPIC}
-        for topic, values in told.items()
+        for topic, values in response.items()
         if not isinstance(values, RequestError)
     }
 
@@ -126,9 +126,9 @@ async def take_off(
     for topic in topics:
         try:
             lists = (await lists_of(admin, (topic,))).get(topic, {})
-            kept = {key for key, value in lists.items() if entries(value) == (ALL,)}
-            gone = dict.fromkeys(key for key in REPLICAS if key not in kept)
-            await alter(admin, ConfigOwner.topic(topic), gone, timeout_s)
+            retained = {key for key, value in lists.items() if entries(value) == (ALL,)}
+            deletions = dict.fromkeys(key for key in REPLICAS if key not in retained)
+            await alter(admin, ConfigOwner.topic(topic), deletions, timeout_s)
         except AdapterError as error:
             failed[ConfigOwner.topic(topic)] = error
     for broker in brokers:
@@ -151,39 +151,39 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
 
     async def send() -> ChangeResult:
         if owner.kind is ResourceType.BROKER:
-            told = await admin.client.on_broker(
+            response = await admin.client.on_broker(
                 ApiKey.INCREMENTAL_ALTER_CONFIGS,
                 int(owner.name),
                 lambda link: alter_configs(link, {resource: steps}),
             )
         else:
-            told = await admin.client.on_controller(
+            response = await admin.client.on_controller(
                 lambda link: alter_configs(link, {resource: steps}), timeout_s
             )
-        if told[resource].code == ErrorCode.REQUEST_TIMED_OUT:  # Not a refusal: it may still be applied.
-            raise ProtocolError(told[resource].sentence)
-        return told[resource]
+        if response[resource].code == ErrorCode.REQUEST_TIMED_OUT:  # Not a refusal: it may still be applied.
+            raise ProtocolError(response[resource].sentence)
+        return response[resource]
 
     try:
-        one = await send()
+        result = await send()
     except (ConnectionBroke, ProtocolError) as lost:
         try:
-            one = await send()  # The request is idempotent.
+            result = await send()  # The request is idempotent.
         except AdapterError:
             raise lost from None
-        if one.code:
+        if result.code:
             raise lost from None
-    if one.code:
-        text = f"Cannot change the throttle on {owner.text}: {one.sentence}."
-        raise RequestError(one.code, one.code_name, text)
+    if result.code:
+        text = f"Cannot change the throttle on {owner.text}: {result.sentence}."
+        raise RequestError(result.code, result.code_name, text)
 
 
-def _least(rates: Values) -> int | None:
+def _lowest_rate(rates: Values) -> int | None:
     """Return the lowest of a broker's throttle rates, or None if none is reported."""
-    told = [int(rate) for rate in rates.values() if rate is not None and rate.isdecimal()]
-    return min(told, default=None)
+    reported = [int(rate) for rate in rates.values() if rate is not None and rate.isdecimal()]
+    return min(reported, default=None)
 
 
-def _is_of_moves(values: Values) -> bool:
+def _has_explicit_replicas(values: Values) -> bool:
     """Return whether a topic lists individual throttled replicas, as a reassignment does, rather than `*`."""
     return any(value is not None and entries(value) != (ALL,) for value in values.values())

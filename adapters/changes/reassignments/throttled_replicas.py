@@ -19,7 +19,7 @@ purpose.
 
 def entries(value: str | None) -> tuple[str, ...]:
     """Split a throttled-replica list into its non-empty entries."""
-    return tuple(one for part in (value or "").split(",") if (one := part.strip()))
+    return tuple(entry for part in (value or "").split(",") if (entry := part.strip()))
 
 
 def is_damaged(value: str) -> bool:
@@ -29,13 +29,13 @@ def is_damaged(value: str) -> bool:
 
 def merged(value: str | None, added: Iterable[str]) -> str:
     """Return the throttled-replica list with these entries added. A list of `*` stays `*`."""
-    now = entries(value)
-    return ALL if ALL in now else ",".join(dict.fromkeys((*now, *added)))
+    current = entries(value)
+    return ALL if ALL in current else ",".join(dict.fromkeys((*current, *added)))
 
 
 def without(value: str | None, gone: Collection[str]) -> str | None:
     """Return the throttled-replica list without these entries, or None if nothing is left."""
-    return ",".join(one for one in entries(value) if one not in gone) or None
+    return ",".join(entry for entry in entries(value) if entry not in gone) or None
 
 
 def kept_after(value: str | None, topic: str, moving: Collection[TopicPartition]) -> frozenset[str]:
@@ -44,4 +44,4 @@ def kept_after(value: str | None, topic: str, moving: Collection[TopicPartition]
     Entries for the partitions in `moving`, which were already being reassigned when it started, are not kept.
     """
     moved = {str(index) for name, index in moving if name == topic}
-    return frozenset(one for one in entries(value) if one.partition(":")[0] not in moved)
+    return frozenset(entry for entry in entries(value) if entry.partition(":")[0] not in moved)

@@ -21,7 +21,7 @@ from ktui.adapters.typed.fields import Field, OneOf, bytes_a_second, whole_numbe
 from ktui.frozen import frozen
 
 ChosenPartitions = dict[str, tuple[int, ...]]
-_MOST_NAMES: Final = 5
+_MAX_LISTED_TOPICS: Final = 5
 OFF_BROKER: Final = "drain a broker"
 MOVE_FIELDS: Final = (
     OneOf("how", "Action", (
@@ -67,15 +67,17 @@ class WantedMoves:
         """
         if self.file is None and not self.moves:
             return None
-        told = parse_moves(self.moves) if self.file is None else read_moves(Path(self.file), note)
-        there = {topic for topic, _ in told}
+        assignments = parse_moves(self.moves) if self.file is None else read_moves(Path(self.file), note)
+        covered = {topic for topic, _ in assignments}
         for topic in self.topics:
-            if topic not in there:
-                names = ", ".join(sorted(there)[:_MOST_NAMES]) or "none"
+            if topic not in covered:
+                names = ", ".join(sorted(covered)[:_MAX_LISTED_TOPICS]) or "none"
                 raise ConfigError(
                     f"None of the assignments is for topic {topic}. They cover these topics: {names}."
                 )
-        return {key: replicas for key, replicas in told.items() if not self.topics or key[0] in self.topics}
+        return {
+            key: replicas for key, replicas in assignments.items() if not self.topics or key[0] in self.topics
+        }
 
     def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[TopicPartition, Replicas]:
         """Compute the reassignments that change the replication factor or drain the broker."""
@@ -94,42 +96,44 @@ def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
     A topic that is named without indexes maps to (). Raises ConfigError for an invalid argument.
     """
     chosen: ChosenPartitions = {}
-    whole = set[str]()
-    for word in words:
-        topic, colon, rest = word.partition(":")
+    whole_topics = set[str]()
+    for argument in words:
+        topic, colon, rest = argument.partition(":")
         topic = topic.strip()
         if not topic:
-            raise ConfigError(f"{word!r} has no topic name. Use a form such as orders or orders:0,3.")
-        indexes = tuple(_index(part, word) for part in rest.split(",")) if colon else ()
+            raise ConfigError(f"{argument!r} has no topic name. Use a form such as orders or orders:0,3.")
+        indexes = tuple(_parse_number(part, argument) for part in rest.split(",")) if colon else ()
         if not colon:
-            whole.add(topic)
+            whole_topics.add(topic)
         chosen[topic] = tuple(dict.fromkeys((*chosen.get(topic, ()), *indexes)))
-    return {topic: () if topic in whole else indexes for topic, indexes in chosen.items()}
+    return {topic: () if topic in whole_topics else indexes for topic, indexes in chosen.items()}
 
 
 def parse_moves(words: Sequence[str]) -> dict[TopicPartition, Replicas]:
     """Parse assignments such as `orders:0=1:2:3` into replicas by partition. Raises ConfigError if one is invalid."""
     moves: dict[TopicPartition, Replicas] = {}
-    for word in words:
-        which, equals, brokers = word.partition("=")
-        topic, colon, index = which.partition(":")
+    for argument in words:
+        partition, equals, brokers = argument.partition("=")
+        topic, colon, index = partition.partition(":")
         topic = topic.strip()
         if not (equals and colon and topic):
             raise ConfigError(
-                f"Invalid assignment {word!r}: expected TOPIC:PARTITION=BROKER:BROKER, e.g. orders:0=1:2."
+                f"Invalid assignment {argument!r}: expected TOPIC:PARTITION=BROKER:BROKER, e.g. orders:0=1:2."
             )
-        key = topic, _index(index, word)
+        key = topic, _parse_number(index, argument)
         if key in moves:
             raise ConfigError(f"{topic}-{key[1]} is assigned twice. Use one --move per partition.")
-        moves[key] = tuple(_index(part, word) for part in brokers.split(":"))
+        moves[key] = tuple(_parse_number(part, argument) for part in brokers.split(":"))
     return moves
 
 
-def _index(text: str, word: str) -> int:
+def _parse_number(text: str, argument: str) -> int:
     """Parse a partition index or broker ID. Raises ConfigError, quoting the whole argument, if it is not a number."""
-    bare = text.strip()
-    if not (bare.isascii() and bare.isdigit()):
+    stripped = text.strip()
+    if not (stripped.isascii() and stripped.isdigit()):
         raise ConfigError(
-            f"{word!r}: {bare!r} is not a number." if bare else f"{word!r}: a number is missing."
+            f"{argument!r}: {stripped!r} is not a number."
+            if stripped
+            else f"{argument!r}: a number is missing."
         )
-    return int(bare)
+    return int(stripped)

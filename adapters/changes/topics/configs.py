@@ -25,8 +25,10 @@ from ktui.frozen import frozen
 ALL_BROKERS: Final = ""
 """The resource name of the cluster-wide broker defaults: an empty broker name in `ConfigResource`."""
 SECRET: Final = "***"
-_MOST_ASKED: Final = 3
-_LOOKS_SECRET: Final = re.compile(r"password|secret|jaas\.config|credential|keystore\.key", re.IGNORECASE)
+_MAX_BROKERS_TRIED: Final = 3
+_SECRET_KEY_PATTERN: Final = re.compile(
+    r"password|secret|jaas\.config|credential|keystore\.key", re.IGNORECASE
+)
 
 
 @frozen
@@ -140,22 +142,25 @@ async def read_configs(
         return await admin.client.on_broker(
             ApiKey.DESCRIBE_CONFIGS, int(owner.name), partial(ask, broker=int(owner.name))
         )
-    of_all = await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, partial(ask, broker=None))
-    for broker in sorted((await admin.identity()).brokers)[:_MOST_ASKED]:
-        of_one = await best_effort(
+    cluster_defaults = await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, partial(ask, broker=None))
+    for broker in sorted((await admin.identity()).brokers)[:_MAX_BROKERS_TRIED]:
+        broker_configs = await best_effort(
             admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, partial(ask, broker=broker))
         )
-        if of_one is not UNKNOWN:
+        if broker_configs is not UNKNOWN:
             break
     else:  # Without a broker's values, those configs would appear not to exist.
         raise NoResponseError("No broker returned its configs.")
     return {
-        **{name: _not_set_live(value) for name, value in of_one.items()},
-        **{name: replace(value, source=ConfigSource.BROKER_DEFAULT) for name, value in of_all.items()},
+        **{name: _without_dynamic_value(value) for name, value in broker_configs.items()},
+        **{
+            name: replace(value, source=ConfigSource.BROKER_DEFAULT)
+            for name, value in cluster_defaults.items()
+        },
     }
 
 
-def _not_set_live(value: ConfigValue) -> ConfigValue:
+def _without_dynamic_value(value: ConfigValue) -> ConfigValue:
     """Return a broker config with its value replaced by unknown if it was set dynamically."""
     if value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT):
         return replace(value, value=None, source=ConfigSource.UNKNOWN)
@@ -167,10 +172,10 @@ def plain(value: str) -> tuple[str | Decimal, ...]:
 
     Brokers report `01000` as 1000, `TRUE` as true and `a, b` as a,b.
     """
-    return tuple(_plain(part.strip()) for part in value.split(","))
+    return tuple(_normalize_item(part.strip()) for part in value.split(","))
 
 
-def _plain(text: str) -> str | Decimal:
+def _normalize_item(text: str) -> str | Decimal:
     """Return a boolean in lower case, a finite number as a Decimal, and any other text unchanged."""
     if text.lower() in ("true", "false"):
         return text.lower()
@@ -201,4 +206,4 @@ def for_people(key: str, value: str) -> str:
 
 def hidden(key: str, value: str, secret_keys: Collection[str]) -> str:
     """Return *** if the key is in `secret_keys` or its name suggests a secret, and otherwise the value."""
-    return SECRET if key in secret_keys or _LOOKS_SECRET.search(key) else value
+    return SECRET if key in secret_keys or _SECRET_KEY_PATTERN.search(key) else value

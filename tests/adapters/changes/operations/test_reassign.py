@@ -116,7 +116,7 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     cluster.arrive(*ORDERS)
     assert (await task).is_done
 
-    monkeypatch.setattr(arrival, "_BLIND", 0)
+    monkeypatch.setattr(arrival, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcome, match=r"stopped reporting its reassignments.*throttle stays in place"):
@@ -130,7 +130,7 @@ async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
     def silent(_request: Any) -> Any:
         raise NoResponseError("broker 1: no answer")
 
-    monkeypatch.setattr(arrival, "_BLIND", 0)
+    monkeypatch.setattr(arrival, "_OUTAGE_WAIT_FACTOR", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcome, match=r"The reassignments continue on the cluster\.$"):
