@@ -1,13 +1,15 @@
-"""May a broker or a controller be stopped now? What would break, and for whom one has to wait.
+"""Decides whether a broker or controller is safe to stop, what would break, and which nodes to wait for.
 
-A yes needs positive evidence for every precondition: `preconditions.py` checks them, and `probes.py` sends the requests
-that a snapshot cannot replace. Each precondition is verified, violated or unverified.
+Start in `model.py`, which defines the verdicts, and `judge.py`, which derives them from a snapshot. Both are
+pure. `stop_check.py` builds that snapshot from the current responses of all brokers. `rolling_restart.py`
+tracks a rolling restart, using the node states from `observation.py`.
 
-`model.py` holds the verdicts, `judge.py` finds them in a snapshot. Both are pure. `ask.py` makes that snapshot of
-what every broker says now, and `round.py` follows a round of restarts by what `watched.py` sees.
+A yes needs positive evidence for every precondition. `preconditions.py` checks them, and `probes.py` sends the
+requests that a snapshot cannot replace. Each precondition is verified, violated or unverified.
 
-What happens at every restart, however long one waits, is a warning: a topic with one copy is offline, and one that
-needs all its copies in sync refuses writes. What goes away when one waits is a block.
+Harm that occurs on every restart, however long one waits, is a warning: a topic with one replica goes offline,
+and a topic that needs all its replicas in sync rejects writes. Harm that waiting avoids is a block.
 
-A copy counts only if its broker answers now: after a crash the metadata shows the dead broker in sync for some seconds.
+A replica counts only if its broker responds now, because after a crash the metadata shows the dead broker as in
+sync for a few seconds.
 """

@@ -1,4 +1,4 @@
-"""Which copies are in sync by the word of every broker: one that is cut off still shows old ones. Pure."""
+"""Pure code that computes the ISRs on which all brokers agree. A broker that is cut off still reports stale ISRs."""
 
 from __future__ import annotations
 
@@ -14,27 +14,28 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 
 
 class Told:
-    """What brokers told of topics, each after the other."""
+    """A collection of the topic states that different brokers reported, for intersecting their ISRs."""
 
     def __init__(self) -> None:
         self._states: Final[dict[str, list[TopicState]]] = {}
 
     def take(self, changed: Iterable[TopicState]) -> None:
-        """Topics of which the broker says something else than the one before it."""
+        """Record the topics for which a broker's metadata differs from that of the previous broker."""
         for state in changed:
             self._states.setdefault(state.name, []).append(state)
 
     @property
     def names(self) -> Collection[str]:
-        """The topics that any broker returned."""
+        """Return the names of the topics that any broker returned."""
         return self._states.keys()
 
     def put_on(self, topics: TopicMap) -> TopicMap:
-        """The same topics with only those copies in sync that are so for all brokers; new topics are among them."""
+        """Return the topics with each ISR reduced to the replicas that all brokers report, and with new topics added."""
         return topics.updated(_followed(topics, self._states))
 
 
 def _followed(topics: TopicMap, states: Mapping[str, Sequence[TopicState]]) -> Iterable[Topic]:
+    """Yield each topic that is new, was recreated, or has agreed partition data that differs from the known data."""
     for name, told in states.items():
         table = reduce(_agreed, (state.table for state in told))
         known = topics.get(name)
@@ -45,7 +46,7 @@ def _followed(topics: TopicMap, states: Mapping[str, Sequence[TopicState]]) -> I
 
 
 def _agreed(one: bytes, other: bytes) -> bytes:
-    """The longer table, with the copies in sync that are so in both."""
+    """Return the longer of two partition tables, with each ISR reduced to the replicas that are in sync in both."""
     if len(one) < len(other):
         one, other = other, one
     if raw_column(one, Column.ISR) == raw_column(other, Column.ISR):

@@ -1,4 +1,4 @@
-"""Asks every living broker what is in sync, twice: a yes that holds for a moment only is none."""
+"""Checks whether nodes are safe to stop by querying every live broker twice, so that a momentary yes does not count."""
 
 from __future__ import annotations
 
@@ -28,18 +28,18 @@ from ktui.adapters.stopping.preconditions import unverified
 from ktui.adapters.stopping.probes import Probes
 
 LOOK_AGAIN_S: Final = 2.5
-"""Longer than a controller may be silent before it no longer counts."""
+"""The delay between two checks. It is longer than a controller may be silent and still count as caught up."""
 TOO_OLD_S: Final = 60.0
-"""A look of longer ago confirms nothing."""
+"""The age after which an earlier check no longer confirms a new one."""
 ASKED_AT_ONCE: Final = 4
-"""Their answers may have megabytes."""
+"""The maximum number of concurrent Metadata requests. Each response may be megabytes."""
 QUORUM_S: Final = 3.0
-"""A broker holds the question while there is no leader."""
+"""The timeout for DescribeQuorum, which a broker holds while the quorum has no leader."""
 _MIGRATION_HINT: Final = "the cluster is migrating to KRaft; pass -z and --bootstrap-controller"
 
 
 class StopCheck:
-    """Asks for some nodes again and again."""
+    """A repeatable check of whether some nodes are safe to stop, based on fresh responses from all brokers."""
 
     def __init__(
         self,
@@ -52,9 +52,10 @@ class StopCheck:
         probes: Probes | None = None,
         polls_controllers: bool = False,
     ) -> None:
-        """`snapshot` gives the newest. `nodes` and `margin` are as for `judge`.
+        """Create the check. `snapshot` returns the latest snapshot. See `judge` for `nodes` and `margin`.
 
-        `polls_controllers`: the user named the controllers, so the snapshot has a quorum that no broker describes.
+        `polls_controllers` means that the user named the controllers, so the snapshot has a quorum even if no
+        broker describes it.
         """
         self._polls_controllers: Final = polls_controllers
         self._probes: Final = probes or Probes(pool, timeout_s=timeout_s)
@@ -65,13 +66,13 @@ class StopCheck:
         self._timeout_s: Final = timeout_s
         self._last: Judgement | None = None
         self._last_at = 0.0
-        """By the wall clock, which goes on while the machine sleeps."""
+        """The wall-clock time of the last check. That clock keeps running while the machine sleeps."""
         self._gaps: Gaps | None = None
 
     async def look(self) -> Judgement:
-        """What this look and the one before it say; it takes two the first time, and after one that failed.
+        """Check the cluster and return the verdicts, confirmed against the previous check.
 
-        Raises NoResponseError if no broker responds.
+        It checks twice if there is no recent successful check. Raises NoResponseError if no broker responds.
         """
         before, self._last = self._last, None
         age_s = time.time() - self._last_at
@@ -84,7 +85,11 @@ class StopCheck:
         return doubted(before, self._last)
 
     async def _look_once(self) -> Judgement:
-        """The quorum last: a broker that hangs makes old whatever was asked before. Counting is left to a thread."""
+        """Query the brokers once and return the verdicts, with catch-up estimates for blocked nodes.
+
+        The quorum is read last, because a hanging broker makes all earlier responses stale. The computation
+        runs in a thread.
+        """
         snapshot, answering, visible = await self._topics()
         evidence = await self._probes.collect(snapshot, answering, visible)
         if evidence.is_migrating:
@@ -136,7 +141,7 @@ class StopCheck:
         try:
             answer = await client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)
         except (AuthorizationError, NotSupported) as error:
-            # The pollers may still have it, straight from the controllers.
+            # The pollers may still have the quorum, read directly from the controllers.
             polled = self._snapshot()
             snapshot = replace(snapshot, quorum=polled.quorum, has_no_controller=polled.has_no_controller)
             if snapshot.mode is Mode.KRAFT:
@@ -148,7 +153,7 @@ class StopCheck:
 
 
 def _with_refusal(found: Judgement, refusal: str) -> Judgement:
-    """Explain an unknown quorum by the refusal, which waiting does not change."""
+    """Replace each "controllers unknown" block with a permanent one that gives the broker's refusal as its reason."""
     (refused,) = unverified(Unseen.CONTROLLERS, refusal, is_permanent=True)
     verdicts = (
         replace(each, blocks=tuple(refused if one == CONTROLLERS_UNSEEN else one for one in each.blocks))
@@ -158,7 +163,7 @@ def _with_refusal(found: Judgement, refusal: str) -> Judgement:
 
 
 def unconfirmed(verdict: Verdict) -> Verdict:
-    """Withhold the yes for a running node that has not been checked twice."""
+    """Return the verdict with its yes withheld, for a running node that has not been checked twice."""
     if verdict.is_away or not verdict.may_stop:
         return verdict
     if verdict.role is Role.CONTROLLER:
@@ -167,7 +172,7 @@ def unconfirmed(verdict: Verdict) -> Verdict:
 
 
 def doubted(before: Judgement, now: Judgement) -> Judgement:
-    """As it is now, where it was not worse before: what speaks against a stop has to be gone for two looks."""
+    """Combine two consecutive checks, so that a node may stop only if both of them allow it."""
 
     def worse(verdict: Verdict) -> Verdict:
         was = before.of(verdict.id)

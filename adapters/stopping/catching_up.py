@@ -1,4 +1,4 @@
-"""How far copies are behind that a stop has to wait for, and how soon they are in sync."""
+"""Measures the lag of the replicas that block a stop, and estimates when they will be in sync."""
 
 from __future__ import annotations
 
@@ -21,26 +21,26 @@ from ktui.adapters.stopping.model import Judgement, Reason, Verdict
 from ktui.frozen import frozen
 
 MOST: Final = 5_000
-"""Partitions that are measured."""
+"""The maximum number of partitions measured for each blocking reason."""
 _Copy: TypeAlias = tuple[str, int, int]
-"""Topic, index, broker."""
+"""A replica, as its topic, partition index and broker ID."""
 
 
 @frozen
 class Gaps:
-    """Bytes that copies lack, at one moment."""
+    """The number of bytes by which out-of-sync replicas trail their leaders at one point in time."""
 
     at: float
-    """`time.monotonic()`."""
+    """The `time.monotonic()` value at which the sizes were read."""
     bytes: Mapping[_Copy, int]
     untold: frozenset[_Copy] = frozenset()
-    """Copies that are waited for too, and whose size nobody tells."""
+    """The awaited replicas whose gap is unknown because a size was not reported."""
 
 
 async def measure(
     pool: BrokerPool, snapshot: ClusterSnapshot, judgement: Judgement, timeout_s: float
 ) -> Gaps:
-    """What the copies lack for which the blocks wait."""
+    """Query log sizes and return how far each replica that blocks a stop trails its leader."""
     client = KafkaClient(pool, timeout_s=timeout_s)
     leaders = await asyncio.to_thread(dict, _lacking(snapshot, judgement))
     wanted: dict[int, dict[str, list[int]]] = {}
@@ -68,7 +68,7 @@ async def measure(
 
 
 def _lacking(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[_Copy, int]]:
-    """Copies that are waited for, with the leaders of their partitions."""
+    """Yield each out-of-sync replica that blocks a stop, with the leader of its partition."""
     blocks = {
         (topic, index, broker)
         for verdict in judgement.verdicts
@@ -86,7 +86,7 @@ def _lacking(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[
 
 
 def with_pace(judgement: Judgement, before: Gaps | None, now: Gaps) -> Judgement:
-    """With the time that each wait takes, if it goes on as between these two."""
+    """Return the verdicts with an estimated wait on each block, extrapolated from two measurements."""
     if before is None:
         return judgement
 
@@ -101,7 +101,7 @@ def with_pace(judgement: Judgement, before: Gaps | None, now: Gaps) -> Judgement
 
 
 def _left_s(reason: Reason, before: Gaps, now: Gaps) -> float | None:
-    """That of the slowest broker. None where one does not get on, or nobody knows whether it does."""
+    """Return the seconds until the slowest awaited broker catches up, or None if one is stalled or unmeasured."""
     partitions = list(islice(reason.partitions, MOST))
     times = []
     for broker in reason.waits_for:

@@ -1,6 +1,6 @@
-"""Copies out of sync that may lead all the same, as they have all that was committed (KIP-966).
+"""Accounts for eligible leader replicas (KIP-966), which are outside the ISR but have all committed records.
 
-Metadata does not tell of them, so they are asked for where a partition would be offline.
+Metadata does not report them, so they are requested for partitions that would otherwise go offline.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Verdict
 from ktui.adapters.stopping.survey import joined, merged
 
 MOST: Final = 1_000
-"""Topics that are asked for."""
+"""The maximum number of topics whose eligible leader replicas are requested."""
 ASKED_AT_ONCE: Final = 8
 Eligible: TypeAlias = Mapping[tuple[str, int], frozenset[int]]
-"""By topic and index."""
+"""The eligible leader replicas, by topic and partition index."""
 
 
 async def ask_eligible(pool: BrokerPool, judgement: Judgement, timeout_s: float) -> Eligible:
-    """Of partitions that would be offline; without those of brokers that do not tell."""
+    """Fetch the eligible leader replicas for topics that a stop would take offline, skipping failed requests."""
     names = sorted(
         {
             topic
@@ -53,7 +53,10 @@ async def ask_eligible(pool: BrokerPool, judgement: Judgement, timeout_s: float)
 
 
 def with_eligible(judgement: Judgement, eligible: Eligible, answering: Collection[int]) -> Judgement:
-    """Where such a copy takes over, writes are refused: too few were in sync for the minimum before."""
+    """Downgrade "offline" blocks to "refuses writes" for partitions where an eligible leader replica can take over.
+
+    Writes are still rejected, because the ISR was already below the minimum.
+    """
     if not eligible:
         return judgement
     together = frozenset(verdict.id for verdict in judgement.verdicts) if judgement.are_together else None
@@ -68,6 +71,10 @@ def with_eligible(judgement: Judgement, eligible: Eligible, answering: Collectio
 
 
 def _split(reason: Reason, eligible: Eligible, left: frozenset[int]) -> Iterator[Reason]:
+    """Split an "offline" reason into the partitions that go offline and those that keep an eligible leader replica.
+
+    Any other reason is yielded unchanged.
+    """
     if reason.kind is not ReasonKind.OFFLINE:
         yield reason
         return

@@ -1,4 +1,4 @@
-"""Finds the verdicts in a snapshot. Pure."""
+"""Pure functions that derive the verdicts on stopping nodes from a cluster snapshot."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ def judge(
     margin: int = 0,
     evidence: Evidence | None = None,
 ) -> Judgement:
-    """Judge whether these nodes may be stopped together, or with None whether each node may be stopped alone.
+    """Assess whether these nodes may be stopped together or, if `nodes` is None, whether each may be stopped alone.
 
-    `answering` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min ISR,
-    where a topic has enough. Without `answering` and `evidence` the result is a preview from the snapshot: its blocks
-    are real, but its yes must be confirmed by a `StopCheck` before anyone sees it.
+    `answering` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min
+    ISR, where a topic has enough. Without `answering` and `evidence`, the result is a preview from the
+    snapshot: its blocks are real, but a yes must be confirmed by a `StopCheck` before it is shown.
     """
     controllers = controllers_of(snapshot)
     known = node_ids(snapshot)
@@ -35,7 +35,7 @@ def judge(
     running = (asked & known) - away
     stop_of = {node: running if nodes is not None else frozenset((node,)) for node in running}
     verdicts = [Verdict(node, _role(snapshot, controllers, node), is_away=True) for node in asked & away]
-    # While the controllers elect a leader, nobody tells who they are.
+    # During a controller election, no node reports who the controllers are.
     not_known = (controllers.general or CONTROLLERS_UNSEEN,)
     verdicts += [Verdict(node, Role.CONTROLLER, not_known) for node in asked - known]
     verdicts += _judge_running(snapshot, controllers, stop_of, answering, margin, evidence)
@@ -51,7 +51,10 @@ def _judge_running(
     margin: int,
     evidence: Evidence | None,
 ) -> Iterator[Verdict]:
-    """Check every precondition for each node. `stop_of` maps a node to all nodes that stop with it."""
+    """Yield a verdict for each running node by checking every precondition.
+
+    `stop_of` maps a node to all nodes that stop with it.
+    """
     up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
     heard = up if answering is None else up.intersection(answering)
     survey = Survey(stop_of, heard, margin)
@@ -85,19 +88,22 @@ def _judge_running(
 
 
 def with_blocks(judgement: Judgement, blocks: Iterable[Reason]) -> Judgement:
-    """Return the judgement with these blocks added to every verdict."""
+    """Return the assessment with these blocks added to every verdict."""
     added = tuple(blocks)
     verdicts = (replace(each, blocks=merged((*each.blocks, *added))) for each in judgement.verdicts)
     return replace(judgement, verdicts=tuple(verdicts))
 
 
 def node_ids(snapshot: ClusterSnapshot) -> frozenset[int]:
-    """Brokers, and the controllers that are known now."""
+    """Return the IDs of all brokers and of the controllers that are currently known."""
     return controllers_of(snapshot).voters.union(broker.id for broker in snapshot.brokers)
 
 
 def as_one(together: Judgement) -> Verdict:
-    """What the stop of all of them does, with each partition once; it has the id of the first."""
+    """Merge the verdicts of nodes that stop together into one, counting each partition once.
+
+    The result has the ID and role of the first node.
+    """
     first = together.verdicts[0]
     blocks = merged(reason for verdict in together.verdicts for reason in verdict.blocks)
     warnings = merged(reason for verdict in together.verdicts for reason in verdict.warnings)
@@ -106,7 +112,7 @@ def as_one(together: Judgement) -> Verdict:
 
 
 def _away(snapshot: ClusterSnapshot, controllers: Controllers) -> frozenset[int]:
-    """Return the nodes that are down in every role: a combined node votes while its broker recovers its logs."""
+    """Return the nodes that are down in every role. A combined node still votes while its broker recovers its logs."""
     dedicated = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
     missing = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
     return dedicated.union(filter(controllers.is_down, missing))
@@ -119,6 +125,7 @@ def _active(snapshot: ClusterSnapshot, controllers: Controllers) -> int | None:
 
 
 def _role(snapshot: ClusterSnapshot, controllers: Controllers, node: int) -> Role:
+    """Return whether a node is a broker, a controller or both."""
     if node not in controllers.voters:
         return Role.BROKER
     return Role.CONTROLLER if snapshot.broker(node) is None else Role.BOTH

@@ -1,4 +1,4 @@
-"""What the stop of some brokers does to one partition. Pure."""
+"""Pure code that computes the effect of stopping brokers on a single partition."""
 
 from __future__ import annotations
 
@@ -14,38 +14,38 @@ _NOBODY: Final = frozenset[int]()
 
 @frozen
 class Harm:
-    """What the stop would do to a partition."""
+    """The harm that stopping brokers would do to a partition."""
 
     kind: ReasonKind
     is_unavoidable: bool = False
-    """Whether it happens at every restart, however long one waits."""
+    """Whether the harm occurs on every restart, however long one waits."""
     waits_for: frozenset[int] = _NOBODY
-    """Empty where nobody who comes back in sync is enough."""
+    """The brokers to wait for. It is empty if no broker rejoining the ISR would be enough."""
 
 
 @frozen
 class After:
-    """How a partition is when brokers with copies of it are stopped together."""
+    """The condition of a partition after some of its brokers are stopped together."""
 
     harm: Harm | None = None
     is_behind: bool = False
-    """Whether one of these copies is not in sync now."""
+    """Whether one of the stopped replicas is currently out of sync."""
     is_one_from_refusing: bool = False
     is_one_from_offline: bool = False
 
 
 @frozen
 class Copies:
-    """The copies of a partition, as broker ids, and how many have to be in sync."""
+    """A partition's replicas and ISR as broker IDs, with its min ISR."""
 
     replicas: frozenset[int]
     in_sync: frozenset[int]
-    """Those that answer now, or are asked about."""
+    """The in-sync replicas whose brokers respond now or are among those to stop."""
     needed: int | None
-    """None: the minimum is not known."""
+    """The min ISR, or None if it is unknown."""
 
     def without(self, stopped: frozenset[int], margin: int) -> After:
-        """`stopped`: brokers with a copy of it, running now."""
+        """Return the partition's condition after stopping these running brokers, each of which holds a replica."""
         left, others = self.in_sync - stopped, self.replicas - stopped
         harm = self._harm(stopped, left, others, margin)
         is_one_left = len(left) == 1 and len(self.replicas) > 1
@@ -57,6 +57,7 @@ class Copies:
     def _harm(
         self, stopped: frozenset[int], left: frozenset[int], others: frozenset[int], margin: int
     ) -> Harm | None:
+        """Return the worst harm that the stop does to the partition, or None if it is harmless."""
         total, needed, behind = len(self.replicas), self.needed, others - left
         is_in_sync = not stopped.isdisjoint(self.in_sync)
         if not left and is_in_sync:
@@ -78,18 +79,24 @@ class Copies:
 
 @frozen(eq=False)
 class Outcome:
-    """What the stops do to a partition: the same object wherever it is the same, so it is compared quickly."""
+    """The effects on one partition of stopping each of its brokers.
+
+    Equal effects share one instance, so that they can be compared quickly by identity.
+    """
 
     of: frozenset[tuple[int, After]]
-    """Each broker that is asked about and has a copy."""
+    """The partition's condition for each assessed broker that holds a replica."""
 
 
 NO_REPLICA_LIST: Final = Outcome(frozenset())
-"""The outcome for a partition whose replicas the server does not return."""
+"""The effects for a partition whose replicas the server does not return."""
 
 
 class Losses(dict[tuple[int, int], Outcome]):
-    """The outcomes under one minimum, by the numbers of a partition's replicas and ISR: a cluster has few of them."""
+    """A cache of stop effects for one min ISR, keyed by the interned IDs of a partition's replica list and ISR.
+
+    A cluster has few distinct combinations of the two.
+    """
 
     def __init__(
         self,
@@ -99,7 +106,7 @@ class Losses(dict[tuple[int, int], Outcome]):
         min_isr: int | None,
         is_strict: bool,
     ) -> None:
-        """`stop_of`: for each broker that is asked about, all that would be stopped with it, itself among them."""
+        """Create the cache. `stop_of` maps each assessed broker to all brokers that stop with it, including itself."""
         super().__init__()
         self._stop_of = stop_of
         self._answering = answering
@@ -110,6 +117,7 @@ class Losses(dict[tuple[int, int], Outcome]):
         self.harmful: Final[set[Outcome]] = set()
 
     def __missing__(self, kind: tuple[int, int]) -> Outcome:
+        """Compute and cache the effects for a new combination of replica list and ISR."""
         replicas, isr = map(frozenset, map(replicas_of, kind))
         if not replicas:
             self[kind] = NO_REPLICA_LIST
@@ -121,6 +129,7 @@ class Losses(dict[tuple[int, int], Outcome]):
         return found
 
     def _found(self, replicas: frozenset[int], isr: frozenset[int]) -> Iterator[tuple[int, After]]:
+        """Yield each assessed broker that holds a replica, with the partition's condition after its stop."""
         needed = self._min_isr
         if needed is not None and not self._is_strict:
             needed = min(needed, len(replicas))

@@ -1,4 +1,4 @@
-"""What the stop of controllers does to those who decide. Pure."""
+"""Pure code that computes the effect of stopping controllers on the KRaft quorum."""
 
 from __future__ import annotations
 
@@ -11,37 +11,37 @@ from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
 from ktui.frozen import frozen
 
 FRESH_S: Final = 2.0
-"""A controller that had all of the log within this time counts: after as long others look for another leader."""
+"""The time for which a voter counts as caught up. After the same time without a leader, voters start an election."""
 CONTROLLERS_UNSEEN: Final = Reason(ReasonKind.UNKNOWN, unseen=Unseen.CONTROLLERS)
 
 
 @frozen
 class Controllers:
-    """Those of a KRaft cluster; without any elsewhere."""
+    """The voters of a KRaft quorum and their health. It has no voters in other cluster modes."""
 
     voters: frozenset[int] = frozenset()
     able: frozenset[int] = frozenset()
-    """Those that have the log of the leader."""
+    """The voters that are caught up with the leader's log."""
     silent: frozenset[int] = frozenset()
-    """Those that were asked by themselves and do not answer."""
+    """The controllers that were queried directly and do not respond."""
     leader: int | None = None
     general: Reason | None = None
-    """What speaks against any stop: nobody decides, or nobody tells who does."""
+    """A reason that blocks every stop: there is no active controller, or it is unknown."""
     are_all_known: bool = True
-    """Whether a node that is not in `voters` is surely no voter."""
+    """Whether a node that is not in `voters` is certainly not a voter."""
 
     def is_down(self, node: int) -> bool:
-        """Return whether the node surely runs no controller that the quorum counts on."""
+        """Return whether the node certainly runs no controller that the quorum depends on."""
         if node in self.voters:
             return node in self.silent or (self.general is None and node not in self.able)
         return self.are_all_known
 
     def left_without(self, stopped: frozenset[int]) -> tuple[int, int]:
-        """As `Verdict.controllers_left`."""
+        """Return the number of caught-up voters that remain without these nodes, and the total number of voters."""
         return len(self.able - stopped), len(self.voters)
 
     def without(self, stopped: frozenset[int]) -> tuple[Reason, bool] | None:
-        """What is wrong when these are stopped together, and whether it is so at every restart."""
+        """Return the reason and whether it is unavoidable if stopping these nodes loses the majority, or else None."""
         is_alone = len(stopped) == 1
         stopped &= self.voters
         needed = majority(len(self.voters))
@@ -55,6 +55,7 @@ class Controllers:
 
 
 def controllers_of(snapshot: ClusterSnapshot) -> Controllers:
+    """Derive the quorum's voters, leader and health from a snapshot."""
     asked = frozenset(each.id for each in snapshot.controllers if each.id is not None)
     gone = frozenset(each.id for each in surely_gone(snapshot.controllers) if each.id is not None)
     if snapshot.has_no_controller:
@@ -76,6 +77,7 @@ def controllers_of(snapshot: ClusterSnapshot) -> Controllers:
 
 
 def _is_able(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
+    """Return whether a voter is known to be caught up with the leader's log."""
     if voter.caught_up_age_s is not None:
         return voter.caught_up_age_s <= FRESH_S
     return has_log(snapshot, voter) is True

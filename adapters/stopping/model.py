@@ -1,4 +1,4 @@
-"""Whether nodes may be stopped: frozen values without a text."""
+"""The immutable values that say whether nodes may be stopped. They hold no display text."""
 
 from __future__ import annotations
 
@@ -10,43 +10,47 @@ from ktui.frozen import frozen
 
 
 class ReasonKind(StrEnum):
-    """From worst to least."""
+    """The kinds of reason against stopping a node, from most to least severe."""
 
     OFFLINE = "offline"
-    """No copy in sync would be left."""
+    """No in-sync replica would remain."""
     REFUSES_WRITES = "refuses-writes"
-    """Fewer copies in sync than the minimum. Readers get nothing new either."""
+    """The ISR would fall below min ISR. Consumers would receive nothing new either."""
     MAY_BE_THE_CURE = "may-be-the-cure"
-    """Too few are in sync already, and this broker could come back in sync."""
+    """The ISR is already below min ISR, and this broker could rejoin it."""
     NO_MAJORITY = "no-majority"
-    """Too few controllers would be left, or nobody leads them now: then no partition gets a new leader."""
+    """Too few controllers would remain, or they have no leader now. No partition could then get a new leader."""
     NO_ZOOKEEPER = "no-zookeeper"
     """ZooKeeper does not respond, so no leader is elected and no ISR shrinks."""
     MOVING = "moving"
-    """A move brings a copy to this broker, which is not in sync yet."""
+    """A reassignment is adding a replica to this broker, and the replica is not in sync yet."""
     UNKNOWN = "unknown"
-    """Something that has to be known is not; `Reason.unseen` says what."""
+    """Required information is missing. `Reason.unseen` says which."""
     NO_MARGIN = "no-margin"
-    """Enough would be in sync, but fewer above the minimum than were asked for."""
+    """The ISR would meet min ISR, but not the requested margin above it."""
 
 
 class Role(StrEnum):
+    """The role of a node: broker, controller or both."""
+
     BROKER = "broker"
     CONTROLLER = "controller"
     BOTH = "both"
 
 
 class Unseen(StrEnum):
-    """What is not known."""
+    """The kinds of missing information that prevent a verdict on a stop."""
 
     BROKERS = "brokers"
-    """Living ones do not answer us."""
+    """Some live brokers do not respond to ktui."""
     MINIMUM = "minimum"
-    """`min.insync.replicas` of topics: a block where they lack a copy already, else a warning."""
+    """The `min.insync.replicas` of some topics. It blocks a stop if a replica is already missing, and otherwise
+    warns.
+    """
     TOPICS = "topics"
     """There are, or may be, topics that the principal cannot describe."""
     CONTROLLERS = "controllers"
-    """Who they are, or how far their logs are."""
+    """The identity of the controllers, or the position of their logs."""
     ZOOKEEPER = "zookeeper"
     """Whether ZooKeeper is up."""
     REPLICAS = "replicas"
@@ -60,7 +64,7 @@ class Unseen(StrEnum):
 
 
 class Precondition(StrEnum):
-    """What must be verified before a node may be stopped."""
+    """A condition that must be verified before a node may be stopped."""
 
     METADATA = "metadata"
     """The cluster state was read completely."""
@@ -91,7 +95,7 @@ class Status(StrEnum):
 
 
 class Answer(StrEnum):
-    """Whether a stop is safe."""
+    """The answer to whether a stop is safe."""
 
     YES = "yes"
     NO = "no"
@@ -118,27 +122,27 @@ _DEPENDS_ON: Final = {
     Precondition.QUORUM: (Precondition.CONTROLLER,),
     Precondition.PARTITIONS: (Precondition.METADATA, Precondition.TOPICS, Precondition.REPLICA_LISTS),
 }
-"""Finding no harm proves nothing while one of these is not verified."""
+"""The inputs of each precondition. Finding no harm proves nothing while one of them is not verified."""
 _SYMPTOMS: Final = (Unseen.BROKERS, Unseen.MINIMUM, Unseen.CONTROLLERS)
-"""Gaps that come with a visible fault: a silent broker, an out-of-sync replica, a controller election."""
+"""The missing evidence that comes with a visible fault: a silent broker, an out-of-sync replica or an election."""
 
 
 @frozen
 class Reason:
-    """One kind of harm, with all partitions that it would do it to."""
+    """One reason against stopping a node, with all partitions that it affects."""
 
     kind: ReasonKind
     total: int = 0
-    """Partitions."""
+    """The number of affected partitions."""
     by_topic: Sequence[tuple[str, tuple[int, ...]]] = ()
-    """All of them: topics by name, each with the indexes of its partitions."""
+    """All affected partitions, as topic names with their partition indexes, sorted by name."""
     waits_for: tuple[int, ...] = ()
-    """Nodes that have to come back, or back in sync. Empty: no one helps, but fewer may be stopped at once."""
+    """The nodes that must come back or catch up. If it is empty, no node helps, but stopping fewer at once may."""
     ready_in_s: float | None = None
-    """Until then, at the present pace; None: not known."""
+    """The estimated seconds until those nodes catch up at the current rate, or None if unknown."""
     unseen: Unseen | None = None
     is_so_now: bool = False
-    """Whether it is so already, whatever is stopped."""
+    """Whether the problem already exists, regardless of the stop."""
     detail: str | None = None
     """The underlying error, if any."""
     is_permanent: bool = False
@@ -146,6 +150,7 @@ class Reason:
 
     @property
     def precondition(self) -> Precondition:
+        """Return the precondition that this reason concerns."""
         if self.unseen is not None:
             return _BY_UNSEEN[self.unseen]
         if self.kind is ReasonKind.NO_MAJORITY and self.is_so_now:
@@ -154,56 +159,59 @@ class Reason:
 
     @property
     def status(self) -> Status:
-        """What this reason makes of its precondition when it blocks a stop."""
+        """Return the status that this reason gives its precondition when it blocks a stop."""
         is_observed = self.kind is not ReasonKind.UNKNOWN or self.unseen is Unseen.BROKERS
         return Status.VIOLATED if is_observed else Status.UNVERIFIED
 
     @property
     def is_inconclusive(self) -> bool:
-        """Whether evidence is missing without any sign of a fault in the cluster."""
+        """Return whether evidence is missing without any sign of a fault in the cluster."""
         return self.kind is ReasonKind.UNKNOWN and (self.is_permanent or self.unseen not in _SYMPTOMS)
 
     @property
     def partitions(self) -> Iterator[tuple[str, int]]:
+        """Iterate over the affected partitions as topic and index."""
         return ((topic, index) for topic, indexes in self.by_topic for index in indexes)
 
 
 @frozen
 class Verdict:
-    """What the stop of one node would do, alone or together with the others that were asked about."""
+    """The verdict on stopping one node, alone or together with the other assessed nodes."""
 
     id: int
     role: Role
     blocks: tuple[Reason, ...] = ()
-    """What goes away when one waits, the worst first."""
+    """The reasons that block the stop, worst first. Waiting usually clears them."""
     warnings: tuple[Reason, ...] = ()
-    """What happens at every restart of this node."""
+    """The harm that occurs on every restart of this node."""
     leaders: int = 0
-    """Partitions that it leads now: others take them over."""
+    """The number of partitions that the node leads now, which other brokers would take over."""
     one_from_refusing: int = 0
-    """Partitions that would have just as many copies in sync as they need: after one more loss they refuse writes."""
+    """The number of partitions that would be at min ISR, and would reject writes after one more failure."""
     one_from_offline: int = 0
-    """Partitions that would have one copy in sync left, though they have more copies."""
+    """The number of replicated partitions that would have only one in-sync replica left."""
     is_away: bool = False
-    """It is stopped already. Nothing speaks against a start."""
+    """Whether the node is already stopped. Starting it is always safe."""
     is_active: bool = False
-    """It is the controller that decides: it should be the last of them."""
+    """Whether the node is the active controller, which should be stopped last."""
     controllers_left: tuple[int, int] | None = None
-    """Of a controller: how many would stay that have the log, and of how many."""
+    """For a controller, the number of caught-up voters that would remain and the total number of voters."""
     checked: frozenset[Precondition] = frozenset()
     """The preconditions that apply to this node. Each one that is not verified has a reason in `blocks`."""
 
     @property
     def may_stop(self) -> bool:
+        """Return whether nothing blocks the stop."""
         return not self.blocks
 
     @property
     def answer(self) -> Answer:
+        """Return yes if nothing blocks the stop, unknown if all blocks are inconclusive, and otherwise no."""
         return _answer(self.blocks)
 
     @property
     def preconditions(self) -> Mapping[Precondition, Status]:
-        """The status of every precondition that applies, in a fixed order."""
+        """Return the status of every precondition that applies, in a fixed order."""
         found = dict.fromkeys(self.checked, Status.VERIFIED)
         for reason in self.blocks:
             if found.get(reason.precondition) is not Status.VIOLATED:
@@ -216,34 +224,40 @@ class Verdict:
 
     @property
     def unverified(self) -> tuple[Precondition, ...]:
+        """Return the preconditions that lack evidence."""
         return tuple(each for each, status in self.preconditions.items() if status is Status.UNVERIFIED)
 
 
 @frozen
 class Judgement:
-    """The verdicts, brokers and controllers by id."""
+    """The stop verdicts for a set of nodes, with brokers before controllers and each sorted by ID."""
 
     verdicts: tuple[Verdict, ...] = ()
     are_together: bool = False
-    """Whether all of them would be stopped at once; otherwise each alone."""
+    """Whether the nodes would be stopped at the same time, rather than one at a time."""
 
     @property
     def may_stop(self) -> bool:
+        """Return whether every node may be stopped."""
         return all(verdict.may_stop for verdict in self.verdicts)
 
     @property
     def blocks(self) -> tuple[Reason, ...]:
+        """Return the blocking reasons of all verdicts."""
         return tuple(reason for verdict in self.verdicts for reason in verdict.blocks)
 
     @property
     def answer(self) -> Answer:
+        """Return the overall answer for all nodes."""
         return _answer(self.blocks)
 
     def of(self, node: int) -> Verdict | None:
+        """Return the verdict for a node, or None if it was not assessed."""
         return next((verdict for verdict in self.verdicts if verdict.id == node), None)
 
 
 def _answer(blocks: Sequence[Reason]) -> Answer:
+    """Return yes if there are no blocks, unknown if all are inconclusive, and otherwise no."""
     if not blocks:
         return Answer.YES
     return Answer.UNKNOWN if all(reason.is_inconclusive for reason in blocks) else Answer.NO

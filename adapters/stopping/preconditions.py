@@ -1,6 +1,7 @@
-"""The preconditions for stopping a node, and the evidence that verifies each one. Pure.
+"""Pure checks of the preconditions for stopping a node.
 
-A check returns `VERIFIED` only when it has positive evidence. Otherwise it returns the reasons that block the stop.
+A check returns `VERIFIED` only when it has positive evidence. Otherwise it returns the reasons that block the
+stop.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ VERIFIED: Final[Blocks] = ()
 
 @frozen
 class Evidence:
-    """The results of the checks that need requests of their own (`probes.py`)."""
+    """The results of the precondition checks that need their own requests (`probes.py`)."""
 
     topics: Blocks
     zookeeper: Blocks
@@ -82,11 +83,13 @@ def check_broker(
 
 
 def _metadata(snapshot: ClusterSnapshot) -> Blocks:
+    """Return a block unless the cluster's metadata was loaded completely."""
     is_complete = snapshot.brokers_loaded and snapshot.is_loaded and not snapshot.is_partial
     return VERIFIED if is_complete else unverified(Unseen.METADATA)
 
 
 def _controller(snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int]) -> Blocks:
+    """Return a block unless the cluster is known to have a working active controller."""
     if controllers.general is not None:
         return (controllers.general,)
     if controllers.leader is not None:
@@ -100,6 +103,7 @@ def _controller(snapshot: ClusterSnapshot, controllers: Controllers, answering: 
 
 
 def _zookeeper(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+    """Return a block if the snapshot shows that ZooKeeper is down, or if the probe did not verify it."""
     for fault in snapshot.faults:
         if (fault.what, fault.where) == NO_ZOOKEEPER:
             return zookeeper_is_down(fault.reason)
@@ -107,6 +111,7 @@ def _zookeeper(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
 
 
 def _topics(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+    """Return a block if some topics are, or may be, hidden from the principal."""
     if evidence is not None and evidence.topics:
         return evidence.topics
     for fault in snapshot.faults:
@@ -116,7 +121,10 @@ def _topics(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
 
 
 def _reassignments(snapshot: ClusterSnapshot, broker: int) -> Blocks:
-    """Require the list of reassignments only if the broker has an out-of-sync replica: no other is being added."""
+    """Return a block if the broker has out-of-sync replicas and the reassignments could not be listed.
+
+    Without out-of-sync replicas the list is not needed, because no replica is being added.
+    """
     share = snapshot.shares.get(broker, NOTHING)
     if share.in_sync < share.replicas:
         for fault in snapshot.faults:

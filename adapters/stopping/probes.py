@@ -1,4 +1,4 @@
-"""Requests that collect the evidence a snapshot cannot give: no topic is hidden, and ZooKeeper is up now."""
+"""Requests that collect the evidence that a snapshot lacks: that no topic is hidden, and that ZooKeeper is up."""
 
 from __future__ import annotations
 
@@ -34,16 +34,19 @@ if TYPE_CHECKING:
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 LISTING_MAX_AGE_S: Final = 60.0
-"""How long a replica listing counts. In a large cluster each one is megabytes."""
+"""The time for which a replica listing is reused. In a large cluster, each listing is megabytes."""
 LISTED_AT_ONCE: Final = 4
 PROBED_TOPICS: Final = 20
-"""Topics per DescribeConfigs. The principal may lack the permission on some."""
+"""The number of topics per DescribeConfigs probe. The principal may lack the permission on some of them."""
 _PERMANENT: Final = (AuthorizationError, NotSupported)
 _USE_ZOOKEEPER: Final = "pass -z to check ZooKeeper directly"
 
 
 class Probes:
-    """Collects evidence for one cluster. Concurrent checks share an instance, so that their requests take turns."""
+    """A collector of evidence on hidden topics and ZooKeeper health for one cluster.
+
+    Concurrent checks share an instance, so that their requests run one after the other.
+    """
 
     def __init__(
         self, pool: BrokerPool, zookeeper: ZooKeeperSource | None = None, *, timeout_s: float
@@ -54,13 +57,16 @@ class Probes:
         self._turn: Final = asyncio.Lock()
         self._listed: frozenset[int] = frozenset()
         self._listed_at = -inf
-        """By the wall clock, which keeps running while the machine sleeps."""
+        """The wall-clock time of the last listing. That clock keeps running while the machine sleeps."""
         self._listing_result = unverified(Unseen.TOPICS)
 
     async def collect(
         self, snapshot: ClusterSnapshot, answering: frozenset[int], visible: Collection[str]
     ) -> Evidence:
-        """Query the `answering` brokers, whose Metadata responses named the `visible` topics."""
+        """Probe for hidden topics and, where it is used, for ZooKeeper's health.
+
+        `answering` are the brokers to query, and `visible` the topics that their Metadata responses named.
+        """
         async with self._turn:
             topics = await self._check_topics(answering, visible)
             if not uses_zookeeper(snapshot):
@@ -76,7 +82,7 @@ class Probes:
             )
 
     async def _check_topics(self, brokers: frozenset[int], visible: Collection[str]) -> Blocks:
-        """Compare the topics in the brokers' log directories with those that Metadata returned."""
+        """Return a block if the brokers' log directories hold topics hidden from the principal, or cannot be listed."""
         if brokers <= self._listed and 0 <= time.time() - self._listed_at <= LISTING_MAX_AGE_S:
             return self._listing_result
         gate = asyncio.Semaphore(LISTED_AT_ONCE)
@@ -111,6 +117,7 @@ class Probes:
         return self._listing_result
 
     async def _check_session(self, zookeeper: ZooKeeperSource) -> Blocks:
+        """Read the broker registrations from ZooKeeper, and return a block unless the session is healthy."""
         try:
             async with asyncio.timeout(self._timeout_s):
                 await zookeeper.registrations()
@@ -135,9 +142,10 @@ class Probes:
 
 
 async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
-    """Describe topic configs, which a ZooKeeper-mode broker reads from ZooKeeper on every request.
+    """Verify that ZooKeeper is up by describing topic configs, and return a block if none are returned.
 
-    Only returned configs count: a broker refuses an unknown or forbidden topic without reading ZooKeeper.
+    A ZooKeeper-mode broker reads topic configs from ZooKeeper on every request. Only returned configs count,
+    because a broker refuses an unknown or forbidden topic without reading ZooKeeper.
     """
     if not names:
         detail = f"there is no topic whose configs could be read; {_USE_ZOOKEEPER}"
@@ -156,7 +164,7 @@ async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
 
 
 def _probed_topics(snapshot: ClusterSnapshot, visible: Collection[str]) -> Sequence[str]:
-    """Pick a topic whose configs were readable before, or else the first few."""
+    """Pick the topics for the ZooKeeper probe: one whose configs were readable before, or else the first few."""
     for topic in snapshot.topics:
         if topic.settings.min_isr is not None and topic.name in visible:
             return (topic.name,)

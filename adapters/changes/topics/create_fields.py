@@ -1,4 +1,4 @@
-"""What a new topic is asked for with, in the shell and in the form, and what a cluster will have against it."""
+"""The input fields for creating a topic, and their validation against the cluster's metadata."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ BROKERS_DEFAULT: Final = "broker default"
 POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")
 MIN_ISR: Final = "min.insync.replicas"
 OWN_LINES: Final = {"min_isr": MIN_ISR, "retention": "retention.ms", "cleanup": "cleanup.policy"}
-"""Settings that have a line of their own in the form."""
+"""The topic configs that have their own field in the form, by field name."""
 
 
 def parse_duration(text: str) -> str:
-    """`7d`, `36h`, `90m`, `10s`, `500ms` or `forever` as milliseconds; ValueError otherwise."""
+    """Convert a duration such as `7d` or `500ms` to milliseconds, and `forever` to -1. Raises ValueError if invalid."""
     if text.strip().lower() == "forever":
         return "-1"
     try:
@@ -52,7 +52,10 @@ CREATE_FIELDS: Final = (
 
 
 def topic_asked(values: Values) -> CreateTopic:
-    """A field without a value is left to the cluster. ConfigError is about the settings."""
+    """Build the topic to create from field values, leaving empty fields to the cluster's defaults.
+
+    Raises ConfigError if a config is invalid or given twice.
+    """
     configs = parse_configs(values.get("configs", ()))
     for name, key in OWN_LINES.items():
         if values.get(name) not in (None, BROKERS_DEFAULT):
@@ -64,7 +67,7 @@ def topic_asked(values: Values) -> CreateTopic:
 
 
 def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tuple[str, str]]:
-    """The name of a field and a sentence, as far as the snapshot shows it."""
+    """Yield a field name and an error message for each conflict between a new topic and the cluster snapshot."""
     if snapshot.topics.get(topic.name) is not None:
         yield "name", "A topic with this name already exists."
     elif collision := collision_in(snapshot, topic.name):
@@ -88,6 +91,9 @@ def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tu
 
 
 def collision_in(snapshot: ClusterSnapshot, name: str) -> str | None:
-    """Kafka takes `.` and `_` for the same; only names of equal length can collide."""
+    """Return an error message if the name collides with an existing topic, or else None.
+
+    Kafka treats `.` and `_` as the same character, so only names of equal length can collide.
+    """
     alike = (other for chunk in snapshot.topics.chunks for other in chunk.names if len(other) == len(name))
     return collision_fault(name, alike)

@@ -1,4 +1,4 @@
-"""What a topic is made of, kept in a file before the topic is deleted, so that it can be created again empty."""
+"""Saves a topic's definition before the topic is deleted, so that it can be recreated without its records."""
 
 from __future__ import annotations
 
@@ -24,32 +24,33 @@ from ktui.frozen import frozen
 
 _FORMAT: Final = 1
 _NAME_LENGTH: Final = 120
-"""Of the topic's name in the file's name: file systems take 255 bytes for all of it."""
+"""The maximum length of the topic name within a file name, which file systems limit to 255 bytes."""
 
 
 @frozen
 class Definition:
-    """Partitions with their brokers, and the topic's own configuration."""
+    """A topic's name, ID, replica assignment and config overrides."""
 
     name: str
     topic_id: bytes | None
     replicas: tuple[tuple[int, ...], ...]
-    """By partition; empty for a partition whose replicas are not known."""
+    """The replicas of each partition, empty where they are unknown."""
     overrides: Mapping[str, str] | None = field(default=None)
-    """Configuration set on the topic itself; None: it could not be read."""
+    """The configs set on the topic itself, or None if they could not be read."""
 
     @property
     def partitions(self) -> int:
+        """Return the number of partitions."""
         return len(self.replicas)
 
     @property
     def replication_factor(self) -> int | None:
-        """None when it differs between partitions or is not known."""
+        """Return the replication factor, or None if it is unknown or differs between partitions."""
         sizes = {len(brokers) for brokers in self.replicas}
         return sizes.pop() or None if len(sizes) == 1 else None
 
     def as_spec(self) -> CreateTopic:
-        """The topic to create for the same partitions, replication factor and overrides."""
+        """Return a request to create a topic with the same name, partition count, replication factor and overrides."""
         return CreateTopic(
             self.name, self.partitions, self.replication_factor, configs=dict(self.overrides or {})
         )
@@ -63,7 +64,10 @@ def save_definition(
     recreate: str,
     now: datetime | None = None,
 ) -> Path:
-    """Write it into `folder` (made 0700, file 0600) and return the path; GuardRefused when that fails."""
+    """Write a topic definition to a new JSON file in `folder` and return its path.
+
+    The directory is created with mode 0700 and the file with 0600. Raises `GuardRefused` if writing fails.
+    """
     at = now or datetime.now(UTC)
     document = {
         "format": _FORMAT,
@@ -90,7 +94,7 @@ def save_definition(
 
 
 def load_definition(path: Path) -> CreateTopic:
-    """What a saved file says to create; ConfigError when it is none."""
+    """Read a saved definition as a topic to create. Raises ConfigError if the file is not a valid definition."""
     document = _document(path)
     try:
         return CreateTopic(
@@ -104,9 +108,9 @@ def load_definition(path: Path) -> CreateTopic:
 
 
 def newest_definition(folder: Path, name: str | None, cluster_id: str | None) -> CreateTopic | None:
-    """The last saved of this cluster, of the topic with this name or of any; None: there is none.
+    """Return this cluster's most recently saved definition of the named topic (or of any topic), or None.
 
-    ConfigError where the newest file of this name is damaged: an older one would be taken for it.
+    Raises ConfigError if the newest file for that name is corrupt, rather than falling back to an older one.
     """
     files = sorted(folder.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
     for path in files:
@@ -123,6 +127,7 @@ def newest_definition(folder: Path, name: str | None, cluster_id: str | None) ->
 
 
 def _document(path: Path) -> dict[str, Any]:
+    """Read a definition file as JSON. Raises ConfigError if it is not an object."""
     document = read_json(path)
     if not isinstance(document, dict):
         raise ConfigError(f"{path} is not a saved topic definition.")
@@ -130,17 +135,19 @@ def _document(path: Path) -> dict[str, Any]:
 
 
 def topic_id_of(uuid: UUID | None) -> bytes | None:
-    """16 bytes, or None for the absent and the all-zero id (servers write zero for "no id")."""
+    """Return a topic ID as 16 bytes, or None if it is absent or all zeros, which servers send for "no ID"."""
     return None if uuid is None or uuid.int == 0 else uuid.bytes
 
 
 def _file_name(definition: Definition, at: datetime) -> str:
+    """Return the file name for a definition, made of the sanitized topic name, the time and the topic ID."""
     bare = re.sub(r"[^a-zA-Z0-9._-]", "_", definition.name)[:_NAME_LENGTH]
     tail = topic_id_text(definition.topic_id) or "no-id"
     return f"{bare}-{at.strftime('%Y%m%dT%H%M%S%fZ')}-{tail}.json"
 
 
 def _write_whole(path: Path, text: str) -> None:
+    """Create a private file with this text and sync it to disk. The file is removed if writing fails."""
     handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
     try:
         with os.fdopen(handle, "w", encoding="utf-8") as file:

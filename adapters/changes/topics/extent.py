@@ -1,4 +1,4 @@
-"""From which offset to which each partition of a topic goes, asked of its leaders."""
+"""Reads the start and end offsets of a topic's partitions from their leaders."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ async def extents_of(admin: AdminClient, topic: TopicDescription) -> dict[int, O
 
 
 def offsets_in(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int | None:
-    """Offsets of all partitions together, 0 where there is no record; None: one partition is not known."""
+    """Return the sum of end minus start offset over all partitions, or None if a partition's range is unknown."""
     if any(partition.index not in extents for partition in topic.partitions):
         return None
     return sum(extent.end - extent.first for extent in extents.values())

@@ -1,4 +1,4 @@
-"""The newest timestamp of a topic's records, asked of all its leaders."""
+"""Reads the newest record timestamp of a topic from its leaders."""
 
 from __future__ import annotations
 
@@ -10,9 +10,10 @@ from ktui.adapters.common.errors import NoResponseError
 
 
 async def last_write(admin: AdminClient, topic: TopicDescription) -> int | None:
-    """Milliseconds since the epoch. NoResponseError when a partition has no leader.
+    """Return the topic's newest record timestamp in epoch milliseconds, or None if no leader reports one.
 
-    None does not mean that it is empty: leaders look at their disks alone, and not into tiered storage.
+    None does not prove that the topic is empty, because leaders do not look into tiered storage. Raises
+    NoResponseError if a partition has no leader.
     """
     if topic.leaderless:
         raise NoResponseError(f"{topic.name} has partitions without a leader")

@@ -1,4 +1,4 @@
-"""What changes of several topics at once share."""
+"""The limit and the warning format for changes that apply to several topics at once."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 MOST: Final = 50
-"""A list that nobody reads protects nobody."""
+"""The maximum number of topics in one change. A longer list would be confirmed without being read."""
 
 
 def merged_warnings(topics: Sequence[str], warnings: Iterable[Sequence[str]]) -> Iterator[str]:
-    """Those of each topic: each once, with the topics that it is about where it is not about all."""
+    """Yield each distinct per-topic warning once, prefixed with its topics unless it applies to all of them."""
     about: dict[str, list[str]] = {}
     for topic, own in zip(topics, warnings, strict=True):
         for warning in own:

@@ -1,4 +1,4 @@
-"""What a person should know before a topic is created or deleted, as sentences. Pure."""
+"""Pure functions that build the warnings shown before a topic is created or deleted."""
 
 from __future__ import annotations
 
@@ -15,19 +15,22 @@ _SAFE_REPLICAS = 3
 def create_warnings(
     spec: CreateTopic, defaults: Defaults, live_brokers: Collection[int], *, is_strict: bool = False
 ) -> tuple[str, ...]:
-    """About a topic to create; `live_brokers` are the ids of the active ones. `is_strict`: as in `TopicSettings`."""
+    """Return the warnings for a topic that is about to be created.
+
+    `live_brokers` are the IDs of the active brokers. `is_strict` has the same meaning as in `TopicSettings`.
+    """
     return tuple(_create_warnings(spec, defaults, live_brokers, is_strict))
 
 
 def asked_replication_factor(spec: CreateTopic, defaults: Defaults) -> int | None:
-    """What the topic will have as far as is known."""
+    """Return the replication factor that a new topic will have, or None if it is unknown."""
     if spec.assignment:
         return len(spec.assignment[0])
     return spec.replication_factor if spec.replication_factor is not None else defaults.replication_factor
 
 
 def asked_min_isr(spec: CreateTopic, defaults: Defaults) -> int | None:
-    """The effective min.insync.replicas as far as is known."""
+    """Return the `min.insync.replicas` that a new topic will have, or None if it is unknown."""
     text = spec.configs.get("min.insync.replicas")
     if text is None:
         return defaults.min_isr
@@ -37,6 +40,7 @@ def asked_min_isr(spec: CreateTopic, defaults: Defaults) -> int | None:
 def _create_warnings(
     spec: CreateTopic, defaults: Defaults, live_brokers: Collection[int], is_strict: bool
 ) -> Iterator[str]:
+    """Yield warnings about a new topic's replication factor, min ISR, replica assignment and name."""
     factor, min_isr = asked_replication_factor(spec, defaults), asked_min_isr(spec, defaults)
     if factor is not None and factor > len(live_brokers):
         yield f"Replication factor {factor} exceeds the {_brokers(len(live_brokers))} currently up."
@@ -73,13 +77,16 @@ def delete_warnings(
     has_overrides: bool,
     is_tiered: bool = False,
 ) -> tuple[str, ...]:
-    """About a topic to delete; `has_overrides` says whether its own configuration could be read."""
+    """Return the warnings for a topic that is about to be deleted. `has_overrides` says whether its configs
+    were read.
+    """
     return tuple(_delete_warnings(topic, identity, defaults, has_overrides, is_tiered))
 
 
 def _delete_warnings(
     topic: TopicDescription, identity: Identity, defaults: Defaults, has_overrides: bool, is_tiered: bool
 ) -> Iterator[str]:
+    """Yield warnings about anything that could block, delay, undo or widen a topic's deletion."""
     if defaults.is_deletion_on is False:
         yield "The brokers have delete.topic.enable=false, so the deletion will probably be rejected."
     if defaults.is_auto_create_on:
@@ -115,12 +122,12 @@ def _delete_warnings(
 
 
 def replica_brokers(replicas: Iterable[Iterable[int]]) -> set[int]:
-    """All brokers that hold a replica."""
+    """Return all brokers that appear in these replica lists."""
     return {broker for row in replicas for broker in row}
 
 
 def missing_brokers(holders: Iterable[int], identity: Identity) -> list[int]:
-    """Those of the brokers that are not active."""
+    """Return the sorted IDs of the given brokers that are not active."""
     return sorted(set(holders) - identity.brokers.keys())
 
 
@@ -129,6 +136,6 @@ def _brokers(number: int) -> str:
 
 
 def named_brokers(brokers: Collection[int]) -> str:
-    """`broker 2 is` or `brokers 2 and 3 are`: goes on with a state."""
+    """Return the start of a sentence about brokers, such as `broker 2 is` or `brokers 2 and 3 are`."""
     ids = [str(broker) for broker in brokers]
     return f"broker {ids[0]} is" if len(ids) == 1 else f"brokers {', '.join(ids[:-1])} and {ids[-1]} are"
