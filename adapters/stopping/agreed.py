@@ -31,29 +31,31 @@ class Told:
 
     def put_on(self, topics: TopicMap) -> TopicMap:
         """Return the topics with each ISR reduced to the replicas that all brokers report, and with new topics added."""
-        return topics.updated(_followed(topics, self._states))
+        return topics.updated(_updated_topics(topics, self._states))
 
 
-def _followed(topics: TopicMap, states: Mapping[str, Sequence[TopicState]]) -> Iterable[Topic]:
+def _updated_topics(topics: TopicMap, states: Mapping[str, Sequence[TopicState]]) -> Iterable[Topic]:
     """Yield each topic that is new, was recreated, or has agreed partition data that differs from the known data."""
-    for name, told in states.items():
-        table = reduce(_agreed, (state.table for state in told))
+    for name, reported in states.items():
+        table = reduce(_intersect_isrs, (state.table for state in reported))
         known = topics.get(name)
-        if known is None or (None not in (known.id, told[-1].id) and known.id != told[-1].id):
-            yield Topic(name, told[-1].id, told[-1].is_internal, table)
+        if known is None or (None not in (known.id, reported[-1].id) and known.id != reported[-1].id):
+            yield Topic(name, reported[-1].id, reported[-1].is_internal, table)
         elif known.table != table:
             yield known.with_table(table, None)
 
 
-def _agreed(one: bytes, other: bytes) -> bytes:
+def _intersect_isrs(table: bytes, other: bytes) -> bytes:
     """Return the longer of two partition tables, with each ISR reduced to the replicas that are in sync in both."""
-    if len(one) < len(other):
-        one, other = other, one
-    if raw_column(one, Column.ISR) == raw_column(other, Column.ISR):
-        return one
-    in_sync = array("i", column(one, Column.ISR))
+    if len(table) < len(other):
+        table, other = other, table
+    if raw_column(table, Column.ISR) == raw_column(other, Column.ISR):
+        return table
+    in_sync = array("i", column(table, Column.ISR))
     for index, number in enumerate(column(other, Column.ISR)[: count(other)]):
         if in_sync[index] != number:
-            told = set(replicas_of(number))
-            in_sync[index] = number_of(broker for broker in replicas_of(in_sync[index]) if broker in told)
-    return with_leaders_and_isr(one, raw_column(one, Column.LEADER), in_sync.tobytes())
+            other_isr = set(replicas_of(number))
+            in_sync[index] = number_of(
+                broker for broker in replicas_of(in_sync[index]) if broker in other_isr
+            )
+    return with_leaders_and_isr(table, raw_column(table, Column.LEADER), in_sync.tobytes())

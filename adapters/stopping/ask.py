@@ -78,60 +78,62 @@ class StopCheck:
         age_s = time.time() - self._last_at
         if before is None or not 0 <= age_s <= TOO_OLD_S:
             self._gaps = None
-            before, age_s = await self._look_once(), 0.0
+            before, age_s = await self._check_once(), 0.0
         await asyncio.sleep(max(0.0, LOOK_AGAIN_S - age_s))
-        self._last = await self._look_once()
+        self._last = await self._check_once()
         self._last_at = time.time()
         return doubted(before, self._last)
 
-    async def _look_once(self) -> Judgement:
+    async def _check_once(self) -> Judgement:
         """Query the brokers once and return the verdicts, with catch-up estimates for blocked nodes.
 
         The quorum is read last, because a hanging broker makes all earlier responses stale. The computation
         runs in a thread.
         """
-        snapshot, answering, visible = await self._topics()
+        snapshot, answering, visible = await self._read_agreed_metadata()
         evidence = await self._probes.collect(snapshot, answering, visible)
         if evidence.is_migrating:
             snapshot = replace(snapshot, mode=Mode.MIGRATING)
         snapshot, refusal = await self._with_quorum(snapshot)
-        found = await asyncio.to_thread(
+        assessment = await asyncio.to_thread(
             judge, snapshot, self._nodes, answering=answering, margin=self._margin, evidence=evidence
         )
         if refusal is not None:
-            found = _with_refusal(found, refusal)
-        if found.may_stop:
+            assessment = _with_quorum_refusal(assessment, refusal)
+        if assessment.may_stop:
             self._gaps = None
-            return found
-        eligible = await ask_eligible(self._pool, found, self._timeout_s)
-        found = await asyncio.to_thread(with_eligible, found, eligible, answering)
-        before, self._gaps = self._gaps, await measure(self._pool, snapshot, found, self._timeout_s)
-        return await asyncio.to_thread(with_pace, found, before, self._gaps)
+            return assessment
+        eligible = await ask_eligible(self._pool, assessment, self._timeout_s)
+        assessment = await asyncio.to_thread(with_eligible, assessment, eligible, answering)
+        before, self._gaps = self._gaps, await measure(self._pool, snapshot, assessment, self._timeout_s)
+        return await asyncio.to_thread(with_pace, assessment, before, self._gaps)
 
-    async def _topics(self) -> tuple[ClusterSnapshot, frozenset[int], Collection[str]]:
+    async def _read_agreed_metadata(self) -> tuple[ClusterSnapshot, frozenset[int], Collection[str]]:
         """Return the snapshot with the ISRs that all brokers agree on, the brokers that responded, and their topics."""
-        snapshot, told, decoder = self._snapshot(), Told(), MetadataDecoder()
+        snapshot, consensus, decoder = self._snapshot(), Told(), MetadataDecoder()
         client = KafkaClient(self._pool, timeout_s=self._timeout_s, is_urgent=True)
         all_topics = partial(fetch_metadata, topics=None)
-        gate, reading = asyncio.Semaphore(ASKED_AT_ONCE), asyncio.Lock()
+        semaphore, decoder_lock = asyncio.Semaphore(ASKED_AT_ONCE), asyncio.Lock()
 
         async def ask(broker: int) -> bool:
-            async with gate:
+            async with semaphore:
                 try:
                     raw = await client.on_broker(ApiKey.METADATA, broker, all_topics, is_large=True)
-                    async with reading:
-                        told.take((await in_steps(decoder.whole(raw))).changed)
+                    async with decoder_lock:
+                        consensus.take((await in_steps(decoder.whole(raw))).changed)
                 except AdapterError:
                     return False
             return True
 
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-        has_answered = await asyncio.gather(*map(ask, up))
-        answering = frozenset(broker for broker, is_heard in zip(up, has_answered, strict=True) if is_heard)
+        results = await asyncio.gather(*map(ask, up))
+        answering = frozenset(
+            broker for broker, has_responded in zip(up, results, strict=True) if has_responded
+        )
         if not answering:
             raise NoResponseError("no broker is responding")
-        topics = await asyncio.to_thread(told.put_on, snapshot.topics)
-        return replace(snapshot, topics=topics), answering, told.names
+        topics = await asyncio.to_thread(consensus.put_on, snapshot.topics)
+        return replace(snapshot, topics=topics), answering, consensus.names
 
     async def _with_quorum(self, snapshot: ClusterSnapshot) -> tuple[ClusterSnapshot, str | None]:
         """Return the snapshot with the current quorum, and the reason if brokers will never describe it."""
@@ -139,7 +141,7 @@ class StopCheck:
             return snapshot, None
         client = KafkaClient(self._pool, timeout_s=QUORUM_S)
         try:
-            answer = await client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)
+            response = await client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)
         except (AuthorizationError, NotSupported) as error:
             # The pollers may still have the quorum, read directly from the controllers.
             polled = self._snapshot()
@@ -149,17 +151,20 @@ class StopCheck:
             return snapshot, None if self._polls_controllers else _MIGRATION_HINT
         except AdapterError:
             return replace(snapshot, quorum=None), None
-        return replace(snapshot, quorum=answer.quorum, has_no_controller=False), None
+        return replace(snapshot, quorum=response.quorum, has_no_controller=False), None
 
 
-def _with_refusal(found: Judgement, refusal: str) -> Judgement:
+def _with_quorum_refusal(assessment: Judgement, refusal: str) -> Judgement:
     """Replace each "controllers unknown" block with a permanent one that gives the broker's refusal as its reason."""
     (refused,) = unverified(Unseen.CONTROLLERS, refusal, is_permanent=True)
     verdicts = (
-        replace(each, blocks=tuple(refused if one == CONTROLLERS_UNSEEN else one for one in each.blocks))
-        for each in found.verdicts
+        replace(
+            verdict,
+            blocks=tuple(refused if block == CONTROLLERS_UNSEEN else block for block in verdict.blocks),
+        )
+        for verdict in assessment.verdicts
     )
-    return replace(found, verdicts=tuple(verdicts))
+    return replace(assessment, verdicts=tuple(verdicts))
 
 
 def unconfirmed(verdict: Verdict) -> Verdict:
@@ -175,9 +180,9 @@ def doubted(before: Judgement, now: Judgement) -> Judgement:
     """Combine two consecutive checks, so that a node may stop only if both of them allow it."""
 
     def worse(verdict: Verdict) -> Verdict:
-        was = before.of(verdict.id)
-        if was is None or (was.is_away and not verdict.is_away):
+        previous = before.of(verdict.id)
+        if previous is None or (previous.is_away and not verdict.is_away):
             return unconfirmed(verdict)
-        return was if verdict.may_stop and not was.may_stop else verdict
+        return previous if verdict.may_stop and not previous.may_stop else verdict
 
     return replace(now, verdicts=tuple(map(worse, now.verdicts)))

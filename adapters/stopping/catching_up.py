@@ -22,7 +22,7 @@ from ktui.frozen import frozen
 
 MOST: Final = 5_000
 """The maximum number of partitions measured for each blocking reason."""
-_Copy: TypeAlias = tuple[str, int, int]
+_Replica: TypeAlias = tuple[str, int, int]
 """A replica, as its topic, partition index and broker ID."""
 
 
@@ -32,8 +32,8 @@ class Gaps:
 
     at: float
     """The `time.monotonic()` value at which the sizes were read."""
-    bytes: Mapping[_Copy, int]
-    untold: frozenset[_Copy] = frozenset()
+    bytes: Mapping[_Replica, int]
+    untold: frozenset[_Replica] = frozenset()
     """The awaited replicas whose gap is unknown because a size was not reported."""
 
 
@@ -42,11 +42,11 @@ async def measure(
 ) -> Gaps:
     """Query log sizes and return how far each replica that blocks a stop trails its leader."""
     client = KafkaClient(pool, timeout_s=timeout_s)
-    leaders = await asyncio.to_thread(dict, _lacking(snapshot, judgement))
+    leaders = await asyncio.to_thread(dict, _awaited_replicas(snapshot, judgement))
     wanted: dict[int, dict[str, list[int]]] = {}
     for (topic, index, broker), leader in leaders.items():
-        for each in (broker, leader) if leader >= 0 else ():
-            indexes = wanted.setdefault(each, {}).setdefault(topic, [])
+        for holder in (broker, leader) if leader >= 0 else ():
+            indexes = wanted.setdefault(holder, {}).setdefault(topic, [])
             if index not in indexes[-1:]:
                 indexes.append(index)
 
@@ -58,16 +58,18 @@ async def measure(
             return {}
 
     with timed() as timing:
-        told = dict(zip(wanted, await asyncio.gather(*map(sizes, wanted)), strict=True))
-    gaps: dict[_Copy, int] = {}
+        replica_sizes = dict(zip(wanted, await asyncio.gather(*map(sizes, wanted)), strict=True))
+    gaps: dict[_Replica, int] = {}
     for (topic, index, broker), leader in leaders.items():
-        whole, part = (told.get(each, {}).get(topic, {}).get(index) for each in (leader, broker))
-        if whole is not None and part is not None:
-            gaps[topic, index, broker] = max(0, whole - part)
+        leader_size, replica_size = (
+            replica_sizes.get(holder, {}).get(topic, {}).get(index) for holder in (leader, broker)
+        )
+        if leader_size is not None and replica_size is not None:
+            gaps[topic, index, broker] = max(0, leader_size - replica_size)
     return Gaps(timing.at, gaps, frozenset(leaders.keys() - gaps.keys()))
 
 
-def _lacking(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[_Copy, int]]:
+def _awaited_replicas(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[_Replica, int]]:
     """Yield each out-of-sync replica that blocks a stop, with the leader of its partition."""
     blocks = {
         (topic, index, broker)
@@ -91,7 +93,7 @@ def with_pace(judgement: Judgement, before: Gaps | None, now: Gaps) -> Judgement
         return judgement
 
     def with_time(reason: Reason) -> Reason:
-        seconds = _left_s(reason, before, now)
+        seconds = _estimate_wait_s(reason, before, now)
         return reason if seconds is None else replace(reason, ready_in_s=seconds)
 
     def of(verdict: Verdict) -> Verdict:
@@ -100,18 +102,18 @@ def with_pace(judgement: Judgement, before: Gaps | None, now: Gaps) -> Judgement
     return replace(judgement, verdicts=tuple(map(of, judgement.verdicts)))
 
 
-def _left_s(reason: Reason, before: Gaps, now: Gaps) -> float | None:
+def _estimate_wait_s(reason: Reason, before: Gaps, now: Gaps) -> float | None:
     """Return the seconds until the slowest awaited broker catches up, or None if one is stalled or unmeasured."""
     partitions = list(islice(reason.partitions, MOST))
     times = []
     for broker in reason.waits_for:
-        copies = [(topic, index, broker) for topic, index in partitions]
-        if not now.untold.isdisjoint(copies):
+        replicas = [(topic, index, broker) for topic, index in partitions]
+        if not now.untold.isdisjoint(replicas):
             return None
-        if measured := [copy for copy in copies if copy in now.bytes]:
-            left = sum(now.bytes[copy] for copy in measured)
-            caught_up = sum(before.bytes.get(copy, now.bytes[copy]) for copy in measured) - left
+        if measured := [replica for replica in replicas if replica in now.bytes]:
+            remaining = sum(now.bytes[replica] for replica in measured)
+            caught_up = sum(before.bytes.get(replica, now.bytes[replica]) for replica in measured) - remaining
             if caught_up <= 0:
                 return None
-            times.append(left * (now.at - before.at) / caught_up)
+            times.append(remaining * (now.at - before.at) / caught_up)
     return max(times, default=None)

@@ -37,17 +37,17 @@ async def ask_eligible(pool: BrokerPool, judgement: Judgement, timeout_s: float)
         }
     )[:MOST]
     client = KafkaClient(pool, timeout_s=timeout_s)
-    gate = asyncio.Semaphore(ASKED_AT_ONCE)
+    semaphore = asyncio.Semaphore(ASKED_AT_ONCE)
 
     async def ask(name: str) -> Eligible:
-        async with gate:
+        async with semaphore:
             try:
-                told = await client.on_any_broker(
+                response = await client.on_any_broker(
                     ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_topic_partitions(link, name)
                 )
             except AdapterError:
                 return {}
-        return {(name, row.index): frozenset(row.eligible) for row in told.partitions if row.eligible}
+        return {(name, row.index): frozenset(row.eligible) for row in response.partitions if row.eligible}
 
     return {key: brokers for part in await asyncio.gather(*map(ask, names)) for key, brokers in part.items()}
 
@@ -60,17 +60,19 @@ def with_eligible(judgement: Judgement, eligible: Eligible, answering: Collectio
     if not eligible:
         return judgement
     together = frozenset(verdict.id for verdict in judgement.verdicts) if judgement.are_together else None
-    able = frozenset(answering)
+    responding = frozenset(answering)
 
     def spared(verdict: Verdict) -> Verdict:
-        left = able - (frozenset((verdict.id,)) if together is None else together)
-        blocks = merged(part for reason in verdict.blocks for part in _split(reason, eligible, left))
+        remaining = responding - (frozenset((verdict.id,)) if together is None else together)
+        blocks = merged(
+            part for reason in verdict.blocks for part in _split_offline_reason(reason, eligible, remaining)
+        )
         return replace(verdict, blocks=blocks)
 
     return replace(judgement, verdicts=tuple(map(spared, judgement.verdicts)))
 
 
-def _split(reason: Reason, eligible: Eligible, left: frozenset[int]) -> Iterator[Reason]:
+def _split_offline_reason(reason: Reason, eligible: Eligible, remaining: frozenset[int]) -> Iterator[Reason]:
     """Split an "offline" reason into the partitions that go offline and those that keep an eligible leader replica.
 
     Any other reason is yielded unchanged.
@@ -81,8 +83,8 @@ def _split(reason: Reason, eligible: Eligible, left: frozenset[int]) -> Iterator
     offline: list[tuple[str, tuple[int, ...]]] = []
     refusing: list[tuple[str, tuple[int, ...]]] = []
     for topic, index in reason.partitions:
-        can_lead = not left.isdisjoint(eligible.get((topic, index), frozenset()))
+        can_lead = not remaining.isdisjoint(eligible.get((topic, index), frozenset()))
         (refusing if can_lead else offline).append((topic, (index,)))
-    for kind, places in ((ReasonKind.OFFLINE, offline), (ReasonKind.REFUSES_WRITES, refusing)):
-        if places:
-            yield replace(reason, kind=kind, total=len(places), by_topic=joined([places]))
+    for kind, partitions in ((ReasonKind.OFFLINE, offline), (ReasonKind.REFUSES_WRITES, refusing)):
+        if partitions:
+            yield replace(reason, kind=kind, total=len(partitions), by_topic=joined([partitions]))

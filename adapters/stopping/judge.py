@@ -30,20 +30,22 @@ def judge(
     """
     controllers = controllers_of(snapshot)
     known = node_ids(snapshot)
-    asked = known if nodes is None else frozenset(nodes)
-    away = _away(snapshot, controllers)
-    running = (asked & known) - away
+    requested = known if nodes is None else frozenset(nodes)
+    stopped = _stopped_nodes(snapshot, controllers)
+    running = (requested & known) - stopped
     stop_of = {node: running if nodes is not None else frozenset((node,)) for node in running}
-    verdicts = [Verdict(node, _role(snapshot, controllers, node), is_away=True) for node in asked & away]
+    verdicts = [
+        Verdict(node, _node_role(snapshot, controllers, node), is_away=True) for node in requested & stopped
+    ]
     # During a controller election, no node reports who the controllers are.
-    not_known = (controllers.general or CONTROLLERS_UNSEEN,)
-    verdicts += [Verdict(node, Role.CONTROLLER, not_known) for node in asked - known]
-    verdicts += _judge_running(snapshot, controllers, stop_of, answering, margin, evidence)
+    unknown_blocks = (controllers.general or CONTROLLERS_UNSEEN,)
+    verdicts += [Verdict(node, Role.CONTROLLER, unknown_blocks) for node in requested - known]
+    verdicts += _assess_running_nodes(snapshot, controllers, stop_of, answering, margin, evidence)
     verdicts.sort(key=lambda verdict: (verdict.role is Role.CONTROLLER, verdict.id))
     return Judgement(tuple(verdicts), nodes is not None)
 
 
-def _judge_running(
+def _assess_running_nodes(
     snapshot: ClusterSnapshot,
     controllers: Controllers,
     stop_of: Mapping[int, frozenset[int]],
@@ -56,32 +58,34 @@ def _judge_running(
     `stop_of` maps a node to all nodes that stop with it.
     """
     up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    heard = up if answering is None else up.intersection(answering)
-    survey = Survey(stop_of, heard, margin)
+    responding = up if answering is None else up.intersection(answering)
+    survey = Survey(stop_of, responding, margin)
     survey.look_at(snapshot.topics)
     harms, has_lists = survey.reasons(), survey.has_replica_lists
-    of_cluster = check_cluster(snapshot, controllers, heard, evidence)
+    cluster_checks = check_cluster(snapshot, controllers, responding, evidence)
     for node, stop in stop_of.items():
-        checks, found = dict(of_cluster), list(harms.get(node, ()))
+        checks, node_harms = dict(cluster_checks), list(harms.get(node, ()))
         checked: set[Precondition] = set()
         if snapshot.broker(node) is not None:
-            checks |= check_broker(snapshot, node, up - heard - stop, evidence, has_replica_lists=has_lists)
+            checks |= check_broker(
+                snapshot, node, up - responding - stop, evidence, has_replica_lists=has_lists
+            )
             checked.add(Precondition.PARTITIONS)
         is_voter = node in controllers.voters and controllers.leader is not None
         if is_voter:
             checked.add(Precondition.QUORUM)
             if controllers.general is None and (lost := controllers.without(stop)) is not None:
-                found.append(lost)
-        avoidable = (reason for reason, is_unavoidable in found if not is_unavoidable)
+                node_harms.append(lost)
+        avoidable = (reason for reason, is_unavoidable in node_harms if not is_unavoidable)
         yield Verdict(
             node,
-            _role(snapshot, controllers, node),
+            _node_role(snapshot, controllers, node),
             worst_first(chain(avoidable, *checks.values())),
-            worst_first(reason for reason, is_unavoidable in found if is_unavoidable),
+            worst_first(reason for reason, is_unavoidable in node_harms if is_unavoidable),
             snapshot.shares.get(node, NOTHING).leaders,
             survey.one_from_refusing[node],
             survey.one_from_offline[node],
-            is_active=node == _active(snapshot, controllers),
+            is_active=node == _active_controller_id(snapshot, controllers),
             controllers_left=controllers.left_without(stop) if is_voter else None,
             checked=frozenset((*checks, *checked)),
         )
@@ -90,7 +94,7 @@ def _judge_running(
 def with_blocks(judgement: Judgement, blocks: Iterable[Reason]) -> Judgement:
     """Return the assessment with these blocks added to every verdict."""
     added = tuple(blocks)
-    verdicts = (replace(each, blocks=merged((*each.blocks, *added))) for each in judgement.verdicts)
+    verdicts = (replace(verdict, blocks=merged((*verdict.blocks, *added))) for verdict in judgement.verdicts)
     return replace(judgement, verdicts=tuple(verdicts))
 
 
@@ -107,24 +111,24 @@ def as_one(together: Judgement) -> Verdict:
     first = together.verdicts[0]
     blocks = merged(reason for verdict in together.verdicts for reason in verdict.blocks)
     warnings = merged(reason for verdict in together.verdicts for reason in verdict.warnings)
-    checked = frozenset(each for verdict in together.verdicts for each in verdict.checked)
+    checked = frozenset(precondition for verdict in together.verdicts for precondition in verdict.checked)
     return Verdict(first.id, first.role, blocks, warnings, checked=checked)
 
 
-def _away(snapshot: ClusterSnapshot, controllers: Controllers) -> frozenset[int]:
+def _stopped_nodes(snapshot: ClusterSnapshot, controllers: Controllers) -> frozenset[int]:
     """Return the nodes that are down in every role. A combined node still votes while its broker recovers its logs."""
     dedicated = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
     missing = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
     return dedicated.union(filter(controllers.is_down, missing))
 
 
-def _active(snapshot: ClusterSnapshot, controllers: Controllers) -> int | None:
+def _active_controller_id(snapshot: ClusterSnapshot, controllers: Controllers) -> int | None:
     if snapshot.mode is Mode.ZOOKEEPER and snapshot.controller is not None:
         return snapshot.controller.id
     return controllers.leader
 
 
-def _role(snapshot: ClusterSnapshot, controllers: Controllers, node: int) -> Role:
+def _node_role(snapshot: ClusterSnapshot, controllers: Controllers, node: int) -> Role:
     """Return whether a node is a broker, a controller or both."""
     if node not in controllers.voters:
         return Role.BROKER

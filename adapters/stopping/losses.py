@@ -9,7 +9,7 @@ from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.stopping.model import ReasonKind
 from ktui.frozen import frozen
 
-_NOBODY: Final = frozenset[int]()
+_NO_BROKERS: Final = frozenset[int]()
 
 
 @frozen
@@ -19,7 +19,7 @@ class Harm:
     kind: ReasonKind
     is_unavoidable: bool = False
     """Whether the harm occurs on every restart, however long one waits."""
-    waits_for: frozenset[int] = _NOBODY
+    waits_for: frozenset[int] = _NO_BROKERS
     """The brokers to wait for. It is empty if no broker rejoining the ISR would be enough."""
 
 
@@ -46,34 +46,34 @@ class Copies:
 
     def without(self, stopped: frozenset[int], margin: int) -> After:
         """Return the partition's condition after stopping these running brokers, each of which holds a replica."""
-        left, others = self.in_sync - stopped, self.replicas - stopped
-        harm = self._harm(stopped, left, others, margin)
-        is_one_left = len(left) == 1 and len(self.replicas) > 1
-        has_none_to_spare = self.needed is not None and len(left) == self.needed > 1
+        remaining_isr, others = self.in_sync - stopped, self.replicas - stopped
+        harm = self._find_harm(stopped, remaining_isr, others, margin)
+        is_one_left = len(remaining_isr) == 1 and len(self.replicas) > 1
+        has_none_to_spare = self.needed is not None and len(remaining_isr) == self.needed > 1
         return After(
             harm, not stopped <= self.in_sync, has_none_to_spare, is_one_left and not has_none_to_spare
         )
 
-    def _harm(
-        self, stopped: frozenset[int], left: frozenset[int], others: frozenset[int], margin: int
+    def _find_harm(
+        self, stopped: frozenset[int], remaining_isr: frozenset[int], others: frozenset[int], margin: int
     ) -> Harm | None:
         """Return the worst harm that the stop does to the partition, or None if it is harmless."""
-        total, needed, behind = len(self.replicas), self.needed, others - left
+        total, needed, behind = len(self.replicas), self.needed, others - remaining_isr
         is_in_sync = not stopped.isdisjoint(self.in_sync)
-        if not left and is_in_sync:
+        if not remaining_isr and is_in_sync:
             return Harm(ReasonKind.OFFLINE, total == 1, behind)
         if needed is None:
             # With a full ISR, every min ISR allows stopping one replica: at worst it adds a warning.
             out_of_sync = self.replicas - self.in_sync
             return Harm(ReasonKind.UNKNOWN, len(stopped) == 1 and not out_of_sync, behind or out_of_sync)
-        if len(left) < needed:
+        if len(remaining_isr) < needed:
             if is_in_sync:
-                helps = behind if len(others) >= min(needed, total - 1) else _NOBODY
-                return Harm(ReasonKind.REFUSES_WRITES, total <= needed and not behind, helps)
+                awaited = behind if len(others) >= min(needed, total - 1) else _NO_BROKERS
+                return Harm(ReasonKind.REFUSES_WRITES, total <= needed and not behind, awaited)
             return Harm(ReasonKind.MAY_BE_THE_CURE, waits_for=stopped) if total >= needed else None
         wanted = min(needed + margin, total - 1)
-        if len(left) < wanted:
-            return Harm(ReasonKind.NO_MARGIN, waits_for=behind if len(others) >= wanted else _NOBODY)
+        if len(remaining_isr) < wanted:
+            return Harm(ReasonKind.NO_MARGIN, waits_for=behind if len(others) >= wanted else _NO_BROKERS)
         return None
 
 
@@ -122,18 +122,20 @@ class Losses(dict[tuple[int, int], Outcome]):
         if not replicas:
             self[kind] = NO_REPLICA_LIST
             return NO_REPLICA_LIST
-        of = frozenset(self._found(replicas, isr))
-        found = self[kind] = self._known.setdefault(of, Outcome(of))
-        if any(after.harm is not None for _, after in of):
-            self.harmful.add(found)
-        return found
+        conditions = frozenset(self._compute_conditions(replicas, isr))
+        effects = self[kind] = self._known.setdefault(conditions, Outcome(conditions))
+        if any(after.harm is not None for _, after in conditions):
+            self.harmful.add(effects)
+        return effects
 
-    def _found(self, replicas: frozenset[int], isr: frozenset[int]) -> Iterator[tuple[int, After]]:
+    def _compute_conditions(
+        self, replicas: frozenset[int], isr: frozenset[int]
+    ) -> Iterator[tuple[int, After]]:
         """Yield each assessed broker that holds a replica, with the partition's condition after its stop."""
         needed = self._min_isr
         if needed is not None and not self._is_strict:
             needed = min(needed, len(replicas))
         for stop in {self._stop_of[broker] for broker in replicas if broker in self._stop_of}:
-            hit = stop & replicas
-            after = Copies(replicas, isr & (self._answering | hit), needed).without(hit, self._margin)
-            yield from ((broker, after) for broker in hit)
+            stopped = stop & replicas
+            after = Copies(replicas, isr & (self._answering | stopped), needed).without(stopped, self._margin)
+            yield from ((broker, after) for broker in stopped)

@@ -50,33 +50,35 @@ class Controllers:
         others = self.voters - stopped
         behind = others - self.able
         is_unavoidable = is_alone and not behind and len(self.voters) - 1 < needed
-        helps = behind if len(others) >= min(needed, len(self.voters) - 1) else ()
-        return Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(helps))), is_unavoidable
+        awaited = behind if len(others) >= min(needed, len(self.voters) - 1) else ()
+        return Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(awaited))), is_unavoidable
 
 
 def controllers_of(snapshot: ClusterSnapshot) -> Controllers:
     """Derive the quorum's voters, leader and health from a snapshot."""
-    asked = frozenset(each.id for each in snapshot.controllers if each.id is not None)
-    gone = frozenset(each.id for each in surely_gone(snapshot.controllers) if each.id is not None)
+    polled = frozenset(controller.id for controller in snapshot.controllers if controller.id is not None)
+    gone = frozenset(
+        controller.id for controller in surely_gone(snapshot.controllers) if controller.id is not None
+    )
     if snapshot.has_no_controller:
-        nobody_decides = Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(gone)), is_so_now=True)
-        are_all_known = snapshot.mode is Mode.ZOOKEEPER or 0 < len(asked) == len(snapshot.controllers)
-        return Controllers(asked, silent=gone, general=nobody_decides, are_all_known=are_all_known)
+        no_leader = Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(gone)), is_so_now=True)
+        are_all_known = snapshot.mode is Mode.ZOOKEEPER or 0 < len(polled) == len(snapshot.controllers)
+        return Controllers(polled, silent=gone, general=no_leader, are_all_known=are_all_known)
     quorum = snapshot.quorum
     if quorum is None:
         is_hidden = snapshot.mode in (Mode.KRAFT, Mode.MIGRATING)
         return Controllers(general=CONTROLLERS_UNSEEN if is_hidden else None, are_all_known=not is_hidden)
-    able = frozenset(
-        voter.id for voter in quorum.voters if voter.id == quorum.leader_id or _is_able(snapshot, voter)
+    caught_up = frozenset(
+        voter.id for voter in quorum.voters if voter.id == quorum.leader_id or _is_caught_up(snapshot, voter)
     )
     voters = frozenset(voter.id for voter in quorum.voters)
     # A leader that has lost its followers keeps responding for a while (before Kafka 3.7, indefinitely).
-    lost = Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(voters - able)), is_so_now=True)
-    general = lost if len(able) < majority(len(voters)) else None
-    return Controllers(voters, able, gone - able, quorum.leader_id, general)
+    lost = Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(voters - caught_up)), is_so_now=True)
+    general = lost if len(caught_up) < majority(len(voters)) else None
+    return Controllers(voters, caught_up, gone - caught_up, quorum.leader_id, general)
 
 
-def _is_able(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
+def _is_caught_up(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
     """Return whether a voter is known to be caught up with the leader's log."""
     if voter.caught_up_age_s is not None:
         return voter.caught_up_age_s <= FRESH_S

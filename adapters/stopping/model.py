@@ -207,25 +207,31 @@ class Verdict:
     @property
     def answer(self) -> Answer:
         """Return yes if nothing blocks the stop, unknown if all blocks are inconclusive, and otherwise no."""
-        return _answer(self.blocks)
+        return _answer_for_blocks(self.blocks)
 
     @property
     def preconditions(self) -> Mapping[Precondition, Status]:
         """Return the status of every precondition that applies, in a fixed order."""
-        found = dict.fromkeys(self.checked, Status.VERIFIED)
+        statuses = dict.fromkeys(self.checked, Status.VERIFIED)
         for reason in self.blocks:
-            if found.get(reason.precondition) is not Status.VIOLATED:
-                found[reason.precondition] = reason.status
+            if statuses.get(reason.precondition) is not Status.VIOLATED:
+                statuses[reason.precondition] = reason.status
         for dependent, inputs in _DEPENDS_ON.items():
-            lacks_input = any(found.get(each, Status.VERIFIED) is not Status.VERIFIED for each in inputs)
-            if lacks_input and found.get(dependent) is Status.VERIFIED:
-                found[dependent] = Status.UNVERIFIED
-        return {each: found[each] for each in Precondition if each in found}
+            lacks_input = any(
+                statuses.get(required, Status.VERIFIED) is not Status.VERIFIED for required in inputs
+            )
+            if lacks_input and statuses.get(dependent) is Status.VERIFIED:
+                statuses[dependent] = Status.UNVERIFIED
+        return {
+            precondition: statuses[precondition] for precondition in Precondition if precondition in statuses
+        }
 
     @property
     def unverified(self) -> tuple[Precondition, ...]:
         """Return the preconditions that lack evidence."""
-        return tuple(each for each, status in self.preconditions.items() if status is Status.UNVERIFIED)
+        return tuple(
+            precondition for precondition, status in self.preconditions.items() if status is Status.UNVERIFIED
+        )
 
 
 @frozen
@@ -249,14 +255,14 @@ class Judgement:
     @property
     def answer(self) -> Answer:
         """Return the overall answer for all nodes."""
-        return _answer(self.blocks)
+        return _answer_for_blocks(self.blocks)
 
     def of(self, node: int) -> Verdict | None:
         """Return the verdict for a node, or None if it was not assessed."""
         return next((verdict for verdict in self.verdicts if verdict.id == node), None)
 
 
-def _answer(blocks: Sequence[Reason]) -> Answer:
+def _answer_for_blocks(blocks: Sequence[Reason]) -> Answer:
     """Return yes if there are no blocks, unknown if all are inconclusive, and otherwise no."""
     if not blocks:
         return Answer.YES

@@ -49,13 +49,13 @@ def check_cluster(
     snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int], evidence: Evidence | None
 ) -> Mapping[Precondition, Blocks]:
     """Check what every stop needs: complete metadata, and a control plane that can move leaders."""
-    found = {
-        Precondition.METADATA: _metadata(snapshot),
-        Precondition.CONTROLLER: _controller(snapshot, controllers, answering),
+    checks = {
+        Precondition.METADATA: _check_metadata(snapshot),
+        Precondition.CONTROLLER: _check_controller(snapshot, controllers, answering),
     }
     if uses_zookeeper(snapshot):
-        found[Precondition.ZOOKEEPER] = _zookeeper(snapshot, evidence)
-    return found
+        checks[Precondition.ZOOKEEPER] = _check_zookeeper(snapshot, evidence)
+    return checks
 
 
 def check_broker(
@@ -76,19 +76,21 @@ def check_broker(
     )
     return {
         Precondition.BROKERS: (no_response,) if silent else VERIFIED,
-        Precondition.TOPICS: _topics(snapshot, evidence),
+        Precondition.TOPICS: _check_topic_visibility(snapshot, evidence),
         Precondition.REPLICA_LISTS: VERIFIED if has_replica_lists else no_lists,
-        Precondition.REASSIGNMENTS: _reassignments(snapshot, broker),
+        Precondition.REASSIGNMENTS: _check_reassignments(snapshot, broker),
     }
 
 
-def _metadata(snapshot: ClusterSnapshot) -> Blocks:
+def _check_metadata(snapshot: ClusterSnapshot) -> Blocks:
     """Return a block unless the cluster's metadata was loaded completely."""
     is_complete = snapshot.brokers_loaded and snapshot.is_loaded and not snapshot.is_partial
     return VERIFIED if is_complete else unverified(Unseen.METADATA)
 
 
-def _controller(snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int]) -> Blocks:
+def _check_controller(
+    snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int]
+) -> Blocks:
     """Return a block unless the cluster is known to have a working active controller."""
     if controllers.general is not None:
         return (controllers.general,)
@@ -102,32 +104,32 @@ def _controller(snapshot: ClusterSnapshot, controllers: Controllers, answering: 
     return VERIFIED if responds else (CONTROLLERS_UNSEEN,)
 
 
-def _zookeeper(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+def _check_zookeeper(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
     """Return a block if the snapshot shows that ZooKeeper is down, or if the probe did not verify it."""
-    for fault in snapshot.faults:
-        if (fault.what, fault.where) == NO_ZOOKEEPER:
-            return zookeeper_is_down(fault.reason)
+    for failure in snapshot.faults:
+        if (failure.what, failure.where) == NO_ZOOKEEPER:
+            return zookeeper_is_down(failure.reason)
     return VERIFIED if evidence is None else evidence.zookeeper
 
 
-def _topics(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+def _check_topic_visibility(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
     """Return a block if some topics are, or may be, hidden from the principal."""
     if evidence is not None and evidence.topics:
         return evidence.topics
-    for fault in snapshot.faults:
-        if (fault.what, fault.where) in (HIDDEN, NONE_TOLD):
-            return unverified(Unseen.TOPICS, fault.reason)
+    for failure in snapshot.faults:
+        if (failure.what, failure.where) in (HIDDEN, NONE_TOLD):
+            return unverified(Unseen.TOPICS, failure.reason)
     return VERIFIED
 
 
-def _reassignments(snapshot: ClusterSnapshot, broker: int) -> Blocks:
+def _check_reassignments(snapshot: ClusterSnapshot, broker: int) -> Blocks:
     """Return a block if the broker has out-of-sync replicas and the reassignments could not be listed.
 
     Without out-of-sync replicas the list is not needed, because no replica is being added.
     """
     share = snapshot.shares.get(broker, NOTHING)
     if share.in_sync < share.replicas:
-        for fault in snapshot.faults:
-            if fault.what == MovesPoller.what:
-                return unverified(Unseen.REASSIGNMENTS, fault.reason)
+        for failure in snapshot.faults:
+            if failure.what == MovesPoller.what:
+                return unverified(Unseen.REASSIGNMENTS, failure.reason)
     return VERIFIED

@@ -38,7 +38,7 @@ LISTING_MAX_AGE_S: Final = 60.0
 LISTED_AT_ONCE: Final = 4
 PROBED_TOPICS: Final = 20
 """The number of topics per DescribeConfigs probe. The principal may lack the permission on some of them."""
-_PERMANENT: Final = (AuthorizationError, NotSupported)
+_PERMANENT_ERRORS: Final = (AuthorizationError, NotSupported)
 _USE_ZOOKEEPER: Final = "pass -z to check ZooKeeper directly"
 
 
@@ -54,7 +54,7 @@ class Probes:
         self._client: Final = KafkaClient(pool, timeout_s=timeout_s, is_urgent=True)
         self._zookeeper: Final = zookeeper
         self._timeout_s: Final = timeout_s
-        self._turn: Final = asyncio.Lock()
+        self._lock: Final = asyncio.Lock()
         self._listed: frozenset[int] = frozenset()
         self._listed_at = -inf
         """The wall-clock time of the last listing. That clock keeps running while the machine sleeps."""
@@ -67,7 +67,7 @@ class Probes:
 
         `answering` are the brokers to query, and `visible` the topics that their Metadata responses named.
         """
-        async with self._turn:
+        async with self._lock:
             topics = await self._check_topics(answering, visible)
             if not uses_zookeeper(snapshot):
                 return Evidence(topics, unverified(Unseen.ZOOKEEPER))
@@ -85,10 +85,10 @@ class Probes:
         """Return a block if the brokers' log directories hold topics hidden from the principal, or cannot be listed."""
         if brokers <= self._listed and 0 <= time.time() - self._listed_at <= LISTING_MAX_AGE_S:
             return self._listing_result
-        gate = asyncio.Semaphore(LISTED_AT_ONCE)
+        semaphore = asyncio.Semaphore(LISTED_AT_ONCE)
 
         async def topics_on(broker: int) -> Collection[str] | AdapterError:
-            async with gate:
+            async with semaphore:
                 try:
                     response = await self._client.on_broker(
                         ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs, is_large=True
@@ -102,14 +102,14 @@ class Probes:
         for broker, listing in zip(ids, await asyncio.gather(*map(topics_on, ids)), strict=True):
             if isinstance(listing, AdapterError):
                 detail = f"broker {broker} did not list its replicas: {listing}"
-                return unverified(Unseen.TOPICS, detail, is_permanent=isinstance(listing, _PERMANENT))
+                return unverified(Unseen.TOPICS, detail, is_permanent=isinstance(listing, _PERMANENT_ERRORS))
             listings.append(listing)
         try:
             names = await unlisted_names(listings, visible)
             link = partial(self._client.link, ApiKey.METADATA, is_large=True)
             hidden = (await sort_missing(lambda: link(ids[0]), names)).hidden
         except AdapterError as error:
-            return unverified(Unseen.TOPICS, str(error), is_permanent=isinstance(error, _PERMANENT))
+            return unverified(Unseen.TOPICS, str(error), is_permanent=isinstance(error, _PERMANENT_ERRORS))
         self._listed, self._listed_at, self._listing_result = brokers, time.time(), VERIFIED
         if hidden:
             detail = hidden_count(len(hidden), is_any=bool(visible))
@@ -123,8 +123,8 @@ class Probes:
                 await zookeeper.registrations()
         except (AdapterError, TimeoutError) as error:
             return zookeeper_is_down(zookeeper.last_error() or str(error) or "the request timed out")
-        doubt = zookeeper.last_error()
-        return VERIFIED if doubt is None else unverified(Unseen.ZOOKEEPER, doubt)
+        last_error = zookeeper.last_error()
+        return VERIFIED if last_error is None else unverified(Unseen.ZOOKEEPER, last_error)
 
     async def _zookeeper_mode_broker(
         self, snapshot: ClusterSnapshot, answering: frozenset[int]
@@ -160,7 +160,7 @@ async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
             return VERIFIED
         failure = next(iter(refusals.values()), None)
     detail = f"{failure or 'DescribeConfigs returned no topic'}; {_USE_ZOOKEEPER}"
-    return unverified(Unseen.ZOOKEEPER, detail, is_permanent=isinstance(failure, _PERMANENT))
+    return unverified(Unseen.ZOOKEEPER, detail, is_permanent=isinstance(failure, _PERMANENT_ERRORS))
 
 
 def _probed_topics(snapshot: ClusterSnapshot, visible: Collection[str]) -> Sequence[str]:

@@ -95,5 +95,7 @@ def collision_in(snapshot: ClusterSnapshot, name: str) -> str | None:
 
     Kafka treats `.` and `_` as the same character, so only names of equal length can collide.
     """
-    alike = (other for chunk in snapshot.topics.chunks for other in chunk.names if len(other) == len(name))
-    return collision_fault(name, alike)
+    same_length = (
+        other for chunk in snapshot.topics.chunks for other in chunk.names if len(other) == len(name)
+    )
+    return collision_fault(name, same_length)

@@ -23,7 +23,7 @@ from ktui.adapters.common.json_file import read_json
 from ktui.frozen import frozen
 
 _FORMAT: Final = 1
-_NAME_LENGTH: Final = 120
+_MAX_NAME_LENGTH: Final = 120
 """The maximum length of the topic name within a file name, which file systems limit to 255 bytes."""
 
 
@@ -68,10 +68,10 @@ def save_definition(
 
     The directory is created with mode 0700 and the file with 0600. Raises `GuardRefused` if writing fails.
     """
-    at = now or datetime.now(UTC)
+    saved_at = now or datetime.now(UTC)
     document = {
         "format": _FORMAT,
-        "saved_at": at.isoformat(timespec="milliseconds").replace("+00:00", "Z"),
+        "saved_at": saved_at.isoformat(timespec="milliseconds").replace("+00:00", "Z"),
         "cluster_id": cluster_id,
         "name": definition.name,
         "id": topic_id_text(definition.topic_id),
@@ -81,10 +81,10 @@ def save_definition(
         "configs": None if definition.overrides is None else dict(definition.overrides),
         "recreate": recreate,
     }
-    path = folder / _file_name(definition, at)
+    path = folder / _file_name(definition, saved_at)
     try:
         folder.mkdir(parents=True, mode=0o700, exist_ok=True)
-        _write_whole(path, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
+        _write_new_file(path, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
     except OSError as error:
         raise GuardRefused(
             GuardName.SAVE,
@@ -95,7 +95,7 @@ def save_definition(
 
 def load_definition(path: Path) -> CreateTopic:
     """Read a saved definition as a topic to create. Raises ConfigError if the file is not a valid definition."""
-    document = _document(path)
+    document = _read_json_object(path)
     try:
         return CreateTopic(
             str(document["name"]),
@@ -115,7 +115,7 @@ def newest_definition(folder: Path, name: str | None, cluster_id: str | None) ->
     files = sorted(folder.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
     for path in files:
         try:
-            document = _document(path)
+            document = _read_json_object(path)
             is_wanted = document["cluster_id"] == cluster_id and name in (None, document["name"])
         except (ConfigError, KeyError):
             if name is not None and re.match(rf"{re.escape(name)}-\d{{8}}T", path.name):
@@ -126,7 +126,7 @@ def newest_definition(folder: Path, name: str | None, cluster_id: str | None) ->
     return None
 
 
-def _document(path: Path) -> dict[str, Any]:
+def _read_json_object(path: Path) -> dict[str, Any]:
     """Read a definition file as JSON. Raises ConfigError if it is not an object."""
     document = read_json(path)
     if not isinstance(document, dict):
@@ -139,18 +139,18 @@ def topic_id_of(uuid: UUID | None) -> bytes | None:
     return None if uuid is None or uuid.int == 0 else uuid.bytes
 
 
-def _file_name(definition: Definition, at: datetime) -> str:
+def _file_name(definition: Definition, saved_at: datetime) -> str:
     """Return the file name for a definition, made of the sanitized topic name, the time and the topic ID."""
-    bare = re.sub(r"[^a-zA-Z0-9._-]", "_", definition.name)[:_NAME_LENGTH]
-    tail = topic_id_text(definition.topic_id) or "no-id"
-    return f"{bare}-{at.strftime('%Y%m%dT%H%M%S%fZ')}-{tail}.json"
+    safe_name = re.sub(r"[^a-zA-Z0-9._-]", "_", definition.name)[:_MAX_NAME_LENGTH]
+    id_part = topic_id_text(definition.topic_id) or "no-id"
+    return f"{safe_name}-{saved_at.strftime('%Y%m%dT%H%M%S%fZ')}-{id_part}.json"
 
 
-def _write_whole(path: Path, text: str) -> None:
+def _write_new_file(path: Path, text: str) -> None:
     """Create a private file with this text and sync it to disk. The file is removed if writing fails."""
-    handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
+    fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
     try:
-        with os.fdopen(handle, "w", encoding="utf-8") as file:
+        with os.fdopen(fd, "w", encoding="utf-8") as file:
             file.write(text)
             file.flush()
             os.fsync(file.fileno())

@@ -19,7 +19,7 @@ def offsets_in(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int 
     """Return the sum of end minus start offset over all partitions, or None if a partition's range is unknown."""
     if any(partition.index not in extents for partition in topic.partitions):
         return None
-    return sum(extent.end - extent.first for extent in extents.values())
+    return sum(offsets.end - offsets.first for offsets in extents.values())
 
 
 __getattr__ = old_names_of(__name__)

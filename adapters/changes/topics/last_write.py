@@ -18,4 +18,6 @@ async def last_write(admin: AdminClient, topic: TopicDescription) -> int | None:
     if topic.leaderless:
         raise NoResponseError(f"{topic.name} has partitions without a leader")
     results = await admin.client.max_timestamps(topic.topic_partitions, LeaderMap([topic]))
-    return max((at for at in all_values(results).values() if at is not None), default=None)
+    return max(
+        (timestamp for timestamp in all_values(results).values() if timestamp is not None), default=None
+    )

@@ -11,9 +11,9 @@ MOST: Final = 50
 
 def merged_warnings(topics: Sequence[str], warnings: Iterable[Sequence[str]]) -> Iterator[str]:
     """Yield each distinct per-topic warning once, prefixed with its topics unless it applies to all of them."""
-    about: dict[str, list[str]] = {}
-    for topic, own in zip(topics, warnings, strict=True):
-        for warning in own:
-            about.setdefault(warning, []).append(topic)
-    for warning, names in about.items():
+    topics_by_warning: dict[str, list[str]] = {}
+    for topic, topic_warnings in zip(topics, warnings, strict=True):
+        for warning in topic_warnings:
+            topics_by_warning.setdefault(warning, []).append(topic)
+    for warning, names in topics_by_warning.items():
         yield warning if len(names) == len(topics) else f"{', '.join(names)}: {warning}"

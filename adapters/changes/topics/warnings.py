@@ -43,7 +43,7 @@ def _create_warnings(
     """Yield warnings about a new topic's replication factor, min ISR, replica assignment and name."""
     factor, min_isr = asked_replication_factor(spec, defaults), asked_min_isr(spec, defaults)
     if factor is not None and factor > len(live_brokers):
-        yield f"Replication factor {factor} exceeds the {_brokers(len(live_brokers))} currently up."
+        yield f"Replication factor {factor} exceeds the {_format_broker_count(len(live_brokers))} currently up."
     if factor == 1:
         yield (
             "With one replica, a partition is offline whenever its broker is down, and a disk failure loses its "
@@ -131,7 +131,7 @@ def missing_brokers(holders: Iterable[int], identity: Identity) -> list[int]:
     return sorted(set(holders) - identity.brokers.keys())
 
 
-def _brokers(number: int) -> str:
+def _format_broker_count(number: int) -> str:
     return "1 broker" if number == 1 else f"{number} brokers"
 
 
