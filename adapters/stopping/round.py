@@ -1,4 +1,7 @@
-"""A round of restarts: who is away, who is back, and who may go next. Each look makes a new round of the one before."""
+"""Tracks a rolling restart: which nodes are down, which are back, and which may be stopped next.
+
+The state is immutable, and each observation produces a new one.
+"""
 
 from __future__ import annotations
 
@@ -10,22 +13,24 @@ from typing import Final
 from ktui.frozen import frozen
 
 SETTLED_S: Final = 10.0
-"""We believe reports of a broker that came back after this time: until Kafka misses a dead one (9 s unless set
-otherwise) its copies are told to be in sync."""
+"""The time after which the reported state of a restarted broker is trusted.
+
+Until Kafka notices a dead broker (9 s by default), it still reports its replicas as in sync.
+"""
 
 
 class Stage(StrEnum):
-    """How far a node is."""
+    """The stage that a node has reached in a rolling restart."""
 
     TO_GO = "to-go"
     AWAY = "away"
     CATCHING_UP = "catching-up"
-    """It is back, and not all of its copies are in sync."""
+    """The node is back, but not all of its replicas are in sync."""
     LEADERS_AWAY = "leaders-away"
-    """It is in sync, and others still lead for it."""
+    """The node is in sync, but other brokers still lead some of its preferred partitions."""
     DONE = "done"
     LEFT_OUT = "left-out"
-    """Somebody said so: nothing is waited for."""
+    """The user excluded the node, so the restart does not wait for it."""
 
 
 _WAITED_FOR: Final = (Stage.AWAY, Stage.CATCHING_UP, Stage.LEADERS_AWAY)
@@ -33,50 +38,50 @@ _WAITED_FOR: Final = (Stage.AWAY, Stage.CATCHING_UP, Stage.LEADERS_AWAY)
 
 @frozen
 class Node:
-    """A broker or a controller as it is now."""
+    """The current state of a broker or controller, as a rolling restart sees it."""
 
     id: int
     is_up: bool
     may_stop: bool | None = None
-    """None: not known now."""
+    """Whether the node is safe to stop, or None if that is currently unknown."""
     is_controller: bool = False
-    """Whether it is that and no broker."""
+    """Whether the node is a dedicated controller."""
     is_active: bool = False
-    """Whether it is the active controller."""
+    """Whether the node is the active controller."""
     since: float | None = None
-    """When it went, or came back last, as far as anybody saw it."""
+    """The time at which the node was last seen to go down or come back."""
     copies: int = 0
     behind: int = 0
-    """Copies on it that are not in sync."""
+    """The number of out-of-sync replicas on the node."""
     leaders_away: int | None = 0
-    """Partitions that it should lead, and another one does. None: they were not counted."""
+    """The number of partitions that prefer this node but have another leader, or None if not counted."""
     is_only_silent: bool = False
-    """It does not answer us, and the cluster has not missed it."""
+    """Whether the node does not respond to ktui although the cluster still considers it up."""
 
 
 @frozen
 class Turn:
-    """How far a node is, and since when."""
+    """The progress of one node through a rolling restart."""
 
     node: Node
     stage: Stage
     since: float | None
-    """None: it was so before anybody looked."""
+    """The time at which the node entered its stage, or None if that was before tracking began."""
     back_at: float | None = None
     behind_then: int = 0
-    """Copies that were not in sync when it was back; the most, if they became more."""
+    """The highest number of out-of-sync replicas since the node came back."""
     before_silence: Turn | None = None
-    """How far it had come before it fell silent; silence alone is not a restart."""
+    """The node's progress before it stopped responding. Silence alone does not count as a restart."""
 
     def left_s(self, now: float) -> float | None:
-        """Until all copies are in sync, if it goes on like this; None: nothing can be said yet."""
+        """Estimate the seconds until all replicas are in sync at the current rate, or return None if it is too early."""
         caught_up = self.behind_then - self.node.behind
         if self.back_at is None or caught_up <= 0 or now <= self.back_at:
             return None
         return self.node.behind * (now - self.back_at) / caught_up
 
     def after(self, node: Node, now: float, began_at: float, *, is_next: bool) -> Turn:
-        """The same node at the next look, in a round that began then."""
+        """Return the node's progress after a new observation, in a rolling restart that began at `began_at`."""
         if self.stage is Stage.LEFT_OUT:
             return replace(self, node=node)
         if not node.is_up:
@@ -86,9 +91,10 @@ class Turn:
             )
         if self.before_silence is not None:
             return self.before_silence.after(node, now, began_at, is_next=False)
-        # Newer than the round: it was away between two looks.
+        # A state change after the rolling restart began means that the node restarted between two observations.
         is_back = node.since != self.node.since and (node.since or 0.0) > began_at
-        # A controller that leads no more has gone, however soon it was back. Before its turn it only lost an election.
+        # The next controller has restarted if it lost leadership, however briefly. Any other one only lost an
+        # election.
         is_back = is_back or (is_next and node.is_controller and self.node.is_active and not node.is_active)
         if self.stage is Stage.AWAY or is_back:
             return Turn(node, Stage.CATCHING_UP, now, back_at=now, behind_then=node.behind)
@@ -100,6 +106,7 @@ class Turn:
         return replace(self, node=node, stage=stage, since=since, behind_then=most)
 
     def _stage_of(self, node: Node, now: float) -> Stage:
+        """Return the stage of a node that is back up: catching up, waiting for its leaderships, or done."""
         is_settled = self.back_at is not None and now - self.back_at >= SETTLED_S
         if node.behind or not is_settled:
             return Stage.CATCHING_UP
@@ -107,42 +114,44 @@ class Turn:
 
 
 class Advice(StrEnum):
-    """What to do now."""
+    """The next step that a rolling restart recommends to the operator."""
 
     STOP = "stop"
-    """The next one."""
+    """Stop the next node."""
     NOT_YET = "not-yet"
-    """Nobody is away, and yet none of those that are left may be stopped."""
+    """No node is down, but none of the remaining nodes is safe to stop."""
     LOOKING = "looking"
     WAIT = "wait"
-    """For those that are away, catch up, or do not lead again."""
+    """Wait for the nodes that are down, are catching up or have not regained their leaderships."""
     TROUBLE = "trouble"
-    """Something broke that has nothing to do with the restarts: stop nobody."""
+    """Stop no node, because something unrelated to the restarts has failed."""
     DONE = "done"
 
 
 @frozen
 class Round:
+    """The immutable state of a rolling restart: each node's progress, and any new problems in the cluster."""
+
     turns: Mapping[int, Turn] = field(default_factory=dict)
     troubles: frozenset[str] = frozenset()
-    """What broke since the round began, and no restart explains."""
+    """The keys of the problems that appeared during the rolling restart and that no restart explains."""
     known: frozenset[str] | None = None
-    """What was broken before. None: nobody has looked yet."""
+    """The keys of the problems that existed beforehand, or None before the first observation."""
     began_at: float = 0.0
     is_over: bool = False
-    """All were done once: the next broker that goes begins another round."""
+    """Whether all nodes have finished. The next broker that goes down then starts a new rolling restart."""
     asked_about: int | None = None
-    """Whom somebody wants to stop: it goes before the others, unless it is the active controller."""
+    """The node that the user wants to stop. It goes first, unless it is the active controller."""
 
     def after(self, nodes: Iterable[Node], wrong: Collection[str], now: float) -> Round:
-        """The next look. `wrong`: keys of what is broken and not explained by anybody who is away."""
+        """Return the state after a new observation. `wrong` holds the keys of the problems that no restart explains."""
         if self.known is None:
             return replace(self, known=frozenset(wrong), began_at=now).after(nodes, wrong, now)
-        # Nobody tells of controllers while they elect one.
+        # Controllers are not reported during an election, so keep their previous state.
         turns = {id: turn for id, turn in self.turns.items() if turn.node.is_controller}
         following = self.next
         turns |= {node.id: self._turn(node, now, following) for node in nodes}
-        # A restart hides what was broken before; it is not new when it shows again.
+        # A restart can mask an existing problem, which must not count as new when it reappears.
         is_hidden = any(turn.stage in _WAITED_FOR for turn in (*self.turns.values(), *turns.values()))
         known = self.known if is_hidden else self.known & frozenset(wrong)
         fresh = replace(self, turns=turns, troubles=frozenset(wrong) - known, known=known, is_over=False)
@@ -154,13 +163,14 @@ class Round:
         )
 
     def _turn(self, node: Node, now: float, following: Turn | None) -> Turn:
+        """Return a node's updated progress, or its initial progress if the node is new."""
         before = self.turns.get(node.id)
         if before is not None:
             return before.after(node, now, self.began_at, is_next=before is following)
         return Turn(node, Stage.TO_GO, now) if node.is_up else Turn(node, Stage.AWAY, node.since)
 
     def turned(self, id: int, now: float) -> Round:
-        """Leave this node out, or have it go once more."""
+        """Return the state with the node excluded from the rolling restart, or queued again if it was excluded."""
         turn = self.turns[id]
         stage = Stage.LEFT_OUT
         if turn.stage is Stage.LEFT_OUT:
@@ -168,28 +178,37 @@ class Round:
         return replace(self, turns={**self.turns, id: Turn(turn.node, stage, now)}, is_over=False)
 
     def at(self, *stages: Stage) -> tuple[Turn, ...]:
-        """Those that are so far, in the order of the round."""
+        """Return the progress of the nodes that are in any of these stages, in restart order."""
         return tuple(turn for turn in self.in_order if turn.stage in stages)
 
     @property
     def in_order(self) -> tuple[Turn, ...]:
-        """Brokers, then controllers; the active one after all others, so that its office moves once."""
+        """Return the progress of all nodes in restart order: brokers, then controllers.
+
+        The active controller comes last, so that leadership moves only once.
+        """
         return tuple(sorted(self.turns.values(), key=lambda turn: _place(turn.node)))
 
     @property
     def waits_for(self) -> tuple[Turn, ...]:
+        """Return the progress of the nodes that are down or still recovering."""
         return self.at(*_WAITED_FOR)
 
     @property
     def next(self) -> Turn | None:
-        """The first that may go; where none may, the first that is left."""
+        """Return the first pending node that is safe to stop, or else the first pending node, or None if none
+        is left.
+        """
         left = self.at(Stage.TO_GO)
         others = [turn for turn in left if not turn.node.is_active] or left
         others = sorted(others, key=lambda turn: turn.node.id != self.asked_about)
         return next((turn for turn in others if turn.node.may_stop), next(iter(others), None))
 
     def holds(self, nodes: Collection[int]) -> bool:
-        """Whether these should wait, whatever is said of them by themselves. Some of them may have gone already."""
+        """Return whether the rolling restart requires these nodes to wait, regardless of their own verdicts.
+
+        Some of them may be down already, which is not a reason to wait.
+        """
         others = (
             turn for turn in self.waits_for if turn.stage is not Stage.AWAY or turn.node.id not in nodes
         )
@@ -197,6 +216,7 @@ class Round:
 
     @property
     def advice(self) -> Advice:
+        """Return the step that the operator should take next."""
         if self.troubles:
             return Advice.TROUBLE
         if self.waits_for:
@@ -210,8 +230,10 @@ class Round:
 
 
 def _is_restarted_broker(turn: Turn) -> bool:
+    """Return whether a node in progress is a broker that really went down, rather than one that only fell silent."""
     return not turn.node.is_controller and turn.before_silence is None
 
 
 def _place(node: Node) -> tuple[bool, bool, int]:
+    """Return the sort key that puts brokers first, then controllers, and the active controller last."""
     return node.is_active, node.is_controller, node.id

@@ -1,4 +1,4 @@
-"""One pass over all partitions: what the stops do to them, for all brokers at once. Pure."""
+"""Pure code that computes the effect of stopping each broker in a single pass over all partitions."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
 _MOVING: Final = Harm(ReasonKind.MOVING)
 _WORST_FIRST: Final = {kind: place for place, kind in enumerate(ReasonKind)}
 Places: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
-"""As in `Reason.by_topic`; a topic may be there more than once."""
+"""Topic names with partition indexes, as in `Reason.by_topic`, except that a topic may occur more than once."""
 
 
 class Survey:
-    """What was found."""
+    """An accumulator of the harm that stopping each assessed broker would do to the cluster's partitions."""
 
     def __init__(self, stop_of: Mapping[int, frozenset[int]], answering: frozenset[int], margin: int) -> None:
-        """As `Losses` has them."""
+        """Create an empty survey. The arguments are passed on to `Losses`."""
         self._stop_of: Final = stop_of
         self._answering: Final = answering
         self._margin: Final = margin
@@ -31,13 +31,13 @@ class Survey:
         self._times: Final[Counter[Outcome]] = Counter()
         self._harmed: Final[dict[Outcome, list[tuple[str, tuple[int, ...]]]]] = {}
         self._moving: Final[dict[int, list[tuple[str, tuple[int, ...]]]]] = {}
-        """By the broker to which they go."""
+        """The partitions with a new replica that is not in sync yet, by the broker that receives it."""
         self.one_from_refusing: Final[Counter[int]] = Counter()
-        """By broker, in partitions."""
+        """The number of partitions that would be at min ISR, by stopped broker."""
         self.one_from_offline: Final[Counter[int]] = Counter()
 
     def look_at(self, topics: TopicMap) -> None:
-        """To be called once."""
+        """Evaluate all partitions of the topics that are not being deleted. Call this only once."""
         for chunk in topics.chunks:
             alike: dict[TopicSettings, list[Topic]] = {}
             for topic in chunk.topics:
@@ -52,11 +52,11 @@ class Survey:
 
     @property
     def has_replica_lists(self) -> bool:
-        """Whether every partition had one."""
+        """Return whether every scanned partition had a replica list."""
         return NO_REPLICA_LIST not in self._times
 
     def reasons(self) -> dict[int, list[tuple[Reason, bool]]]:
-        """By broker; with each, whether it is so at every restart."""
+        """Return the reasons against stopping each broker, each paired with whether it applies to every restart."""
         found: dict[tuple[int, ReasonKind, bool], list[tuple[Harm, Places]]] = {}
         for outcome, places in self._harmed.items():
             for broker, after in outcome.of:
@@ -68,14 +68,14 @@ class Survey:
         reasons: dict[int, list[tuple[Reason, bool]]] = {}
         for (broker, kind, is_unavoidable), several in found.items():
             harms, parts = zip(*several, strict=True)
-            key = tuple(map(id, parts))  # In a small cluster it is often the same for all brokers.
+            key = tuple(map(id, parts))  # Often the same for all brokers in a small cluster.
             if key not in by_parts:
                 by_parts[key] = joined(parts)
             reasons.setdefault(broker, []).append((_reason(kind, harms, by_parts[key]), is_unavoidable))
         return reasons
 
     def _look_at_some(self, topics: list[Topic], settings: TopicSettings) -> None:
-        """Under one minimum: most of them are well, and that is seen of all at once."""
+        """Evaluate topics that have the same settings. Most are unharmed, which is detected in bulk."""
         rule = (settings.min_isr, settings.is_strict)
         losses = self._rules.get(rule)
         if losses is None:
@@ -97,6 +97,7 @@ class Survey:
             start = end
 
     def _note(self, topic: str, outcomes: list[Outcome], harmful: set[Outcome]) -> None:
+        """Record the partitions of a topic that a stop would harm."""
         by_outcome: dict[Outcome, list[int]] = {}
         for index, outcome in enumerate(outcomes):
             by_outcome.setdefault(outcome, []).append(index)
@@ -104,12 +105,14 @@ class Survey:
             self._harmed.setdefault(outcome, []).append((topic, tuple(by_outcome[outcome])))
 
     def _note_move(self, topic: str, index: int, outcome: Outcome) -> None:
+        """Record a reassigned partition for each assessed broker whose stop includes an out-of-sync replica of it."""
         for broker, after in outcome.of:
             if after.is_behind:
                 self._moving.setdefault(broker, []).append((topic, (index,)))
 
 
 def _reason(kind: ReasonKind, harms: Sequence[Harm], by_topic: Places) -> Reason:
+    """Combine the harms of one kind into a single reason that covers these partitions."""
     waits_for = _all_of([harm.waits_for for harm in harms])
     unseen = Unseen.MINIMUM if kind is ReasonKind.UNKNOWN else None
     return Reason(kind, _total(by_topic), by_topic, waits_for, unseen=unseen)
@@ -120,12 +123,12 @@ def _total(places: Places) -> int:
 
 
 def _all_of(waits: Sequence[Collection[int]]) -> tuple[int, ...]:
-    """Nobody, if there is a harm that nobody's return would end."""
+    """Return the sorted union of the nodes to wait for, or () if any harm cannot be ended by a node's return."""
     return tuple(sorted(set(chain.from_iterable(waits)))) if all(waits) else ()
 
 
 def merged(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
-    """One of each kind, the worst first."""
+    """Merge reasons of the same kind into one, and return them worst first."""
     alike: dict[tuple[ReasonKind, Unseen | None, bool], list[Reason]] = {}
     for reason in worst_first(reasons):
         alike.setdefault((reason.kind, reason.unseen, reason.is_so_now), []).append(reason)
@@ -133,10 +136,12 @@ def merged(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
 
 
 def worst_first(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
+    """Return the reasons sorted from most to least severe."""
     return tuple(sorted(reasons, key=lambda reason: _WORST_FIRST[reason.kind]))
 
 
 def _as_one(several: Sequence[Reason]) -> Reason:
+    """Combine reasons of the same kind, uniting their partitions and awaited nodes and taking the longest wait."""
     by_topic = joined([reason.by_topic for reason in several])
     times = [reason.ready_in_s for reason in several if reason.ready_in_s is not None]
     return replace(
@@ -149,7 +154,7 @@ def _as_one(several: Sequence[Reason]) -> Reason:
 
 
 def joined(parts: Sequence[Places]) -> Places:
-    """Each topic once, by name, and each of its partitions once."""
+    """Merge lists of partitions by topic into one, sorted by topic name and without duplicates."""
     topics: dict[str, list[tuple[int, ...]]] = {}
     for name, indexes in chain.from_iterable(parts):
         topics.setdefault(name, []).append(indexes)

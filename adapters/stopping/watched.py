@@ -1,4 +1,4 @@
-"""What a round of restarts sees of the cluster: how its nodes are, and what broke that no restart explains. Pure."""
+"""Pure functions that derive the inputs of a rolling restart: node states, and problems that no restart explains."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from ktui.adapters.stopping.model import Judgement, Unseen
 from ktui.adapters.stopping.round import Node
 
 SILENT_S: Final = 2.5
-"""A controller fetches from its leader twice a second; one that has not done so for this long is gone."""
+"""The time without a fetch after which a controller counts as down. It normally fetches twice per second."""
 _OF_PARTITIONS: Final = (Kind.PARTITIONS_OFFLINE, Kind.UNDER_MIN_ISR, Kind.UNDER_REPLICATED)
 
 
 def leaders_away(topics: TopicMap) -> Mapping[int, int]:
-    """By broker: partitions that it should lead and could, while another one does."""
+    """Count, by broker, the partitions for which it is the in-sync preferred replica but not the leader."""
     found: Counter[int] = Counter()
     for chunk in topics.chunks:
         if not chunk.health.not_preferred_leader:
@@ -41,7 +41,10 @@ def leaders_away(topics: TopicMap) -> Mapping[int, int]:
 def nodes_of(
     snapshot: ClusterSnapshot, judgement: Judgement | None = None, away: Mapping[int, int] | None = None
 ) -> Iterator[Node]:
-    """Without a judgement nobody knows who may be stopped. `away`: the leaders, where they were counted."""
+    """Yield the current state of each broker and dedicated controller.
+
+    Without `judgement`, `may_stop` is unknown. `away` holds the result of `leaders_away`, if it was computed.
+    """
     active = None if snapshot.controller is None else snapshot.controller.id
     if snapshot.quorum is not None:
         active = snapshot.quorum.leader_id
@@ -72,7 +75,7 @@ def nodes_of(
 
 
 def _silent(judgement: Judgement | None) -> Iterator[int]:
-    """Brokers that are said to run and do not answer us."""
+    """Yield the brokers that the metadata lists as up but that did not respond to the stop check."""
     for verdict in () if judgement is None else judgement.verdicts:
         for reason in verdict.blocks:
             if reason.unseen is Unseen.BROKERS:
@@ -80,7 +83,10 @@ def _silent(judgement: Judgement | None) -> Iterator[int]:
 
 
 def _controllers(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]]:
-    """Those of a KRaft cluster, and whether each follows the log; without a leader, whether it answers."""
+    """Yield each KRaft controller's ID and whether it is up.
+
+    Up means that it follows the leader's log or, if there is no leader, that it responds.
+    """
     if snapshot.quorum is not None:
         for voter in snapshot.quorum.voters:
             yield voter.id, voter.id == snapshot.quorum.leader_id or _follows(snapshot, voter)
@@ -92,6 +98,7 @@ def _controllers(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]]:
 
 
 def _follows(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
+    """Return whether a voter has recently caught up with the leader or, if that is unknown, is not known to lag."""
     age_s = voter.caught_up_age_s
     return has_log(snapshot, voter) is not False if age_s is None else age_s <= SILENT_S
 
@@ -99,7 +106,7 @@ def _follows(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
 def unexplained(
     problems: Iterable[Problem], snapshot: ClusterSnapshot, restarting: Collection[int]
 ) -> Iterator[str]:
-    """The keys of what stops somebody or costs copies, and does not come from the restart of one of these nodes."""
+    """Yield the keys of critical and under-replication problems that the restarting nodes do not explain."""
     for problem in problems:
         about = problem.about
         is_broken = problem.severity is Severity.RED or problem.kind is Kind.UNDER_REPLICATED
@@ -110,12 +117,12 @@ def unexplained(
 
 
 def _is_of(problem: Problem, snapshot: ClusterSnapshot, restarting: Collection[int]) -> bool:
-    """Whether all partitions that it names have a copy on one of these brokers."""
+    """Return whether this is a partition problem whose partitions all have a replica on a restarting broker."""
     if problem.kind not in _OF_PARTITIONS or not restarting:
         return False
     topic = snapshot.topics.get(problem.about.topic or "")
     if topic is None:
-        return True  # It stands for many topics and names none. If it outlasts the restart it is told then.
+        return True  # It summarizes many unnamed topics. If it outlasts the restart, it is reported then.
     return all(
         not frozenset(restarting).isdisjoint(partition_at(topic.table, index).replicas)
         for index in problem.about.partitions

@@ -1,6 +1,7 @@
-"""Watches clusters while nobody looks: `ktui watch`.
+"""Monitors clusters unattended, for `ktui watch`.
 
-A watcher (`watcher.py`) runs the sources of one cluster and hands each picture to the alerts and the metrics. What
-must outlive it lies in a folder for each cluster (`memory.py`): its alerts, a refused login (`logins.py`), and the last
-day (`day.py`), which the console reads too. `dispatch.py` runs the delivery of its alerts.
+Start in `watcher.py`, which passes each cluster state to the alerts and metrics. `supervisor.py` keeps the
+cluster's sources running, and `dispatch.py` delivers the alerts. State that must survive a restart is kept in
+one directory per cluster (`state_store.py`): the alerts, authentication failures (`auth_failures.py`), and the
+health history of the last day (`day.py`), which the console also reads.
 """

@@ -1,4 +1,4 @@
-"""Remembers across restarts which groups had members, to tell crashed consumers from abandoned groups."""
+"""Remembers across restarts which groups had members, to distinguish crashed consumers from abandoned groups."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ from ktui.adapters.watching.memory import Memory
 FILE: Final = "groups"
 PERIOD_S: Final = 5.0
 SAVE_S: Final = 60.0
-"""How often the file is written when only the times have changed."""
+"""The interval between writes of the file when only timestamps have changed."""
 DELETED_S: Final = 60.0
-"""A group that no broker lists for this long was deleted; a new coordinator lists it sooner."""
+"""The time after which a group that no broker lists counts as deleted. A new coordinator lists it sooner."""
 
 
 class ActiveGroups:
-    """`groups` maps each name to when the group last had members."""
+    """A persistent record of the groups that recently had members. `groups` maps each name to its last activity."""
 
     def __init__(self, memory: Memory) -> None:
         self._memory = memory
@@ -35,14 +35,16 @@ class ActiveGroups:
         self._absent_since: dict[str, float] = {}
 
     async def run(self, picture: Callable[[], ClusterPicture]) -> None:
-        """Follow the cluster until cancelled."""
+        """Update the record periodically from the latest cluster state, until cancelled."""
         while True:
             newest = picture()
             await asyncio.to_thread(self.update, newest.groups, newest.snapshot, time.time())
             await asyncio.sleep(PERIOD_S)
 
     def update(self, view: GroupsView, snapshot: ClusterSnapshot, now: float) -> None:
-        """Add the groups that have members, drop deleted and abandoned ones, and save the result. Blocks."""
+        """Add the groups that have members, drop deleted and abandoned ones, and save the result. This blocks
+        on disk I/O.
+        """
         groups = dict(self.groups)
         for name, detail in view.details.items():
             if detail.seen is not None and detail.seen.is_live and detail.manned_at is not None:

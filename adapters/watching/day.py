@@ -1,4 +1,4 @@
-"""The last day of a cluster as its watcher saw it: the worst that was wrong at each moment."""
+"""The health history of a cluster over the last day, as its watcher recorded it."""
 
 from __future__ import annotations
 
@@ -13,53 +13,59 @@ from ktui.frozen import frozen
 FILE: Final = "day"
 DAY_S: Final = 86_400.0
 WRITTEN_S: Final = 30.0
-"""How often it is written while nothing changes."""
+"""The interval between writes of the file while nothing changes."""
 GAP_S: Final = 3 * WRITTEN_S
-"""After a longer silence nobody knows what was; a restart takes less."""
+"""The longest gap between updates that still counts as continuous. A restart of the watcher takes less."""
 MOST: Final = 2_000
-"""Stretches; the oldest go first."""
+"""The maximum number of periods kept. The oldest are dropped first."""
 
 
 class State(StrEnum):
+    """The overall health of a cluster during a period."""
+
     WELL = "well"
     PARTLY_KNOWN = "partly known"
-    """Nothing was wrong with what could be looked at."""
+    """No problem was found, but some parts of the cluster could not be checked."""
     AMBER = "amber"
     RED = "red"
     BLIND = "blind"
-    """The cluster did not answer, or did not let the watcher in."""
+    """The cluster did not respond, or rejected the watcher's credentials."""
 
 
 @frozen
 class Stretch:
-    """A time in which the worst was the same. Seconds since the epoch."""
+    """A period in which a cluster's health and worst problem stayed the same. Times are in epoch seconds."""
 
     since: float
     until: float
     state: State
     key: str | None = None
-    """Of the worst problem."""
+    """The key of the worst problem."""
     summary: str | None = None
-    """The same in words, as they were at the beginning."""
+    """The summary of the worst problem at the start of the period."""
 
 
 @frozen
 class Day:
-    """Oldest first; between two that do not touch nobody watched. The first may have begun weeks ago."""
+    """The health periods of a cluster during the last day, oldest first.
+
+    A gap between two periods means that no watcher was running. The first period may have begun weeks ago.
+    """
 
     stretches: tuple[Stretch, ...] = ()
 
     def current(self, now: float) -> Stretch | None:
-        """How it is, and since when; None: no watcher runs."""
+        """Return the ongoing period, or None if no watcher is running."""
         last = self.stretches[-1] if self.stretches else None
         return last if last is not None and now - last.until <= GAP_S else None
 
     def continued(self, now: float, state: State, key: str | None = None, summary: str | None = None) -> Day:
-        """With how it is now."""
+        """Return the history extended to `now` with the current state, without periods that ended over a day ago."""
         kept = [one for one in self.stretches[-MOST:] if now - DAY_S < one.until and one.since <= now]
         last = kept[-1] if kept and now - kept[-1].until <= GAP_S else None
         if last and (last.state, state) == (State.PARTLY_KNOWN, State.WELL) and now - last.since <= GAP_S:
-            # The first answers, or those about a new group, took a moment: that is less than a gap.
+            # The first responses, or those for a new group, were briefly missing. That is too short to count as a
+            # gap.
             return Day(tuple(kept[:-1])).continued(last.since, state).continued(now, state)
         if last is not None:
             kept[-1] = replace(last, until=now)
@@ -68,18 +74,21 @@ class Day:
         return Day(tuple(kept))
 
     def document(self) -> object:
+        """Return the history as a JSON-serializable value."""
         return {"stretches": [asdict(one) for one in self.stretches]}
 
 
 def read_day(profile: str, state_folder: Path | None = None) -> Day:
-    """Empty where no watcher ever ran, or its file cannot be read."""
+    """Load a profile's health history. It is empty if no watcher has run or the file is unreadable."""
     return Memory(profile, state_folder).read(FILE, day_of) or Day()
 
 
 def day_of(document: Any) -> Day:
+    """Build a health history from its saved JSON form."""
     return Day(tuple(map(_stretch, document["stretches"])))
 
 
 def _stretch(told: Any) -> Stretch:
+    """Build a health period from its saved JSON form."""
     key, summary = (None if told[name] is None else str(told[name]) for name in ("key", "summary"))
     return Stretch(float(told["since"]), float(told["until"]), State(told["state"]), key, summary)

@@ -1,4 +1,4 @@
-"""Runs a courier for each receiver of one cluster, including those whose address cannot be read at first."""
+"""Runs an alert sender for each receiver of one cluster, including receivers whose address is unreadable at first."""
 
 from __future__ import annotations
 
@@ -14,14 +14,17 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import ConfigError
 
 RELOAD_S: Final = 60.0
-"""The pause before an unreadable address is read again."""
+"""The interval between attempts to read an unreadable address."""
 
 Loaders: TypeAlias = Mapping[str, Callable[[], Receiver]]
 """Functions that create a receiver, by the setting that names it. They may block and raise ConfigError."""
 
 
 class Dispatch:
-    """`keep` and `say` are passed to each courier."""
+    """A dispatcher that loads the alert receivers of one cluster and runs a sender for each.
+
+    `keep` saves delivery receipts and `say` prints a status message. Both are passed to each sender.
+    """
 
     def __init__(
         self,
@@ -38,17 +41,21 @@ class Dispatch:
         self._unloaded = dict(loaders)
         self._reloads = {setting: asyncio.Event() for setting in loaders}
         self.errors: dict[str, ConfigError] = {}
-        """Why receivers cannot be created, by setting."""
+        """The errors of the receivers that cannot be created, by setting."""
         self.has_tried = asyncio.Event()
         """Set once every loader has returned or failed."""
 
     @property
     def receivers(self) -> list[Receiver]:
+        """Return the receivers that have been loaded."""
         return [courier.receiver for courier in self._couriers.values()]
 
     @property
     def receiver_ids(self) -> list[str]:
-        """Return whom to keep resolved alerts for. An unloaded receiver has no id yet, so every alert waits for it."""
+        """Return the IDs of the receivers for which resolved alerts must be retained.
+
+        An unloaded receiver has no ID yet and is listed by its setting, so every alert waits for it.
+        """
         return [*self._couriers, *self._unloaded]
 
     @property
@@ -58,12 +65,12 @@ class Dispatch:
         return [*loaded, *((setting, len(self._book.entries)) for setting in self.errors)]
 
     def wake(self) -> None:
-        """Deliver new alerts now."""
+        """Wake all senders, so that they deliver new alerts immediately."""
         for courier in self._couriers.values():
             courier.wake()
 
     def reload(self) -> None:
-        """Read unreadable addresses again now."""
+        """Retry loading the receivers with unreadable addresses immediately."""
         for event in self._reloads.values():
             event.set()
 
@@ -77,6 +84,7 @@ class Dispatch:
                 tasks.create_task(self._load_and_run(setting))
 
     async def _load_and_run(self, setting: str) -> None:
+        """Load the receiver for a setting, and then run its sender until cancelled."""
         receiver = await self._load(setting)
         del self._unloaded[setting]
         if self.errors.pop(setting, None) is not None:
@@ -87,7 +95,7 @@ class Dispatch:
             await courier.run()
 
     async def _load(self, setting: str) -> Receiver:
-        """Call a loader until it succeeds."""
+        """Call a setting's loader until it returns a receiver, reporting each new error."""
         while True:
             self._reloads[setting].clear()
             outcome = await daemon_thread.start(self._unloaded[setting], "ktui-receiver")
@@ -104,5 +112,6 @@ class Dispatch:
                     await self._reloads[setting].wait()
 
     def _note_tries(self) -> None:
+        """Set `has_tried` if every loader has succeeded or failed at least once."""
         if self._unloaded.keys() <= self.errors.keys():
             self.has_tried.set()

@@ -1,4 +1,4 @@
-"""The samples that say what is wrong, and how the watcher itself is."""
+"""The Prometheus metrics for a cluster's problems and for the watcher's own health."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ LAG_LAST_LOOK: Final = Family(
 
 @frozen
 class Health:
-    """Without arguments: before the first look."""
+    """The values of a watcher's health metrics. The defaults describe the state before the first poll."""
 
     is_up: bool = False
     looked_at: float | None = None
@@ -34,11 +34,12 @@ class Health:
     not_known: Sequence[str] = NOT_LOOKED.not_known
     firing: int | None = None
     waiting: Sequence[tuple[str, int]] = ()
-    """By the name of the receiver, which two may share."""
+    """The number of undelivered alerts for each receiver name. Two receivers may share a name."""
     write_fails: Sequence[tuple[str, bool]] = ()
     unreadable_receivers: int | None = None
 
     def page(self) -> Page:
+        """Render the values as a page of Prometheus samples."""
         writer = PageWriter()
         for up, last_look in ((UP, LAST_LOOK), (LAG_UP, LAG_LAST_LOOK)):
             writer.add(up, "", int(self.is_up))
@@ -58,4 +59,5 @@ class Health:
 
 
 def _summed(counts: Sequence[tuple[str, int]]) -> Mapping[str, int]:
+    """Add up the counts that have the same name."""
     return {name: sum(count for other, count in counts if other == name) for name, _ in counts}

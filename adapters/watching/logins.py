@@ -1,4 +1,7 @@
-"""A refused login, remembered over a restart: a watcher that is restarted every ten seconds would lock the account."""
+"""Persists authentication failures across restarts.
+
+Without this, a watcher that is restarted every ten seconds would get its account locked.
+"""
 
 from __future__ import annotations
 
@@ -23,24 +26,30 @@ from ktui.frozen import frozen
 
 _ROUNDS: Final = 10_000
 _MARK_BYTES: Final = 3
-"""Enough to see that it is another password, and too few to tell which one it is."""
+"""The length of a fingerprint: enough to detect a changed password, and too short to identify it."""
 
 
 @frozen
 class Refusals:
+    """The number of times that some credentials were rejected, and the time of the next attempt.
+
+    `mark` is a salted fingerprint of the credentials.
+    """
+
     count: int
     next_at: float
-    """Seconds since the epoch; inf: not before somebody wants it."""
+    """The time of the next attempt in epoch seconds, or inf if only the user can trigger one."""
     reason: str
     salt: bytes
     mark: str
 
     def wait_s(self, now: float) -> float:
+        """Return the seconds until the next attempt is allowed, or inf if there is no automatic retry."""
         return inf if isinf(self.next_at) else min(max(0.0, self.next_at - now), max(WAITS_S))
 
 
 class RefusedLogin:
-    """At one place. It counts as long as the login is the same."""
+    """A persistent count of authentication failures at one server, valid while the credentials stay the same."""
 
     def __init__(self, memory: Memory, file: str = "login") -> None:
         self._memory = memory
@@ -49,43 +58,50 @@ class RefusedLogin:
         self._is_counted_ahead = False
 
     def of(self, login: Secret) -> Refusals | None:
-        """None: this one was not refused since it was accepted last."""
+        """Return the failures recorded for these credentials, or None if there were none since they last succeeded."""
         known = self._known
         return known if known is not None and _mark(login, known.salt) == known.mark else None
 
     def refused(self, login: Secret, reason: str, least_s: float, now: float) -> None:
-        """`least_s`: what the connections would wait by themselves."""
+        """Record a rejection and schedule the next attempt. `least_s` is the backoff that the connections
+        already apply.
+        """
         count, salt = 0 if (known := self.of(login)) is None else known.count, os.urandom(16)
         wait_s = max(least_s, _wait_after(count))
         self._keep(Refusals(count + 1, now + wait_s, reason, salt, _mark(login, salt)))
 
     def tries_again(self, login: Secret, now: float) -> None:
-        """Store this try as refused beforehand: a watcher that is killed before the answer would not count it."""
+        """Save a retry of rejected credentials as a failure in advance.
+
+        Otherwise, a watcher that is killed before the response arrives would not count the attempt.
+        """
         if (known := self.of(login)) is not None:
             next_one = replace(known, count=known.count + 1, next_at=now + _wait_after(known.count))
             self._memory.write(self._file, _document(next_one))
             self._is_counted_ahead = True
 
     def reached_nobody(self) -> None:
-        """Take back what `tries_again` stored: no server saw the login."""
+        """Revert the failure that was saved in advance, because no server received the credentials."""
         if self._is_counted_ahead:
             self._keep(self._known)
 
     def accepted(self) -> None:
+        """Clear the recorded failures after authentication succeeds."""
         if self._known is not None:
             self._keep(None)
 
     def wish(self) -> None:
-        """Somebody wants one more try now."""
+        """Allow one more authentication attempt immediately."""
         self._known = self._known and replace(self._known, next_at=0.0)
 
     def _keep(self, known: Refusals | None) -> None:
+        """Replace the recorded failures, in memory and on disk."""
         self._known, self._is_counted_ahead = known, False
         self._memory.write(self._file, known and _document(known))
 
 
 class WorkerLogin:
-    """The login at a worker of Kafka Connect: after a restart its count of refusals goes on where it was."""
+    """A tracker that persists authentication failures at a Connect worker, so that the backoff survives a restart."""
 
     def __init__(self, memory: Memory, address: WebAddress, login: Secret, now: float) -> None:
         self._kept = RefusedLogin(memory, f"login-{hashlib.sha256(address.url.encode()).hexdigest()[:12]}")
@@ -96,6 +112,7 @@ class WorkerLogin:
         self._count = self._turns.tries.refusals
 
     def follow(self, now: float) -> None:
+        """Save any authentication failure or success at the worker since the last call."""
         tries = self._turns.tries
         before, self._count = self._count, tries.refusals
         if self._count > before:
@@ -104,12 +121,16 @@ class WorkerLogin:
             self._kept.accepted()
 
     def _refusal(self) -> Exception:
+        """Build the HTTP 401 error that stands in for a rejection from before the restart."""
         status = HTTPStatus.UNAUTHORIZED
         return urllib.error.HTTPError(self._url, status.value, status.phrase, Message(), io.BytesIO())
 
 
 def ended_before_login(error: Exception | None) -> bool:
-    """At every address. Not so at the step PROTOCOL: a login that is not answered in time may be told as that."""
+    """Return whether the connection failed at every address before any credentials were sent.
+
+    A failure at the PROTOCOL step does not count, because an authentication timeout may be reported as one.
+    """
     if isinstance(error, NobodyReached):
         return all(map(ended_before_login, error.failures))
     early = (ConnectStep.NAME, ConnectStep.CONNECT, ConnectStep.TLS)
@@ -117,16 +138,17 @@ def ended_before_login(error: Exception | None) -> bool:
 
 
 def _wait_after(count: int) -> float:
-    """`count`: the refusals before this one."""
+    """Return the delay after a failure that follows `count` earlier ones, or inf if no retries are left."""
     return WAITS_S[count] if count < len(WAITS_S) else inf
 
 
 def login_of(*securities: Security) -> Secret:
-    """All that a server, or a host on the way to it, may refuse."""
+    """Return one secret that covers all credentials and tunnels of these settings, for detecting changes to them."""
     return Secret(repr([(_secrets(one), one.via and one.via.written) for one in securities]))
 
 
 def _secrets(security: Security) -> object:
+    """Return the credentials of a security config in a comparable form, with their secrets revealed."""
     login = security.login
     if isinstance(login, PasswordLogin):
         readings = (one for one in (login, login.other) if one is not None)
@@ -137,6 +159,7 @@ def _secrets(security: Security) -> object:
 
 
 def _mark(login: Secret, salt: bytes) -> str:
+    """Return a short salted hash of the credentials."""
     return hashlib.pbkdf2_hmac("sha256", login.reveal().encode(), salt, _ROUNDS, _MARK_BYTES).hex()
 
 

@@ -1,4 +1,4 @@
-"""The folder in which a watcher keeps what it knows of one cluster. A file is whole or as it was, however it ends."""
+"""The directory in which a watcher keeps its state for one cluster. JSON files are replaced atomically."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ _LONGEST_NAME: Final = 200
 
 
 class Memory:
-    """Anybody may read it; a writer calls `claim` first."""
+    """A directory of JSON files and journals that holds a watcher's state for one cluster.
+
+    Any process may read it. A writer must call `claim` first.
+    """
 
     def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
         self._cluster = cluster
@@ -34,11 +37,15 @@ class Memory:
 
     @property
     def failure(self) -> str | None:
-        """Why something is not kept now."""
+        """Return the error of a file that currently cannot be saved, or None if there is none."""
         return next(iter(self._failures.values()), None)
 
     def claim(self) -> int:
-        """For this process, until it ends or closes the descriptor. ConfigError: two would tell everything twice."""
+        """Lock the directory until the process exits or closes the returned file descriptor.
+
+        Raises ConfigError if the directory is not writable or is already locked. Two watchers would send every
+        alert twice.
+        """
         try:
             self.folder.mkdir(parents=True, mode=0o700, exist_ok=True)
             lock = os.open(self.folder / "lock", os.O_RDWR | os.O_CREAT, 0o600)
@@ -58,7 +65,7 @@ class Memory:
         return lock
 
     def read(self, name: str, parse: Callable[[Any], T]) -> T | None:
-        """None: there is no such file, or it is not what `parse` expects."""
+        """Read and parse a JSON file, or return None if it is missing or invalid."""
         path = self.folder / f"{name}.json"
         try:
             return parse(json.loads(path.read_bytes()))
@@ -69,7 +76,7 @@ class Memory:
             return None
 
     def write(self, name: str, document: object) -> bool:
-        """Returns whether it was saved; a full disk does not stop the watcher."""
+        """Replace a JSON file atomically and return whether that worked. A full disk must not stop the watcher."""
         path, new = self.folder / f"{name}.json", self.folder / f"{name}.new"
         try:
             with new.open("w", encoding="ascii") as file:

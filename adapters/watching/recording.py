@@ -1,4 +1,4 @@
-"""The recording of a watched cluster."""
+"""Records a watched cluster to disk."""
 
 from __future__ import annotations
 
@@ -13,17 +13,20 @@ from ktui.adapters.recordings.session import record_into
 
 
 class Recording:
-    """In a folder of its own within `parent`. ConfigError at once where that cannot be written."""
+    """A recorder that writes a watched cluster to its own directory under `parent`.
+
+    The constructor raises ConfigError if that directory is not writable.
+    """
 
     def __init__(self, parent: Path, name: str, keeping: Keeping) -> None:
         self._name, self._keeping = name, keeping
         self.path = folder_in(parent, name)
         RecordingFolder(self.path, keeping).close()
         self.failure: str | None = None
-        """Why nothing is written now."""
+        """The reason why recording has stopped, or None while it works."""
 
     async def run(self, cluster: Cluster) -> None:
-        """Until it is cancelled; it may be run again after an error."""
+        """Record the cluster until cancelled. This may be called again after an error."""
         try:
             folder = RecordingFolder(self.path, self._keeping)
         except ConfigError as error:
@@ -36,4 +39,5 @@ class Recording:
             raise
 
     def _take(self, progress: Progress) -> None:
+        """Set or clear `failure` according to a progress report."""
         self.failure = f"recording has stopped: {progress.failed}" if progress.failed else None

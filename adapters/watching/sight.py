@@ -1,4 +1,4 @@
-"""Keeps the sources of one cluster running, as far as its login may be tried, and says why nothing is seen."""
+"""Keeps the sources of one watched cluster running, respects authentication backoff, and explains outages."""
 
 from __future__ import annotations
 
@@ -23,18 +23,21 @@ from ktui.adapters.watching.memory import Memory
 
 SILENT_S: Final = 30.0
 READ_AGAIN_S: Final = 5.0
-"""Settings that hold a login which was refused."""
+"""The interval between reloads of the settings after authentication fails."""
 RUN_AGAIN_S: Final = 300.0
-"""The same where that may start a program, and settings that cannot be used."""
+"""The reload interval for settings that are invalid, or whose reload may start a program."""
 _LOOK_S: Final = 0.1
 _NOTHING: Final = ClusterPicture()
 
 Beside = Callable[[Cluster], Coroutine[Any, Any, None]]
-"""Runs with a cluster whose brokers have answered, until it is cancelled."""
+"""A coroutine function that runs alongside a cluster from its brokers' first response until it is cancelled."""
 
 
 class Sight:
-    """`open_target` reads the settings anew each time, and may block."""
+    """A supervisor that connects to one watched cluster and keeps its sources running.
+
+    `open_target` reloads the settings on each call, and may block.
+    """
 
     def __init__(
         self, open_target: Callable[[], ConnectionConfig], memory: Memory, beside: Beside, *, with_rates: bool
@@ -50,30 +53,35 @@ class Sight:
         self.limits = NO_LIMITS
         self.bad_settings: ConfigError | None = None
         self.has_tried = asyncio.Event()
-        """To read the settings."""
+        """Set after the first attempt to load the settings."""
 
     @property
     def picture(self) -> ClusterPicture:
+        """Return the latest cluster state, or an empty one while there is no connection."""
         return _NOTHING if self._cluster is None else self._cluster.pictures.picture
 
     @property
     def hidden_topics(self) -> set[str]:
+        """Return the names of the topics that are known to be hidden from the principal."""
         return set() if self._cluster is None else self._cluster.poll.topics.hidden.names
 
     @property
     def is_waiting(self) -> bool:
-        """Whether nobody is asked at all now."""
+        """Return whether the supervisor is waiting to connect and sends no requests."""
         return self._cluster is None
 
     @property
     def silent_s(self) -> float:
-        """Since anybody told of brokers and partitions."""
+        """Return the seconds since a source last reported brokers and partitions, or inf if none has."""
         heard_at = None if self._cluster is None else self._cluster.heard_at()
         return inf if heard_at is None else time.monotonic() - heard_at
 
     @property
     def shut_out(self) -> str | None:
-        """Why it is the watcher's own fault that no broker answers: the cluster may be well."""
+        """Return the reason why the watcher's own settings or credentials keep it from the cluster, or None.
+
+        The cluster itself may be healthy.
+        """
         cluster = self._cluster
         if cluster is None:
             return self._obstacle
@@ -85,7 +93,7 @@ class Sight:
 
     @property
     def blindness(self) -> str | None:
-        """Why the picture says nothing of now; None: it does."""
+        """Return the reason why there is no current cluster state, or None if the state is current."""
         cluster, picture = self._cluster, self.picture
         if (shut_out := self.shut_out) is not None or cluster is None:
             return shut_out or NO_ANSWER_YET
@@ -99,14 +107,14 @@ class Sight:
         return f"no response for more than {SILENT_S:g} s" if self.silent_s > SILENT_S else None
 
     def wish(self) -> None:
-        """Somebody wants the settings to be read, and a refused login to be tried, now."""
+        """Reload the settings and retry authentication immediately."""
         self._login.wish()
         self._wished.set()
         if self._cluster is not None:
             self._cluster.wish()
 
     async def run(self) -> None:
-        """Until it is cancelled."""
+        """Connect to the cluster and keep retrying after configuration and authentication errors, until cancelled."""
         while True:
             self._wished.clear()
             pause_s = await self._try()
@@ -115,7 +123,11 @@ class Sight:
                     await self._wished.wait()
 
     async def _try(self) -> float:
-        """Returns, with the time until the next try, only where the brokers have never answered."""
+        """Load the settings and run the cluster, unless authentication is backing off. Return the delay until
+        the next attempt.
+
+        Once the brokers have responded, this does not return.
+        """
         cluster = await daemon_thread.start(self._made, "ktui-settings")
         self.bad_settings = cluster if isinstance(cluster, ConfigError) else None
         self.has_tried.set()
@@ -138,11 +150,15 @@ class Sight:
         return min(wait_s, RUN_AGAIN_S if starts_program else READ_AGAIN_S)
 
     def _made(self) -> Cluster:
+        """Load the settings and create the cluster's sources without starting them."""
         target, pictures = self._open_target(), PictureMaker(is_beside=True)
         return make_cluster(target, pictures, with_rates=self._with_rates, follows_replacement=True)
 
     async def _watch(self, cluster: Cluster) -> None:
-        """Until a first login is refused: its connections would count from one again."""
+        """Run the cluster's sources, and return if authentication fails before the brokers have ever responded.
+
+        The new connections would otherwise restart their backoff from the first attempt.
+        """
         with_logins = ((one, one.login) for one in cluster.target.connect if one.login is not None)
         workers = [WorkerLogin(self._memory, one, login, time.time()) for one, login in with_logins]
         self._cluster, wait_s, is_in = cluster, 0.0, False
@@ -163,7 +179,10 @@ class Sight:
             await cluster.close()
 
     def _follow_login(self, cluster: Cluster, before_s: float) -> float:
-        """A wait that is longer than it was tells of a refusal."""
+        """Record the latest authentication result and return the current backoff.
+
+        A backoff that is longer than `before_s` indicates a new failure.
+        """
         wait_s, error = cluster.login_wait_s(), cluster.poll.last_error()
         if wait_s > before_s:
             self._login.refused(
@@ -177,10 +196,12 @@ class Sight:
 
 
 def _login_of(cluster: Cluster) -> Secret:
+    """Return the combined broker and controller credentials of a cluster."""
     return login_of(cluster.pool.security, cluster.controllers.security)
 
 
 def _with_next_try(reason: str, wait_s: float) -> str:
+    """Append a note to an error message that says when authentication will be retried."""
     if isinf(wait_s):
         return f"{reason}; ktui will retry when the credentials change, or after kill -USR1"
     return f"{reason}; ktui will retry authentication later" if wait_s else reason

@@ -1,4 +1,4 @@
-"""One cluster that is watched: each second its picture is held against the alerts, and what follows is kept."""
+"""Watches one cluster: evaluates its state every second, updates alerts and metrics, and saves the results."""
 
 from __future__ import annotations
 
@@ -40,28 +40,31 @@ ALERTS: Final = "alerts"
 RECEIPTS: Final = "receipts"
 """The journal of deliveries since the alerts were last saved."""
 _SAYS_WHY: Final = (Kind.CLUSTER_UNREACHABLE, Kind.ZOOKEEPER_UNREACHABLE)
-"""Why nothing else is seen."""
+"""The problems that explain why nothing else about the cluster is known."""
 
 
 @frozen
 class Orders:
-    """What to watch, and whom to tell."""
+    """The configuration of a watcher: the cluster to watch and the receivers of its alerts."""
 
     name: str
     open_target: Callable[[], ConnectionConfig]
     receivers: Sequence[Receiver]
     annotate: causes.Annotate
     say: Callable[[str], None]
-    """Takes a sentence about the watcher itself."""
+    """A callback for status messages about the watcher itself."""
     on_alert: Callable[[Alert], None]
     each_partition: bool = False
     recording: Recording | None = None
     receiver_loaders: Loaders = field(default_factory=dict)
-    """Further receivers, whose addresses are read while the watcher runs."""
+    """The loaders of additional receivers, whose addresses are read while the watcher runs."""
 
 
 class Watcher:
-    """ConfigError where its memory cannot be kept, or is another one's."""
+    """A monitor for one cluster that raises alerts, exports metrics and keeps a health history.
+
+    The constructor raises ConfigError if the state directory is not writable or another watcher holds it.
+    """
 
     def __init__(self, orders: Orders) -> None:
         self.orders = orders
@@ -84,14 +87,17 @@ class Watcher:
         self._said: dict[str, str | None] = {"sight": NO_ANSWER_YET}
 
     def page(self) -> PackedPage:
-        """On any thread. After a minute without an answer it has only the samples about the watcher."""
+        """Return the current metrics page. This is safe to call from any thread.
+
+        After a minute without a response from the cluster, the page has only the watcher's own metrics.
+        """
         exporter, health = self._exporter, self._health
         is_fresh = exporter is not None and (health.is_up or time.time() - (health.looked_at or 0.0) < KEPT_S)
         own = pack_page(health.page(), self.orders.name)
         return {**own, **(exporter.current_page() if exporter is not None and is_fresh else {})}
 
     async def run(self) -> None:
-        """Until it is cancelled."""
+        """Run the supervisor and the alert dispatcher, and evaluate the cluster every second until cancelled."""
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self.sight.run())
             tasks.create_task(self.dispatch.run())
@@ -100,6 +106,7 @@ class Watcher:
                 self.beat(time.time())
 
     async def _beside(self, cluster: Cluster) -> None:
+        """Run the metrics exporter, group activity tracking and the optional recording for a connected cluster."""
         self._exporter = Exporter(cluster, self.orders.name, each_partition=self.orders.each_partition)
         cluster.groups.remember(self._active_groups.groups)
         async with asyncio.TaskGroup() as tasks:
@@ -111,6 +118,7 @@ class Watcher:
                 )
 
     def beat(self, now: float) -> None:
+        """Evaluate the latest cluster state once, and update the alerts, health history and health metrics."""
         picture, blindness = self.sight.picture, self.sight.blindness
         if blindness is not None:
             self._blind_at = time.monotonic()
@@ -137,6 +145,7 @@ class Watcher:
         return [] if before == self._limits else self._book.resolve_ignored(self._limits.ignores_key, now)
 
     def _sightings(self, picture: ClusterPicture, blindness: str | None) -> Iterator[Sighting]:
+        """Yield the conditions to alert on: the cluster's problems, and any gaps in the watcher's view of it."""
         if self._sighted[0] is not picture.problems:
             self._sighted = picture.problems, list(causes.sightings(picture, self.orders.annotate))
         is_shut_out = self.sight.shut_out is not None
@@ -150,19 +159,24 @@ class Watcher:
         yield from (one for one in own if not (limits.ignores_key(BLIND) or limits.ignores_key(one.key)))
 
     def _keep(self) -> None:
-        """Save the book if it changed, before any of its new alerts is printed or sent."""
+        """Save the alert state if it changed. This must happen before any new alert is printed or sent."""
         if self._book.is_changed and self._memory.write(ALERTS, self._book.document()):
             self._book.is_changed = False
             self._memory.delete_journal(RECEIPTS)
 
     def _keep_receipts(self) -> None:
-        """Append new deliveries to the journal: rewriting the book for each would take quadratic time."""
+        """Append new deliveries to the journal. Rewriting the alert state for each one would take quadratic time."""
         receipts, self._book.receipts = self._book.receipts, []
         if receipts and not self._memory.append(RECEIPTS, receipts):
-            self._book.is_changed = True  # the next beat saves them with the book, or reports why it cannot
+            # the next tick saves them with the alerts, or reports why it cannot
+            self._book.is_changed = True
 
     def _continue_day(self, sighted: Sequence[Sighting], now: float, *, is_blind: bool) -> None:
-        """After a restart an alert knows of a stuck group before the list does."""
+        """Add the current health and worst problem to the health history, and save it when due.
+
+        Active alerts count too, because after a restart they know of a stuck group before the problem list
+        does.
+        """
         wrong: list[Sighting | Alert] = [one for one in sighted if not one.is_explained]
         wrong += self._book.unhealed
         of_cluster = (one for one in wrong if is_blind or one.kind != BLIND)
@@ -182,6 +196,7 @@ class Watcher:
         return bool(gaps) and not self._limits.ignores_key(BLIND)
 
     def _tell_health(self, picture: ClusterPicture, blindness: str | None, now: float) -> None:
+        """Update the watcher's health metrics, and report when outages and write failures begin or end."""
         recording, is_up = self.orders.recording, blindness is None
         failures = {"memory": self._memory.failure, **({"recording": recording.failure} if recording else {})}
         self._health = Health(
@@ -199,7 +214,7 @@ class Watcher:
             self._say_changes(what, failure, f"the {what} is writable again")
 
     def _say_changes(self, what: str, trouble: str | None, over: str) -> None:
-        """Once when a trouble begins, and once when it ends: its words may change each second."""
+        """Print a message once when a problem begins and once when it ends, even if its text changes in between."""
         before, self._said[what] = self._said.get(what), trouble
         if trouble is None and before is not None:
             self.orders.say(over)
