@@ -33,7 +33,7 @@ class Stage(StrEnum):
     """The user excluded the node, so the restart does not wait for it."""
 
 
-_WAITED_FOR: Final = (Stage.AWAY, Stage.CATCHING_UP, Stage.LEADERS_AWAY)
+_IN_PROGRESS_STAGES: Final = (Stage.AWAY, Stage.CATCHING_UP, Stage.LEADERS_AWAY)
 
 
 @frozen
@@ -98,14 +98,14 @@ class Turn:
         is_back = is_back or (is_next and node.is_controller and self.node.is_active and not node.is_active)
         if self.stage is Stage.AWAY or is_back:
             return Turn(node, Stage.CATCHING_UP, now, back_at=now, behind_then=node.behind)
-        if self.stage not in _WAITED_FOR:
+        if self.stage not in _IN_PROGRESS_STAGES:
             return replace(self, node=node)
-        stage = self._stage_of(node, now)
+        stage = self._recovery_stage(node, now)
         since = self.since if stage is self.stage else now
-        most = max(self.behind_then, node.behind)
-        return replace(self, node=node, stage=stage, since=since, behind_then=most)
+        peak_behind = max(self.behind_then, node.behind)
+        return replace(self, node=node, stage=stage, since=since, behind_then=peak_behind)
 
-    def _stage_of(self, node: Node, now: float) -> Stage:
+    def _recovery_stage(self, node: Node, now: float) -> Stage:
         """Return the stage of a node that is back up: catching up, waiting for its leaderships, or done."""
         is_settled = self.back_at is not None and now - self.back_at >= SETTLED_S
         if node.behind or not is_settled:
@@ -149,24 +149,24 @@ class Round:
             return replace(self, known=frozenset(wrong), began_at=now).after(nodes, wrong, now)
         # Controllers are not reported during an election, so keep their previous state.
         turns = {id: turn for id, turn in self.turns.items() if turn.node.is_controller}
-        following = self.next
-        turns |= {node.id: self._turn(node, now, following) for node in nodes}
+        next_turn = self.next
+        turns |= {node.id: self._advance_node(node, now, next_turn) for node in nodes}
         # A restart can mask an existing problem, which must not count as new when it reappears.
-        is_hidden = any(turn.stage in _WAITED_FOR for turn in (*self.turns.values(), *turns.values()))
+        is_hidden = any(turn.stage in _IN_PROGRESS_STAGES for turn in (*self.turns.values(), *turns.values()))
         known = self.known if is_hidden else self.known & frozenset(wrong)
-        fresh = replace(self, turns=turns, troubles=frozenset(wrong) - known, known=known, is_over=False)
-        if self.is_over and any(map(_is_restarted_broker, fresh.waits_for)):
-            again = {turn.node.id: Turn(turn.node, Stage.TO_GO, now) for turn in fresh.at(Stage.DONE)}
-            return replace(fresh, turns=turns | again)
+        updated = replace(self, turns=turns, troubles=frozenset(wrong) - known, known=known, is_over=False)
+        if self.is_over and any(map(_is_restarted_broker, updated.waits_for)):
+            requeued = {turn.node.id: Turn(turn.node, Stage.TO_GO, now) for turn in updated.at(Stage.DONE)}
+            return replace(updated, turns=turns | requeued)
         return replace(
-            fresh, is_over=not fresh.at(Stage.TO_GO) and (self.is_over or fresh.advice is Advice.DONE)
+            updated, is_over=not updated.at(Stage.TO_GO) and (self.is_over or updated.advice is Advice.DONE)
         )
 
-    def _turn(self, node: Node, now: float, following: Turn | None) -> Turn:
+    def _advance_node(self, node: Node, now: float, next_turn: Turn | None) -> Turn:
         """Return a node's updated progress, or its initial progress if the node is new."""
         before = self.turns.get(node.id)
         if before is not None:
-            return before.after(node, now, self.began_at, is_next=before is following)
+            return before.after(node, now, self.began_at, is_next=before is next_turn)
         return Turn(node, Stage.TO_GO, now) if node.is_up else Turn(node, Stage.AWAY, node.since)
 
     def turned(self, id: int, now: float) -> Round:
@@ -187,22 +187,22 @@ class Round:
 
         The active controller comes last, so that leadership moves only once.
         """
-        return tuple(sorted(self.turns.values(), key=lambda turn: _place(turn.node)))
+        return tuple(sorted(self.turns.values(), key=lambda turn: _restart_order(turn.node)))
 
     @property
     def waits_for(self) -> tuple[Turn, ...]:
         """Return the progress of the nodes that are down or still recovering."""
-        return self.at(*_WAITED_FOR)
+        return self.at(*_IN_PROGRESS_STAGES)
 
     @property
     def next(self) -> Turn | None:
         """Return the first pending node that is safe to stop, or else the first pending node, or None if none
         is left.
         """
-        left = self.at(Stage.TO_GO)
-        others = [turn for turn in left if not turn.node.is_active] or left
-        others = sorted(others, key=lambda turn: turn.node.id != self.asked_about)
-        return next((turn for turn in others if turn.node.may_stop), next(iter(others), None))
+        pending = self.at(Stage.TO_GO)
+        candidates = [turn for turn in pending if not turn.node.is_active] or pending
+        candidates = sorted(candidates, key=lambda turn: turn.node.id != self.asked_about)
+        return next((turn for turn in candidates if turn.node.may_stop), next(iter(candidates), None))
 
     def holds(self, nodes: Collection[int]) -> bool:
         """Return whether the rolling restart requires these nodes to wait, regardless of their own verdicts.
@@ -234,6 +234,6 @@ def _is_restarted_broker(turn: Turn) -> bool:
     return not turn.node.is_controller and turn.before_silence is None
 
 
-def _place(node: Node) -> tuple[bool, bool, int]:
+def _restart_order(node: Node) -> tuple[bool, bool, int]:
     """Return the sort key that puts brokers first, then controllers, and the active controller last."""
     return node.is_active, node.is_controller, node.id

@@ -14,7 +14,7 @@ from ktui.adapters.stopping.losses import NO_REPLICA_LIST, Harm, Losses, Outcome
 from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
 
 _MOVING: Final = Harm(ReasonKind.MOVING)
-_WORST_FIRST: Final = {kind: place for place, kind in enumerate(ReasonKind)}
+_SEVERITY_ORDER: Final = {kind: rank for rank, kind in enumerate(ReasonKind)}
 Places: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
 """Topic names with partition indexes, as in `Reason.by_topic`, except that a topic may occur more than once."""
 
@@ -27,8 +27,8 @@ class Survey:
         self._stop_of: Final = stop_of
         self._answering: Final = answering
         self._margin: Final = margin
-        self._rules: Final[dict[tuple[int | None, bool], Losses]] = {}
-        self._times: Final[Counter[Outcome]] = Counter()
+        self._caches: Final[dict[tuple[int | None, bool], Losses]] = {}
+        self._counts: Final[Counter[Outcome]] = Counter()
         self._harmed: Final[dict[Outcome, list[tuple[str, tuple[int, ...]]]]] = {}
         self._moving: Final[dict[int, list[tuple[str, tuple[int, ...]]]]] = {}
         """The partitions with a new replica that is not in sync yet, by the broker that receives it."""
@@ -39,64 +39,66 @@ class Survey:
     def look_at(self, topics: TopicMap) -> None:
         """Evaluate all partitions of the topics that are not being deleted. Call this only once."""
         for chunk in topics.chunks:
-            alike: dict[TopicSettings, list[Topic]] = {}
+            by_settings: dict[TopicSettings, list[Topic]] = {}
             for topic in chunk.topics:
                 if not topic.is_deleting:
-                    alike.setdefault(topic.settings, []).append(topic)
-            for settings, some in alike.items():
-                self._look_at_some(some, settings)
-        for outcome, times in self._times.items():
+                    by_settings.setdefault(topic.settings, []).append(topic)
+            for settings, group in by_settings.items():
+                self._scan_topics(group, settings)
+        for outcome, count in self._counts.items():
             for broker, after in outcome.of:
-                self.one_from_refusing[broker] += times * after.is_one_from_refusing
-                self.one_from_offline[broker] += times * after.is_one_from_offline
+                self.one_from_refusing[broker] += count * after.is_one_from_refusing
+                self.one_from_offline[broker] += count * after.is_one_from_offline
 
     @property
     def has_replica_lists(self) -> bool:
         """Return whether every scanned partition had a replica list."""
-        return NO_REPLICA_LIST not in self._times
+        return NO_REPLICA_LIST not in self._counts
 
     def reasons(self) -> dict[int, list[tuple[Reason, bool]]]:
         """Return the reasons against stopping each broker, each paired with whether it applies to every restart."""
-        found: dict[tuple[int, ReasonKind, bool], list[tuple[Harm, Places]]] = {}
-        for outcome, places in self._harmed.items():
+        grouped: dict[tuple[int, ReasonKind, bool], list[tuple[Harm, Places]]] = {}
+        for outcome, partitions in self._harmed.items():
             for broker, after in outcome.of:
                 if (harm := after.harm) is not None:
-                    found.setdefault((broker, harm.kind, harm.is_unavoidable), []).append((harm, places))
-        for broker, places in self._moving.items():
-            found[broker, ReasonKind.MOVING, False] = [(_MOVING, places)]
+                    grouped.setdefault((broker, harm.kind, harm.is_unavoidable), []).append(
+                        (harm, partitions)
+                    )
+        for broker, partitions in self._moving.items():
+            grouped[broker, ReasonKind.MOVING, False] = [(_MOVING, partitions)]
         by_parts: dict[tuple[int, ...], Places] = {}
         reasons: dict[int, list[tuple[Reason, bool]]] = {}
-        for (broker, kind, is_unavoidable), several in found.items():
-            harms, parts = zip(*several, strict=True)
+        for (broker, kind, is_unavoidable), entries in grouped.items():
+            harms, parts = zip(*entries, strict=True)
             key = tuple(map(id, parts))  # Often the same for all brokers in a small cluster.
             if key not in by_parts:
                 by_parts[key] = joined(parts)
-            reasons.setdefault(broker, []).append((_reason(kind, harms, by_parts[key]), is_unavoidable))
+            reasons.setdefault(broker, []).append((_build_reason(kind, harms, by_parts[key]), is_unavoidable))
         return reasons
 
-    def _look_at_some(self, topics: list[Topic], settings: TopicSettings) -> None:
+    def _scan_topics(self, topics: list[Topic], settings: TopicSettings) -> None:
         """Evaluate topics that have the same settings. Most are unharmed, which is detected in bulk."""
-        rule = (settings.min_isr, settings.is_strict)
-        losses = self._rules.get(rule)
-        if losses is None:
-            losses = self._rules[rule] = Losses(self._stop_of, self._answering, self._margin, *rule)
+        cache_key = (settings.min_isr, settings.is_strict)
+        cache = self._caches.get(cache_key)
+        if cache is None:
+            cache = self._caches[cache_key] = Losses(self._stop_of, self._answering, self._margin, *cache_key)
         tables = [topic.table for topic in topics]
-        replicas, in_sync = (joined_columns(tables, which) for which in (Column.REPLICAS, Column.ISR))
-        outcomes = list(map(losses.__getitem__, zip(replicas, in_sync, strict=True)))
-        times = Counter(outcomes)
-        self._times.update(times)
-        is_harmed = not losses.harmful.isdisjoint(times)
+        replicas, in_sync = (joined_columns(tables, column) for column in (Column.REPLICAS, Column.ISR))
+        outcomes = list(map(cache.__getitem__, zip(replicas, in_sync, strict=True)))
+        counts = Counter(outcomes)
+        self._counts.update(counts)
+        is_harmed = not cache.harmful.isdisjoint(counts)
         start = 0
         for topic in topics if is_harmed or any(topic.moving for topic in topics) else ():
             end = start + topic.partition_count
             if is_harmed:
-                self._note(topic.name, outcomes[start:end], losses.harmful)
+                self._record_harmed(topic.name, outcomes[start:end], cache.harmful)
             for index in topic.moving:
                 if index < end - start:
-                    self._note_move(topic.name, index, outcomes[start + index])
+                    self._record_reassignment(topic.name, index, outcomes[start + index])
             start = end
 
-    def _note(self, topic: str, outcomes: list[Outcome], harmful: set[Outcome]) -> None:
+    def _record_harmed(self, topic: str, outcomes: list[Outcome], harmful: set[Outcome]) -> None:
         """Record the partitions of a topic that a stop would harm."""
         by_outcome: dict[Outcome, list[int]] = {}
         for index, outcome in enumerate(outcomes):
@@ -104,52 +106,52 @@ class Survey:
         for outcome in harmful.intersection(by_outcome):
             self._harmed.setdefault(outcome, []).append((topic, tuple(by_outcome[outcome])))
 
-    def _note_move(self, topic: str, index: int, outcome: Outcome) -> None:
+    def _record_reassignment(self, topic: str, index: int, outcome: Outcome) -> None:
         """Record a reassigned partition for each assessed broker whose stop includes an out-of-sync replica of it."""
         for broker, after in outcome.of:
             if after.is_behind:
                 self._moving.setdefault(broker, []).append((topic, (index,)))
 
 
-def _reason(kind: ReasonKind, harms: Sequence[Harm], by_topic: Places) -> Reason:
+def _build_reason(kind: ReasonKind, harms: Sequence[Harm], by_topic: Places) -> Reason:
     """Combine the harms of one kind into a single reason that covers these partitions."""
-    waits_for = _all_of([harm.waits_for for harm in harms])
+    waits_for = _awaited_nodes([harm.waits_for for harm in harms])
     unseen = Unseen.MINIMUM if kind is ReasonKind.UNKNOWN else None
-    return Reason(kind, _total(by_topic), by_topic, waits_for, unseen=unseen)
+    return Reason(kind, _count_partitions(by_topic), by_topic, waits_for, unseen=unseen)
 
 
-def _total(places: Places) -> int:
-    return sum(len(indexes) for _, indexes in places)
+def _count_partitions(partitions: Places) -> int:
+    return sum(len(indexes) for _, indexes in partitions)
 
 
-def _all_of(waits: Sequence[Collection[int]]) -> tuple[int, ...]:
+def _awaited_nodes(waits: Sequence[Collection[int]]) -> tuple[int, ...]:
     """Return the sorted union of the nodes to wait for, or () if any harm cannot be ended by a node's return."""
     return tuple(sorted(set(chain.from_iterable(waits)))) if all(waits) else ()
 
 
 def merged(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
     """Merge reasons of the same kind into one, and return them worst first."""
-    alike: dict[tuple[ReasonKind, Unseen | None, bool], list[Reason]] = {}
+    grouped: dict[tuple[ReasonKind, Unseen | None, bool], list[Reason]] = {}
     for reason in worst_first(reasons):
-        alike.setdefault((reason.kind, reason.unseen, reason.is_so_now), []).append(reason)
-    return tuple(several[0] if len(several) == 1 else _as_one(several) for several in alike.values())
+        grouped.setdefault((reason.kind, reason.unseen, reason.is_so_now), []).append(reason)
+    return tuple(group[0] if len(group) == 1 else _combine_reasons(group) for group in grouped.values())
 
 
 def worst_first(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
     """Return the reasons sorted from most to least severe."""
-    return tuple(sorted(reasons, key=lambda reason: _WORST_FIRST[reason.kind]))
+    return tuple(sorted(reasons, key=lambda reason: _SEVERITY_ORDER[reason.kind]))
 
 
-def _as_one(several: Sequence[Reason]) -> Reason:
+def _combine_reasons(reasons: Sequence[Reason]) -> Reason:
     """Combine reasons of the same kind, uniting their partitions and awaited nodes and taking the longest wait."""
-    by_topic = joined([reason.by_topic for reason in several])
-    times = [reason.ready_in_s for reason in several if reason.ready_in_s is not None]
+    by_topic = joined([reason.by_topic for reason in reasons])
+    estimates = [reason.ready_in_s for reason in reasons if reason.ready_in_s is not None]
     return replace(
-        several[0],
-        total=_total(by_topic),
+        reasons[0],
+        total=_count_partitions(by_topic),
         by_topic=by_topic,
-        waits_for=_all_of([reason.waits_for for reason in several]),
-        ready_in_s=max(times) if len(times) == len(several) else None,
+        waits_for=_awaited_nodes([reason.waits_for for reason in reasons]),
+        ready_in_s=max(estimates) if len(estimates) == len(reasons) else None,
     )
 
 
@@ -159,6 +161,9 @@ def joined(parts: Sequence[Places]) -> Places:
     for name, indexes in chain.from_iterable(parts):
         topics.setdefault(name, []).append(indexes)
     return tuple(
-        (name, several[0] if len(several) == 1 else tuple(sorted(set(chain.from_iterable(several)))))
-        for name, several in sorted(topics.items())
+        (
+            name,
+            index_lists[0] if len(index_lists) == 1 else tuple(sorted(set(chain.from_iterable(index_lists)))),
+        )
+        for name, index_lists in sorted(topics.items())
     )

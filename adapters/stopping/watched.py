@@ -20,22 +20,22 @@ from ktui.adapters.stopping.round import Node
 
 SILENT_S: Final = 2.5
 """The time without a fetch after which a controller counts as down. It normally fetches twice per second."""
-_OF_PARTITIONS: Final = (Kind.PARTITIONS_OFFLINE, Kind.UNDER_MIN_ISR, Kind.UNDER_REPLICATED)
+_PARTITION_PROBLEMS: Final = (Kind.PARTITIONS_OFFLINE, Kind.UNDER_MIN_ISR, Kind.UNDER_REPLICATED)
 
 
 def leaders_away(topics: TopicMap) -> Mapping[int, int]:
     """Count, by broker, the partitions for which it is the in-sync preferred replica but not the leader."""
-    found: Counter[int] = Counter()
+    counts: Counter[int] = Counter()
     for chunk in topics.chunks:
         if not chunk.health.not_preferred_leader:
             continue
         tables = [topic.table for topic in chunk.topics if topic.health.not_preferred_leader]
         _, kinds = kinds_to_judge(tables, is_strict=False)
-        for (leader, replicas, isr), times in Counter(kinds).items():
+        for (leader, replicas, isr), count in Counter(kinds).items():
             preferred = next(iter(replicas_of(replicas)), leader)
             if leader != preferred and preferred in replicas_of(isr):
-                found[preferred] += times
-    return found
+                counts[preferred] += count
+    return counts
 
 
 def nodes_of(
@@ -48,7 +48,7 @@ def nodes_of(
     active = None if snapshot.controller is None else snapshot.controller.id
     if snapshot.quorum is not None:
         active = snapshot.quorum.leader_id
-    silent = frozenset(_silent(judgement))
+    silent = frozenset(_unresponsive_brokers(judgement))
 
     def may_stop(id: int) -> bool | None:
         verdict = None if judgement is None else judgement.of(id)
@@ -69,12 +69,12 @@ def nodes_of(
             is_only_silent=is_up and broker.id in silent,
         )
     brokers = {broker.id for broker in snapshot.brokers}
-    for id, is_up in _controllers(snapshot):
+    for id, is_up in _controller_liveness(snapshot):
         if id not in brokers:
             yield Node(id, is_up, may_stop(id), is_controller=True, is_active=id == active)
 
 
-def _silent(judgement: Judgement | None) -> Iterator[int]:
+def _unresponsive_brokers(judgement: Judgement | None) -> Iterator[int]:
     """Yield the brokers that the metadata lists as up but that did not respond to the stop check."""
     for verdict in () if judgement is None else judgement.verdicts:
         for reason in verdict.blocks:
@@ -82,22 +82,22 @@ def _silent(judgement: Judgement | None) -> Iterator[int]:
                 yield from reason.waits_for
 
 
-def _controllers(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]]:
+def _controller_liveness(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]]:
     """Yield each KRaft controller's ID and whether it is up.
 
     Up means that it follows the leader's log or, if there is no leader, that it responds.
     """
     if snapshot.quorum is not None:
         for voter in snapshot.quorum.voters:
-            yield voter.id, voter.id == snapshot.quorum.leader_id or _follows(snapshot, voter)
+            yield voter.id, voter.id == snapshot.quorum.leader_id or _is_following(snapshot, voter)
         return
     gone = surely_gone(snapshot.controllers)
-    for asked in snapshot.controllers:
-        if asked.id is not None and (asked.answers is not False or asked in gone):
-            yield asked.id, asked.answers is not False
+    for controller in snapshot.controllers:
+        if controller.id is not None and (controller.answers is not False or controller in gone):
+            yield controller.id, controller.answers is not False
 
 
-def _follows(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
+def _is_following(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
     """Return whether a voter has recently caught up with the leader or, if that is unknown, is not known to lag."""
     age_s = voter.caught_up_age_s
     return has_log(snapshot, voter) is not False if age_s is None else age_s <= SILENT_S
@@ -112,13 +112,13 @@ def unexplained(
         is_broken = problem.severity is Severity.RED or problem.kind is Kind.UNDER_REPLICATED
         if not is_broken or about.broker in restarting or about.controller in restarting:
             continue
-        if not _is_of(problem, snapshot, restarting):
+        if not _is_caused_by_restart(problem, snapshot, restarting):
             yield problem.key
 
 
-def _is_of(problem: Problem, snapshot: ClusterSnapshot, restarting: Collection[int]) -> bool:
+def _is_caused_by_restart(problem: Problem, snapshot: ClusterSnapshot, restarting: Collection[int]) -> bool:
     """Return whether this is a partition problem whose partitions all have a replica on a restarting broker."""
-    if problem.kind not in _OF_PARTITIONS or not restarting:
+    if problem.kind not in _PARTITION_PROBLEMS or not restarting:
         return False
     topic = snapshot.topics.get(problem.about.topic or "")
     if topic is None:

@@ -28,8 +28,8 @@ class ActiveGroups:
     """A persistent record of the groups that recently had members. `groups` maps each name to its last activity."""
 
     def __init__(self, memory: Memory) -> None:
-        self._memory = memory
-        self.groups = memory.read(FILE, _parse) or {}
+        self._store = memory
+        self.groups = memory.read(FILE, _groups_from_json) or {}
         self._saved = self.groups
         self._saved_at = -inf
         self._absent_since: dict[str, float] = {}
@@ -62,16 +62,18 @@ class ActiveGroups:
             if now - active.at < ABANDONED_S and now - self._absent_since.get(name, now) < DELETED_S
         }
         is_due = self.groups.keys() != self._saved.keys() or not 0 <= now - self._saved_at < SAVE_S
-        if is_due and self.groups != self._saved and self._memory.write(FILE, _document(self.groups)):
+        if is_due and self.groups != self._saved and self._store.write(FILE, _groups_to_json(self.groups)):
             self._saved, self._saved_at = self.groups, now
 
 
-def _document(groups: dict[str, LastActive]) -> object:
+def _groups_to_json(groups: dict[str, LastActive]) -> object:
     return {name: active._asdict() for name, active in groups.items()}
 
 
-def _parse(document: Any) -> dict[str, LastActive]:
+def _groups_from_json(document: Any) -> dict[str, LastActive]:
     return {
-        name: LastActive(float(one["at"]), None if one["topics"] is None else tuple(map(str, one["topics"])))
-        for name, one in document.items()
+        name: LastActive(
+            float(entry["at"]), None if entry["topics"] is None else tuple(map(str, entry["topics"]))
+        )
+        for name, entry in document.items()
     }

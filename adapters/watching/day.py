@@ -61,21 +61,23 @@ class Day:
 
     def continued(self, now: float, state: State, key: str | None = None, summary: str | None = None) -> Day:
         """Return the history extended to `now` with the current state, without periods that ended over a day ago."""
-        kept = [one for one in self.stretches[-MOST:] if now - DAY_S < one.until and one.since <= now]
-        last = kept[-1] if kept and now - kept[-1].until <= GAP_S else None
+        retained = [
+            period for period in self.stretches[-MOST:] if now - DAY_S < period.until and period.since <= now
+        ]
+        last = retained[-1] if retained and now - retained[-1].until <= GAP_S else None
         if last and (last.state, state) == (State.PARTLY_KNOWN, State.WELL) and now - last.since <= GAP_S:
             # The first responses, or those for a new group, were briefly missing. That is too short to count as a
             # gap.
-            return Day(tuple(kept[:-1])).continued(last.since, state).continued(now, state)
+            return Day(tuple(retained[:-1])).continued(last.since, state).continued(now, state)
         if last is not None:
-            kept[-1] = replace(last, until=now)
+            retained[-1] = replace(last, until=now)
         if last is None or (last.state, last.key) != (state, key):
-            kept.append(Stretch(now, now, state, key, summary))
-        return Day(tuple(kept))
+            retained.append(Stretch(now, now, state, key, summary))
+        return Day(tuple(retained))
 
     def document(self) -> object:
         """Return the history as a JSON-serializable value."""
-        return {"stretches": [asdict(one) for one in self.stretches]}
+        return {"stretches": [asdict(period) for period in self.stretches]}
 
 
 def read_day(profile: str, state_folder: Path | None = None) -> Day:
@@ -85,10 +87,10 @@ def read_day(profile: str, state_folder: Path | None = None) -> Day:
 
 def day_of(document: Any) -> Day:
     """Build a health history from its saved JSON form."""
-    return Day(tuple(map(_stretch, document["stretches"])))
+    return Day(tuple(map(_parse_period, document["stretches"])))
 
 
-def _stretch(told: Any) -> Stretch:
+def _parse_period(entry: Any) -> Stretch:
     """Build a health period from its saved JSON form."""
-    key, summary = (None if told[name] is None else str(told[name]) for name in ("key", "summary"))
-    return Stretch(float(told["since"]), float(told["until"]), State(told["state"]), key, summary)
+    key, summary = (None if entry[name] is None else str(entry[name]) for name in ("key", "summary"))
+    return Stretch(float(entry["since"]), float(entry["until"]), State(entry["state"]), key, summary)

@@ -34,10 +34,10 @@ class Dispatch:
         keep: Callable[[], None],
         say: Callable[[str], None],
     ) -> None:
-        self._book = book
-        self._keep = keep
+        self._tracker = book
+        self._save_receipts = keep
         self._say = say
-        self._couriers = {receiver.id: Courier(receiver, book, keep, say) for receiver in receivers}
+        self._senders = {receiver.id: Courier(receiver, book, keep, say) for receiver in receivers}
         self._unloaded = dict(loaders)
         self._reloads = {setting: asyncio.Event() for setting in loaders}
         self.errors: dict[str, ConfigError] = {}
@@ -48,7 +48,7 @@ class Dispatch:
     @property
     def receivers(self) -> list[Receiver]:
         """Return the receivers that have been loaded."""
-        return [courier.receiver for courier in self._couriers.values()]
+        return [sender.receiver for sender in self._senders.values()]
 
     @property
     def receiver_ids(self) -> list[str]:
@@ -56,18 +56,18 @@ class Dispatch:
 
         An unloaded receiver has no ID yet and is listed by its setting, so every alert waits for it.
         """
-        return [*self._couriers, *self._unloaded]
+        return [*self._senders, *self._unloaded]
 
     @property
     def waiting(self) -> list[tuple[str, int]]:
         """Return the name of each receiver and the number of alerts that it has not accepted yet."""
-        loaded = [(courier.receiver.name, len(courier.owed)) for courier in self._couriers.values()]
-        return [*loaded, *((setting, len(self._book.entries)) for setting in self.errors)]
+        loaded = [(sender.receiver.name, len(sender.owed)) for sender in self._senders.values()]
+        return [*loaded, *((setting, len(self._tracker.entries)) for setting in self.errors)]
 
     def wake(self) -> None:
         """Wake all senders, so that they deliver new alerts immediately."""
-        for courier in self._couriers.values():
-            courier.wake()
+        for sender in self._senders.values():
+            sender.wake()
 
     def reload(self) -> None:
         """Retry loading the receivers with unreadable addresses immediately."""
@@ -76,10 +76,10 @@ class Dispatch:
 
     async def run(self) -> None:
         """Deliver alerts until cancelled."""
-        self._note_tries()
+        self._update_has_tried()
         async with asyncio.TaskGroup() as tasks:
-            for courier in self._couriers.values():
-                tasks.create_task(courier.run())
+            for sender in self._senders.values():
+                tasks.create_task(sender.run())
             for setting in self._unloaded:
                 tasks.create_task(self._load_and_run(setting))
 
@@ -89,10 +89,12 @@ class Dispatch:
         del self._unloaded[setting]
         if self.errors.pop(setting, None) is not None:
             self._say(f"{setting} is now readable; sending alerts to {receiver.name}")
-        self._note_tries()
-        if receiver.id not in self._couriers:  # a receiver that is named twice gets each alert once
-            courier = self._couriers[receiver.id] = Courier(receiver, self._book, self._keep, self._say)
-            await courier.run()
+        self._update_has_tried()
+        if receiver.id not in self._senders:  # a receiver that is named twice gets each alert once
+            sender = self._senders[receiver.id] = Courier(
+                receiver, self._tracker, self._save_receipts, self._say
+            )
+            await sender.run()
 
     async def _load(self, setting: str) -> Receiver:
         """Call a setting's loader until it returns a receiver, reporting each new error."""
@@ -106,12 +108,12 @@ class Dispatch:
             if str(outcome) != str(self.errors.get(setting)):
                 self._say(f"cannot send alerts to {setting}: {outcome}")
             self.errors[setting] = outcome
-            self._note_tries()
+            self._update_has_tried()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(RELOAD_S):
                     await self._reloads[setting].wait()
 
-    def _note_tries(self) -> None:
+    def _update_has_tried(self) -> None:
         """Set `has_tried` if every loader has succeeded or failed at least once."""
         if self._unloaded.keys() <= self.errors.keys():
             self.has_tried.set()

@@ -41,16 +41,16 @@ class Health:
     def page(self) -> Page:
         """Render the values as a page of Prometheus samples."""
         writer = PageWriter()
-        for up, last_look in ((UP, LAST_LOOK), (LAG_UP, LAG_LAST_LOOK)):
+        for up, last_response in ((UP, LAST_LOOK), (LAG_UP, LAG_LAST_LOOK)):
             writer.add(up, "", int(self.is_up))
-            writer.add(last_look, "", self.looked_at and round(self.looked_at, 3))
-        for one in self.problems:
-            if one.explained_by is None:
-                writer.add(PROBLEM, labels(key=one.key, kind=one.kind, severity=one.severity), 1)
+            writer.add(last_response, "", self.looked_at and round(self.looked_at, 3))
+        for problem in self.problems:
+            if problem.explained_by is None:
+                writer.add(PROBLEM, labels(key=problem.key, kind=problem.kind, severity=problem.severity), 1)
         for what in dict.fromkeys(self.not_known):
             writer.add(NOT_KNOWN, labels(what=what), 1)
         writer.add(FIRING, "", self.firing)
-        for receiver, count in _summed(self.waiting).items():
+        for receiver, count in _sum_by_name(self.waiting).items():
             writer.add(WAITING, labels(receiver=receiver), count)
         writer.add(UNREADABLE, "", self.unreadable_receivers)
         for what, fails in self.write_fails:
@@ -58,6 +58,6 @@ class Health:
         return writer.page()
 
 
-def _summed(counts: Sequence[tuple[str, int]]) -> Mapping[str, int]:
+def _sum_by_name(counts: Sequence[tuple[str, int]]) -> Mapping[str, int]:
     """Add up the counts that have the same name."""
     return {name: sum(count for other, count in counts if other == name) for name, _ in counts}

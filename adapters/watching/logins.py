@@ -24,8 +24,8 @@ from ktui.adapters.routes.login_turns import NotLetIn, turns_at
 from ktui.adapters.watching.memory import Memory
 from ktui.frozen import frozen
 
-_ROUNDS: Final = 10_000
-_MARK_BYTES: Final = 3
+_PBKDF2_ITERATIONS: Final = 10_000
+_FINGERPRINT_BYTES: Final = 3
 """The length of a fingerprint: enough to detect a changed password, and too short to identify it."""
 
 
@@ -52,63 +52,67 @@ class RefusedLogin:
     """A persistent count of authentication failures at one server, valid while the credentials stay the same."""
 
     def __init__(self, memory: Memory, file: str = "login") -> None:
-        self._memory = memory
+        self._store = memory
         self._file = file
-        self._known = memory.read(file, _refusals_of)
+        self._failures = memory.read(file, _failures_from_json)
         self._is_counted_ahead = False
 
     def of(self, login: Secret) -> Refusals | None:
         """Return the failures recorded for these credentials, or None if there were none since they last succeeded."""
-        known = self._known
-        return known if known is not None and _mark(login, known.salt) == known.mark else None
+        failures = self._failures
+        return (
+            failures if failures is not None and _fingerprint(login, failures.salt) == failures.mark else None
+        )
 
     def refused(self, login: Secret, reason: str, least_s: float, now: float) -> None:
         """Record a rejection and schedule the next attempt. `least_s` is the backoff that the connections
         already apply.
         """
-        count, salt = 0 if (known := self.of(login)) is None else known.count, os.urandom(16)
-        wait_s = max(least_s, _wait_after(count))
-        self._keep(Refusals(count + 1, now + wait_s, reason, salt, _mark(login, salt)))
+        count, salt = 0 if (failures := self.of(login)) is None else failures.count, os.urandom(16)
+        wait_s = max(least_s, _backoff_s(count))
+        self._save(Refusals(count + 1, now + wait_s, reason, salt, _fingerprint(login, salt)))
 
     def tries_again(self, login: Secret, now: float) -> None:
         """Save a retry of rejected credentials as a failure in advance.
 
         Otherwise, a watcher that is killed before the response arrives would not count the attempt.
         """
-        if (known := self.of(login)) is not None:
-            next_one = replace(known, count=known.count + 1, next_at=now + _wait_after(known.count))
-            self._memory.write(self._file, _document(next_one))
+        if (failures := self.of(login)) is not None:
+            presumed = replace(failures, count=failures.count + 1, next_at=now + _backoff_s(failures.count))
+            self._store.write(self._file, _failures_to_json(presumed))
             self._is_counted_ahead = True
 
     def reached_nobody(self) -> None:
         """Revert the failure that was saved in advance, because no server received the credentials."""
         if self._is_counted_ahead:
-            self._keep(self._known)
+            self._save(self._failures)
 
     def accepted(self) -> None:
         """Clear the recorded failures after authentication succeeds."""
-        if self._known is not None:
-            self._keep(None)
+        if self._failures is not None:
+            self._save(None)
 
     def wish(self) -> None:
         """Allow one more authentication attempt immediately."""
-        self._known = self._known and replace(self._known, next_at=0.0)
+        self._failures = self._failures and replace(self._failures, next_at=0.0)
 
-    def _keep(self, known: Refusals | None) -> None:
+    def _save(self, failures: Refusals | None) -> None:
         """Replace the recorded failures, in memory and on disk."""
-        self._known, self._is_counted_ahead = known, False
-        self._memory.write(self._file, known and _document(known))
+        self._failures, self._is_counted_ahead = failures, False
+        self._store.write(self._file, failures and _failures_to_json(failures))
 
 
 class WorkerLogin:
     """A tracker that persists authentication failures at a Connect worker, so that the backoff survives a restart."""
 
     def __init__(self, memory: Memory, address: WebAddress, login: Secret, now: float) -> None:
-        self._kept = RefusedLogin(memory, f"login-{hashlib.sha256(address.url.encode()).hexdigest()[:12]}")
+        self._failure_store = RefusedLogin(
+            memory, f"login-{hashlib.sha256(address.url.encode()).hexdigest()[:12]}"
+        )
         self._url, self._login, self._turns = address.url, login, turns_at(address)
-        known = self._kept.of(login)
-        if known is not None and known.count > self._turns.tries.refusals:
-            self._turns.recall(known.count, known.wait_s(now), NotLetIn(self._refusal))
+        failures = self._failure_store.of(login)
+        if failures is not None and failures.count > self._turns.tries.refusals:
+            self._turns.recall(failures.count, failures.wait_s(now), NotLetIn(self._unauthorized_error))
         self._count = self._turns.tries.refusals
 
     def follow(self, now: float) -> None:
@@ -116,11 +120,11 @@ class WorkerLogin:
         tries = self._turns.tries
         before, self._count = self._count, tries.refusals
         if self._count > before:
-            self._kept.refused(self._login, HTTPStatus.UNAUTHORIZED.phrase, tries.wait_s, now)
+            self._failure_store.refused(self._login, HTTPStatus.UNAUTHORIZED.phrase, tries.wait_s, now)
         elif self._count < before:
-            self._kept.accepted()
+            self._failure_store.accepted()
 
-    def _refusal(self) -> Exception:
+    def _unauthorized_error(self) -> Exception:
         """Build the HTTP 401 error that stands in for a rejection from before the restart."""
         status = HTTPStatus.UNAUTHORIZED
         return urllib.error.HTTPError(self._url, status.value, status.phrase, Message(), io.BytesIO())
@@ -137,40 +141,54 @@ def ended_before_login(error: Exception | None) -> bool:
     return isinstance(error, ConnectFailed) and error.step in early
 
 
-def _wait_after(count: int) -> float:
+def _backoff_s(count: int) -> float:
     """Return the delay after a failure that follows `count` earlier ones, or inf if no retries are left."""
     return WAITS_S[count] if count < len(WAITS_S) else inf
 
 
 def login_of(*securities: Security) -> Secret:
     """Return one secret that covers all credentials and tunnels of these settings, for detecting changes to them."""
-    return Secret(repr([(_secrets(one), one.via and one.via.written) for one in securities]))
+    return Secret(
+        repr(
+            [
+                (_revealed_credentials(security), security.via and security.via.written)
+                for security in securities
+            ]
+        )
+    )
 
 
-def _secrets(security: Security) -> object:
+def _revealed_credentials(security: Security) -> object:
     """Return the credentials of a security config in a comparable form, with their secrets revealed."""
     login = security.login
     if isinstance(login, PasswordLogin):
-        readings = (one for one in (login, login.other) if one is not None)
-        return sorted((str(one.mechanism), one.username, one.password.reveal()) for one in readings)
+        variants = (variant for variant in (login, login.other) if variant is not None)
+        return sorted(
+            (str(variant.mechanism), variant.username, variant.password.reveal()) for variant in variants
+        )
     if isinstance(login, OAuthLogin):
         return login.token_url, login.client_id, login.client_secret.reveal()
     return login
 
 
-def _mark(login: Secret, salt: bytes) -> str:
+def _fingerprint(login: Secret, salt: bytes) -> str:
     """Return a short salted hash of the credentials."""
-    return hashlib.pbkdf2_hmac("sha256", login.reveal().encode(), salt, _ROUNDS, _MARK_BYTES).hex()
+    return hashlib.pbkdf2_hmac(
+        "sha256", login.reveal().encode(), salt, _PBKDF2_ITERATIONS, _FINGERPRINT_BYTES
+    ).hex()
 
 
-def _document(known: Refusals) -> object:
-    next_at = None if isinf(known.next_at) else known.next_at
-    told = {"count": known.count, "next_at": next_at, "reason": known.reason}
-    return {**told, "salt": known.salt.hex(), "mark": known.mark}
+def _failures_to_json(failures: Refusals) -> object:
+    next_at = None if isinf(failures.next_at) else failures.next_at
+    fields = {"count": failures.count, "next_at": next_at, "reason": failures.reason}
+    return {**fields, "salt": failures.salt.hex(), "mark": failures.mark}
 
 
-def _refusals_of(told: Any) -> Refusals | None:
-    if told is None:
+def _failures_from_json(document: Any) -> Refusals | None:
+    if document is None:
         return None
-    next_at, salt = inf if told["next_at"] is None else float(told["next_at"]), bytes.fromhex(told["salt"])
-    return Refusals(int(told["count"]), next_at, str(told["reason"]), salt, told["mark"])
+    next_at, salt = (
+        inf if document["next_at"] is None else float(document["next_at"]),
+        bytes.fromhex(document["salt"]),
+    )
+    return Refusals(int(document["count"]), next_at, str(document["reason"]), salt, document["mark"])

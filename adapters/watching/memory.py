@@ -20,7 +20,7 @@ log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
-_LONGEST_NAME: Final = 200
+_MAX_NAME_LENGTH: Final = 200
 
 
 class Memory:
@@ -31,7 +31,7 @@ class Memory:
 
     def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
         self._cluster = cluster
-        name = re.sub(r"^\.", "%2E", quote(cluster, safe=":", errors="replace"))[:_LONGEST_NAME]
+        name = re.sub(r"^\.", "%2E", quote(cluster, safe=":", errors="replace"))[:_MAX_NAME_LENGTH]
         self.folder = (state_folder or default_state_folder()) / "watch" / name
         self._failures: dict[str, str] = {}
 
@@ -50,17 +50,17 @@ class Memory:
             self.folder.mkdir(parents=True, mode=0o700, exist_ok=True)
             lock = os.open(self.folder / "lock", os.O_RDWR | os.O_CREAT, 0o600)
         except OSError as error:
-            why = f"{self.folder}: {_reason(error)}"
+            reason = f"{self.folder}: {_describe_os_error(error)}"
             raise ConfigError(
-                f"cannot save the alert state in {why}; set XDG_STATE_HOME to another directory"
+                f"cannot save the alert state in {reason}; set XDG_STATE_HOME to another directory"
             ) from None
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
             os.close(lock)
-            other = "stop it, or use a different XDG_STATE_HOME for this process"
+            advice = "stop it, or use a different XDG_STATE_HOME for this process"
             raise ConfigError(
-                f"another ktui watch process is already watching {self._cluster}; {other}"
+                f"another ktui watch process is already watching {self._cluster}; {advice}"
             ) from None
         return lock
 
@@ -77,15 +77,15 @@ class Memory:
 
     def write(self, name: str, document: object) -> bool:
         """Replace a JSON file atomically and return whether that worked. A full disk must not stop the watcher."""
-        path, new = self.folder / f"{name}.json", self.folder / f"{name}.new"
+        path, temporary = self.folder / f"{name}.json", self.folder / f"{name}.new"
         try:
-            with new.open("w", encoding="ascii") as file:
+            with temporary.open("w", encoding="ascii") as file:
                 file.write(json.dumps(document))
                 file.flush()
                 os.fsync(file.fileno())
-            new.replace(path)
+            temporary.replace(path)
         except OSError as error:
-            self._failures[name] = f"{path} cannot be written: {_reason(error)}"
+            self._failures[name] = f"{path} cannot be written: {_describe_os_error(error)}"
             return False
         self._failures.pop(name, None)
         return True
@@ -114,5 +114,5 @@ class Memory:
             (self.folder / f"{name}.jsonl").unlink()
 
 
-def _reason(error: OSError) -> str:
+def _describe_os_error(error: OSError) -> str:
     return (error.strerror or str(error)).lower()

@@ -33,11 +33,11 @@ class Recording:
             self.failure = f"recording has stopped: {error}"
             raise
         try:
-            await record_into(cluster, folder, self._name, self._take)
+            await record_into(cluster, folder, self._name, self._on_progress)
         except Exception:
             self.failure = "recording has stopped; see the log"
             raise
 
-    def _take(self, progress: Progress) -> None:
+    def _on_progress(self, progress: Progress) -> None:
         """Set or clear `failure` according to a progress report."""
         self.failure = f"recording has stopped: {progress.failed}" if progress.failed else None

@@ -26,8 +26,8 @@ READ_AGAIN_S: Final = 5.0
 """The interval between reloads of the settings after authentication fails."""
 RUN_AGAIN_S: Final = 300.0
 """The reload interval for settings that are invalid, or whose reload may start a program."""
-_LOOK_S: Final = 0.1
-_NOTHING: Final = ClusterPicture()
+_POLL_INTERVAL_S: Final = 0.1
+_EMPTY_STATE: Final = ClusterPicture()
 
 Beside = Callable[[Cluster], Coroutine[Any, Any, None]]
 """A coroutine function that runs alongside a cluster from its brokers' first response until it is cancelled."""
@@ -43,13 +43,13 @@ class Sight:
         self, open_target: Callable[[], ConnectionConfig], memory: Memory, beside: Beside, *, with_rates: bool
     ) -> None:
         self._open_target = open_target
-        self._memory = memory
-        self._beside = beside
+        self._store = memory
+        self._companion = beside
         self._with_rates = with_rates
-        self._login = RefusedLogin(memory)
-        self._wished = asyncio.Event()
+        self._auth_failures = RefusedLogin(memory)
+        self._retry_requested = asyncio.Event()
         self._cluster: Cluster | None = None
-        self._obstacle: str | None = None
+        self._last_access_error: str | None = None
         self.limits = NO_LIMITS
         self.bad_settings: ConfigError | None = None
         self.has_tried = asyncio.Event()
@@ -58,7 +58,7 @@ class Sight:
     @property
     def picture(self) -> ClusterPicture:
         """Return the latest cluster state, or an empty one while there is no connection."""
-        return _NOTHING if self._cluster is None else self._cluster.pictures.picture
+        return _EMPTY_STATE if self._cluster is None else self._cluster.pictures.picture
 
     @property
     def hidden_topics(self) -> set[str]:
@@ -84,123 +84,125 @@ class Sight:
         """
         cluster = self._cluster
         if cluster is None:
-            return self._obstacle
+            return self._last_access_error
         error = cluster.poll.last_error()
-        is_login = isinstance(error, ConnectFailed) and error.step is ConnectStep.SASL
-        if is_login or (error is not None and cluster.login_wait_s()):
-            return _with_next_try(str(error), cluster.login_wait_s())
+        is_auth_error = isinstance(error, ConnectFailed) and error.step is ConnectStep.SASL
+        if is_auth_error or (error is not None and cluster.login_wait_s()):
+            return _with_retry_hint(str(error), cluster.login_wait_s())
         return str(error) if isinstance(error, WrongCluster) else None
 
     @property
     def blindness(self) -> str | None:
         """Return the reason why there is no current cluster state, or None if the state is current."""
-        cluster, picture = self._cluster, self.picture
-        if (shut_out := self.shut_out) is not None or cluster is None:
-            return shut_out or NO_ANSWER_YET
-        if NEWEST in picture.problems.not_known:
+        cluster, state = self._cluster, self.picture
+        if (access_error := self.shut_out) is not None or cluster is None:
+            return access_error or NO_ANSWER_YET
+        if NEWEST in state.problems.not_known:
             return "internal error in ktui; see the log"
-        if picture.snapshot.is_unanswered or not picture.snapshot.brokers_loaded:
+        if state.snapshot.is_unanswered or not state.snapshot.brokers_loaded:
             error = cluster.poll.last_error()
             return NO_ANSWER_YET if error is None else str(error)
-        if (fault := picture.snapshot.listener_fault) is not None:
-            return fault.reason
+        if (failure := state.snapshot.listener_fault) is not None:
+            return failure.reason
         return f"no response for more than {SILENT_S:g} s" if self.silent_s > SILENT_S else None
 
     def wish(self) -> None:
         """Reload the settings and retry authentication immediately."""
-        self._login.wish()
-        self._wished.set()
+        self._auth_failures.wish()
+        self._retry_requested.set()
         if self._cluster is not None:
             self._cluster.wish()
 
     async def run(self) -> None:
         """Connect to the cluster and keep retrying after configuration and authentication errors, until cancelled."""
         while True:
-            self._wished.clear()
-            pause_s = await self._try()
+            self._retry_requested.clear()
+            pause_s = await self._attempt_connection()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(pause_s):
-                    await self._wished.wait()
+                    await self._retry_requested.wait()
 
-    async def _try(self) -> float:
+    async def _attempt_connection(self) -> float:
         """Load the settings and run the cluster, unless authentication is backing off. Return the delay until
         the next attempt.
 
         Once the brokers have responded, this does not return.
         """
-        cluster = await daemon_thread.start(self._made, "ktui-settings")
+        cluster = await daemon_thread.start(self._open_cluster, "ktui-settings")
         self.bad_settings = cluster if isinstance(cluster, ConfigError) else None
         self.has_tried.set()
         if isinstance(cluster, ConfigError):
-            self._obstacle = str(cluster)
+            self._last_access_error = str(cluster)
             return RUN_AGAIN_S
         if isinstance(cluster, Exception):
             raise cluster
         self.limits = cluster.target.limits
-        refusals = self._login.of(_login_of(cluster))
-        if refusals is None or not refusals.wait_s(time.time()):
-            self._login.tries_again(_login_of(cluster), time.time())
-            await self._watch(cluster)
-            refusals = self._login.of(_login_of(cluster))
-        wait_s = 0.0 if refusals is None else refusals.wait_s(time.time())
-        self._obstacle = None if refusals is None else _with_next_try(refusals.reason, wait_s)
+        failures = self._auth_failures.of(_cluster_credentials(cluster))
+        if failures is None or not failures.wait_s(time.time()):
+            self._auth_failures.tries_again(_cluster_credentials(cluster), time.time())
+            await self._run_cluster(cluster)
+            failures = self._auth_failures.of(_cluster_credentials(cluster))
+        wait_s = 0.0 if failures is None else failures.wait_s(time.time())
+        self._last_access_error = None if failures is None else _with_retry_hint(failures.reason, wait_s)
         starts_program = any(
             pool.security.reread_starts_program for pool in (cluster.pool, cluster.controllers)
         )
         return min(wait_s, RUN_AGAIN_S if starts_program else READ_AGAIN_S)
 
-    def _made(self) -> Cluster:
+    def _open_cluster(self) -> Cluster:
         """Load the settings and create the cluster's sources without starting them."""
-        target, pictures = self._open_target(), PictureMaker(is_beside=True)
-        return make_cluster(target, pictures, with_rates=self._with_rates, follows_replacement=True)
+        target, publisher = self._open_target(), PictureMaker(is_beside=True)
+        return make_cluster(target, publisher, with_rates=self._with_rates, follows_replacement=True)
 
-    async def _watch(self, cluster: Cluster) -> None:
+    async def _run_cluster(self, cluster: Cluster) -> None:
         """Run the cluster's sources, and return if authentication fails before the brokers have ever responded.
 
         The new connections would otherwise restart their backoff from the first attempt.
         """
-        with_logins = ((one, one.login) for one in cluster.target.connect if one.login is not None)
-        workers = [WorkerLogin(self._memory, one, login, time.time()) for one, login in with_logins]
-        self._cluster, wait_s, is_in = cluster, 0.0, False
+        with_logins = (
+            (address, address.login) for address in cluster.target.connect if address.login is not None
+        )
+        workers = [WorkerLogin(self._store, address, login, time.time()) for address, login in with_logins]
+        self._cluster, wait_s, is_connected = cluster, 0.0, False
         try:
             async with asyncio.TaskGroup() as tasks:
                 sources = tasks.create_task(cluster.run(with_groups=True, with_connectors=True))
-                while is_in or not wait_s:
-                    await asyncio.sleep(_LOOK_S)
-                    if not is_in and cluster.poll.state.brokers:
-                        is_in = True
-                        tasks.create_task(self._beside(cluster))
-                    wait_s = self._follow_login(cluster, wait_s)
+                while is_connected or not wait_s:
+                    await asyncio.sleep(_POLL_INTERVAL_S)
+                    if not is_connected and cluster.poll.state.brokers:
+                        is_connected = True
+                        tasks.create_task(self._companion(cluster))
+                    wait_s = self._track_authentication(cluster, wait_s)
                     for worker in workers:
                         worker.follow(time.time())
                 sources.cancel()
         finally:
-            self._obstacle, self._cluster = self.shut_out, None
+            self._last_access_error, self._cluster = self.shut_out, None
             await cluster.close()
 
-    def _follow_login(self, cluster: Cluster, before_s: float) -> float:
+    def _track_authentication(self, cluster: Cluster, before_s: float) -> float:
         """Record the latest authentication result and return the current backoff.
 
         A backoff that is longer than `before_s` indicates a new failure.
         """
         wait_s, error = cluster.login_wait_s(), cluster.poll.last_error()
         if wait_s > before_s:
-            self._login.refused(
-                _login_of(cluster), str(error or "authentication failed"), wait_s, time.time()
+            self._auth_failures.refused(
+                _cluster_credentials(cluster), str(error or "authentication failed"), wait_s, time.time()
             )
         elif not wait_s and error is None and cluster.poll.state.brokers:
-            self._login.accepted()
+            self._auth_failures.accepted()
         elif ended_before_login(error):
-            self._login.reached_nobody()
+            self._auth_failures.reached_nobody()
         return wait_s
 
 
-def _login_of(cluster: Cluster) -> Secret:
+def _cluster_credentials(cluster: Cluster) -> Secret:
     """Return the combined broker and controller credentials of a cluster."""
     return login_of(cluster.pool.security, cluster.controllers.security)
 
 
-def _with_next_try(reason: str, wait_s: float) -> str:
+def _with_retry_hint(reason: str, wait_s: float) -> str:
     """Append a note to an error message that says when authentication will be retried."""
     if isinf(wait_s):
         return f"{reason}; ktui will retry when the credentials change, or after kill -USR1"

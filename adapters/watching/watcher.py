@@ -39,7 +39,7 @@ BEAT_S: Final = 1.0
 ALERTS: Final = "alerts"
 RECEIPTS: Final = "receipts"
 """The journal of deliveries since the alerts were last saved."""
-_SAYS_WHY: Final = (Kind.CLUSTER_UNREACHABLE, Kind.ZOOKEEPER_UNREACHABLE)
+_UNREACHABLE_KINDS: Final = (Kind.CLUSTER_UNREACHABLE, Kind.ZOOKEEPER_UNREACHABLE)
 """The problems that explain why nothing else about the cluster is known."""
 
 
@@ -68,23 +68,25 @@ class Watcher:
 
     def __init__(self, orders: Orders) -> None:
         self.orders = orders
-        self._memory = memory = Memory(orders.name)
-        self.lock = memory.claim()
-        self._book = memory.read(ALERTS, partial(AlertBook.of, orders.name)) or AlertBook(orders.name)
-        self._book.replay(memory.read_journal(RECEIPTS, receipt_of))
+        self._store = store = Memory(orders.name)
+        self.lock = store.claim()
+        self._tracker = store.read(ALERTS, partial(AlertBook.of, orders.name)) or AlertBook(orders.name)
+        self._tracker.replay(store.read_journal(RECEIPTS, receipt_of))
         self._limits = NO_LIMITS
-        self._day = memory.read(day.FILE, day.day_of) or Day()
-        self._day_kept_at = -inf
-        self._active_groups = ActiveGroups(memory)
-        self.sight = Sight(orders.open_target, memory, self._beside, with_rates=orders.recording is not None)
+        self._history = store.read(day.FILE, day.day_of) or Day()
+        self._history_saved_at = -inf
+        self._active_groups = ActiveGroups(store)
+        self.sight = Sight(
+            orders.open_target, store, self._run_companion_tasks, with_rates=orders.recording is not None
+        )
         self.dispatch = Dispatch(
-            orders.receivers, orders.receiver_loaders, self._book, self._keep_receipts, orders.say
+            orders.receivers, orders.receiver_loaders, self._tracker, self._save_receipts, orders.say
         )
         self._exporter: Exporter | None = None
         self._health = Health()
-        self._sighted: tuple[ProblemsView | None, list[Sighting]] = (None, [])
-        self._blind_at = time.monotonic()
-        self._said: dict[str, str | None] = {"sight": NO_ANSWER_YET}
+        self._cached_sightings: tuple[ProblemsView | None, list[Sighting]] = (None, [])
+        self._unavailable_at = time.monotonic()
+        self._reported: dict[str, str | None] = {"sight": NO_ANSWER_YET}
 
     def page(self) -> PackedPage:
         """Return the current metrics page. This is safe to call from any thread.
@@ -93,8 +95,8 @@ class Watcher:
         """
         exporter, health = self._exporter, self._health
         is_fresh = exporter is not None and (health.is_up or time.time() - (health.looked_at or 0.0) < KEPT_S)
-        own = pack_page(health.page(), self.orders.name)
-        return {**own, **(exporter.current_page() if exporter is not None and is_fresh else {})}
+        own_samples = pack_page(health.page(), self.orders.name)
+        return {**own_samples, **(exporter.current_page() if exporter is not None and is_fresh else {})}
 
     async def run(self) -> None:
         """Run the supervisor and the alert dispatcher, and evaluate the cluster every second until cancelled."""
@@ -105,7 +107,7 @@ class Watcher:
                 await asyncio.sleep(BEAT_S)
                 self.beat(time.time())
 
-    async def _beside(self, cluster: Cluster) -> None:
+    async def _run_companion_tasks(self, cluster: Cluster) -> None:
         """Run the metrics exporter, group activity tracking and the optional recording for a connected cluster."""
         self._exporter = Exporter(cluster, self.orders.name, each_partition=self.orders.each_partition)
         cluster.groups.remember(self._active_groups.groups)
@@ -119,104 +121,111 @@ class Watcher:
 
     def beat(self, now: float) -> None:
         """Evaluate the latest cluster state once, and update the alerts, health history and health metrics."""
-        picture, blindness = self.sight.picture, self.sight.blindness
-        if blindness is not None:
-            self._blind_at = time.monotonic()
-        watched_s, sighted = time.monotonic() - self._blind_at, list(self._sightings(picture, blindness))
+        picture, unavailable_reason = self.sight.picture, self.sight.blindness
+        if unavailable_reason is not None:
+            self._unavailable_at = time.monotonic()
+        watched_s, sightings = (
+            time.monotonic() - self._unavailable_at,
+            list(self._current_sightings(picture, unavailable_reason)),
+        )
 
         def is_seen_well(kind: str, subject: str | None) -> bool:
             hidden = self.sight.hidden_topics
-            return blindness is None and causes.is_seen_well(kind, subject, picture, watched_s, hidden)
+            return unavailable_reason is None and causes.is_seen_well(
+                kind, subject, picture, watched_s, hidden
+            )
 
-        news = [*self._resolve_ignored(now), *self._book.take(sighted, is_seen_well, now)]
-        self._book.forget_told(self.dispatch.receiver_ids, now)
-        self._keep()
-        for alert in news:
+        changed_alerts = [*self._resolve_ignored(now), *self._tracker.take(sightings, is_seen_well, now)]
+        self._tracker.forget_told(self.dispatch.receiver_ids, now)
+        self._save_alerts()
+        for alert in changed_alerts:
             self.orders.on_alert(alert)
-        if news:
+        if changed_alerts:
             self.dispatch.wake()
-        if blindness != NO_ANSWER_YET:
-            self._continue_day(sighted, now, is_blind=blindness is not None)
-        self._tell_health(picture, blindness, now)
+        if unavailable_reason != NO_ANSWER_YET:
+            self._update_history(sightings, now, is_blind=unavailable_reason is not None)
+        self._update_health(picture, unavailable_reason, now)
 
     def _resolve_ignored(self, now: float) -> list[Alert]:
         """Resolve the alerts that fired before their problem was added to `ignore`."""
         before, self._limits = self._limits, self.sight.limits
-        return [] if before == self._limits else self._book.resolve_ignored(self._limits.ignores_key, now)
+        return [] if before == self._limits else self._tracker.resolve_ignored(self._limits.ignores_key, now)
 
-    def _sightings(self, picture: ClusterPicture, blindness: str | None) -> Iterator[Sighting]:
+    def _current_sightings(
+        self, picture: ClusterPicture, unavailable_reason: str | None
+    ) -> Iterator[Sighting]:
         """Yield the conditions to alert on: the cluster's problems, and any gaps in the watcher's view of it."""
-        if self._sighted[0] is not picture.problems:
-            self._sighted = picture.problems, list(causes.sightings(picture, self.orders.annotate))
-        is_shut_out = self.sight.shut_out is not None
-        yield from () if is_shut_out else self._sighted[1]
-        if blindness is None:
-            own = list(causes.partly_blind(picture))
+        if self._cached_sightings[0] is not picture.problems:
+            self._cached_sightings = picture.problems, list(causes.sightings(picture, self.orders.annotate))
+        has_access_error = self.sight.shut_out is not None
+        yield from () if has_access_error else self._cached_sightings[1]
+        if unavailable_reason is None:
+            gaps = list(causes.partly_blind(picture))
         else:
-            is_explained = not is_shut_out and bool(picture.problems.of(*_SAYS_WHY))
-            own = [replace(causes.blind(blindness), is_explained=is_explained)]
+            is_explained = not has_access_error and bool(picture.problems.of(*_UNREACHABLE_KINDS))
+            gaps = [replace(causes.blind(unavailable_reason), is_explained=is_explained)]
         limits = self.sight.limits
-        yield from (one for one in own if not (limits.ignores_key(BLIND) or limits.ignores_key(one.key)))
+        yield from (gap for gap in gaps if not (limits.ignores_key(BLIND) or limits.ignores_key(gap.key)))
 
-    def _keep(self) -> None:
+    def _save_alerts(self) -> None:
         """Save the alert state if it changed. This must happen before any new alert is printed or sent."""
-        if self._book.is_changed and self._memory.write(ALERTS, self._book.document()):
-            self._book.is_changed = False
-            self._memory.delete_journal(RECEIPTS)
+        if self._tracker.is_changed and self._store.write(ALERTS, self._tracker.document()):
+            self._tracker.is_changed = False
+            self._store.delete_journal(RECEIPTS)
 
-    def _keep_receipts(self) -> None:
+    def _save_receipts(self) -> None:
         """Append new deliveries to the journal. Rewriting the alert state for each one would take quadratic time."""
-        receipts, self._book.receipts = self._book.receipts, []
-        if receipts and not self._memory.append(RECEIPTS, receipts):
+        receipts, self._tracker.receipts = self._tracker.receipts, []
+        if receipts and not self._store.append(RECEIPTS, receipts):
             # the next tick saves them with the alerts, or reports why it cannot
-            self._book.is_changed = True
+            self._tracker.is_changed = True
 
-    def _continue_day(self, sighted: Sequence[Sighting], now: float, *, is_blind: bool) -> None:
+    def _update_history(self, sightings: Sequence[Sighting], now: float, *, is_blind: bool) -> None:
         """Add the current health and worst problem to the health history, and save it when due.
 
         Active alerts count too, because after a restart they know of a stuck group before the problem list
         does.
         """
-        wrong: list[Sighting | Alert] = [one for one in sighted if not one.is_explained]
-        wrong += self._book.unhealed
-        of_cluster = (one for one in wrong if is_blind or one.kind != BLIND)
-        worst = min(of_cluster, key=lambda one: one.severity is not Severity.RED, default=None)
-        has_gap = any(one.kind == BLIND for one in sighted) or self._has_gap_without_alert()
-        calm = State.PARTLY_KNOWN if has_gap else State.WELL
-        state = State.BLIND if is_blind else calm if worst is None else State(worst.severity)
-        named = () if worst is None else (worst.key, worst.annotations.get("summary"))
-        self._day = self._day.continued(now, state, *named)
-        if self._day.stretches[-1].since == now or not 0 <= now - self._day_kept_at < day.WRITTEN_S:
-            self._day_kept_at = now
-            self._memory.write(day.FILE, self._day.document())
+        problems: list[Sighting | Alert] = [problem for problem in sightings if not problem.is_explained]
+        problems += self._tracker.unhealed
+        relevant = (problem for problem in problems if is_blind or problem.kind != BLIND)
+        worst = min(relevant, key=lambda problem: problem.severity is not Severity.RED, default=None)
+        has_gap = any(problem.kind == BLIND for problem in sightings) or self._has_gap_without_alert()
+        quiet_state = State.PARTLY_KNOWN if has_gap else State.WELL
+        state = State.BLIND if is_blind else quiet_state if worst is None else State(worst.severity)
+        details = () if worst is None else (worst.key, worst.annotations.get("summary"))
+        self._history = self._history.continued(now, state, *details)
+        if self._history.stretches[-1].since == now or not 0 <= now - self._history_saved_at < day.WRITTEN_S:
+            self._history_saved_at = now
+            self._store.write(day.FILE, self._history.document())
 
     def _has_gap_without_alert(self) -> bool:
         """Return whether something is unknown that has no `watcher-blind` alert, such as the controller."""
         gaps = set(self.sight.picture.problems.not_known).difference(*causes.PARTS.values())
         return bool(gaps) and not self._limits.ignores_key(BLIND)
 
-    def _tell_health(self, picture: ClusterPicture, blindness: str | None, now: float) -> None:
+    def _update_health(self, picture: ClusterPicture, unavailable_reason: str | None, now: float) -> None:
         """Update the watcher's health metrics, and report when outages and write failures begin or end."""
-        recording, is_up = self.orders.recording, blindness is None
-        failures = {"memory": self._memory.failure, **({"recording": recording.failure} if recording else {})}
+        recording, is_up = self.orders.recording, unavailable_reason is None
+        failures = {"memory": self._store.failure, **({"recording": recording.failure} if recording else {})}
         self._health = Health(
             is_up,
             now - self.sight.silent_s if is_up else self._health.looked_at,
             () if self.sight.shut_out else picture.problems.problems,
             (*picture.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
-            sum(entry.alert.ends_at is None for entry in self._book.entries),
+            sum(entry.alert.ends_at is None for entry in self._tracker.entries),
             self.dispatch.waiting,
             [(what, failure is not None) for what, failure in failures.items()],
             len(self.dispatch.errors),
         )
-        self._say_changes("sight", blindness, "the cluster is responding")
+        self._report_transition("sight", unavailable_reason, "the cluster is responding")
         for what, failure in failures.items():
-            self._say_changes(what, failure, f"the {what} is writable again")
+            self._report_transition(what, failure, f"the {what} is writable again")
 
-    def _say_changes(self, what: str, trouble: str | None, over: str) -> None:
+    def _report_transition(self, component: str, problem: str | None, recovery_message: str) -> None:
         """Print a message once when a problem begins and once when it ends, even if its text changes in between."""
-        before, self._said[what] = self._said.get(what), trouble
-        if trouble is None and before is not None:
-            self.orders.say(over)
-        elif trouble is not None and trouble != before and before in (None, NO_ANSWER_YET):
-            self.orders.say(trouble)
+        before, self._reported[component] = self._reported.get(component), problem
+        if problem is None and before is not None:
+            self.orders.say(recovery_message)
+        elif problem is not None and problem != before and before in (None, NO_ANSWER_YET):
+            self.orders.say(problem)
