@@ -75,7 +75,7 @@ class ApplyContext:
         self.report(ChangeProgress(ChangeStage.WAITING, sentence))
 
     async def answer(self, sending: Awaitable[ChangeResult]) -> tuple[ChangeResult | None, str | None]:
-        """Await a `ChangeResult`. Return `(result, None)`, or `(None, reason)` if the response was lost or timed out."""
+        """Await a `ChangeResult`. Return `(result, None)`, or `(None, reason)` if it was lost or timed out."""
         return await self.told(sending)
 
     def given_up(self) -> str:

@@ -39,5 +39,5 @@ class _ClusterlessAdmin:
         """Return an identity that has the fetched cluster ID and no brokers."""
         return Identity(await self._cluster_id(), Mode.UNKNOWN, {}, "nobody")
 
-    def __getattr__(self, question: str) -> Any:
+    def __getattr__(self, name: str) -> Any:
         raise ConfigError("no cluster specified: use -b HOST:PORT for brokers or -z HOST:PORT for ZooKeeper")

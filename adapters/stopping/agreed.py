@@ -30,7 +30,7 @@ class Told:
         return self._states.keys()
 
     def put_on(self, topics: TopicMap) -> TopicMap:
-        """Return the topics with each ISR reduced to the replicas that all brokers report, and with new topics added."""
+        """Return the topics with each ISR reduced to the replicas that all brokers report, plus any new topics."""
         return topics.updated(_updated_topics(topics, self._states))
 
 

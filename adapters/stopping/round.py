@@ -74,7 +74,7 @@ class Turn:
     """The node's progress before it stopped responding. Silence alone does not count as a restart."""
 
     def left_s(self, now: float) -> float | None:
-        """Estimate the seconds until all replicas are in sync at the current rate, or return None if it is too early."""
+        """Estimate the seconds until all replicas are in sync at the current rate, or return None if unknown."""
         caught_up = self.behind_then - self.node.behind
         if self.back_at is None or caught_up <= 0 or now <= self.back_at:
             return None

@@ -47,14 +47,14 @@ class Health:
         for problem in self.problems:
             if problem.explained_by is None:
                 writer.add(PROBLEM, labels(key=problem.key, kind=problem.kind, severity=problem.severity), 1)
-        for what in dict.fromkeys(self.not_known):
-            writer.add(NOT_KNOWN, labels(what=what), 1)
+        for part in dict.fromkeys(self.not_known):
+            writer.add(NOT_KNOWN, labels(what=part), 1)
         writer.add(FIRING, "", self.firing)
         for receiver, count in _sum_by_name(self.waiting).items():
             writer.add(WAITING, labels(receiver=receiver), count)
         writer.add(UNREADABLE, "", self.unreadable_receivers)
-        for what, fails in self.write_fails:
-            writer.add(WRITE_FAILS, labels(what=what), int(fails))
+        for store, fails in self.write_fails:
+            writer.add(WRITE_FAILS, labels(what=store), int(fails))
         return writer.page()
 
 

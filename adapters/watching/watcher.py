@@ -129,13 +129,13 @@ class Watcher:
             list(self._current_sightings(picture, unavailable_reason)),
         )
 
-        def is_seen_well(kind: str, subject: str | None) -> bool:
+        def is_recovered(kind: str, subject: str | None) -> bool:
             hidden = self.sight.hidden_topics
             return unavailable_reason is None and causes.is_seen_well(
                 kind, subject, picture, watched_s, hidden
             )
 
-        changed_alerts = [*self._resolve_ignored(now), *self._tracker.take(sightings, is_seen_well, now)]
+        changed_alerts = [*self._resolve_ignored(now), *self._tracker.take(sightings, is_recovered, now)]
         self._tracker.forget_told(self.dispatch.receiver_ids, now)
         self._save_alerts()
         for alert in changed_alerts:
@@ -215,12 +215,12 @@ class Watcher:
             (*picture.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
             sum(entry.alert.ends_at is None for entry in self._tracker.entries),
             self.dispatch.waiting,
-            [(what, failure is not None) for what, failure in failures.items()],
+            [(store, failure is not None) for store, failure in failures.items()],
             len(self.dispatch.errors),
         )
         self._report_transition("sight", unavailable_reason, "the cluster is responding")
-        for what, failure in failures.items():
-            self._report_transition(what, failure, f"the {what} is writable again")
+        for store, failure in failures.items():
+            self._report_transition(store, failure, f"the {store} is writable again")
 
     def _report_transition(self, component: str, problem: str | None, recovery_message: str) -> None:
         """Print a message once when a problem begins and once when it ends, even if its text changes in between."""

@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, Now, OneOf, Values, whole_line
 
 Operations = Sequence[str]
-_OPERATION_NAMES: Final = {word.lower(): word for word in (ALL, *(which.value for which in AclOperation))}
+_OPERATION_NAMES: Final = {word.lower(): word for word in (ALL, *(member.value for member in AclOperation))}
 _ROLE_OPERATIONS: Final[Mapping[str, Mapping[ResourceKind, Operations]]] = {
     "consumer": {
         ResourceKind.TOPIC: (AclOperation.READ, AclOperation.DESCRIBE),

@@ -119,7 +119,7 @@ async def group_there_or_new(admin: AdminClient, name: str) -> GroupThere:
 
 
 async def _describe_group(admin: AdminClient, listed: GroupListed) -> GroupThere:
-    """Read a listed group's members and offsets from its coordinator. Raises AuthorizationError if either is missing."""
+    """Read a listed group's members and offsets from its coordinator. Raises AuthorizationError if unreadable."""
     name = listed.name
 
     async def read(link: Link) -> GroupTold:

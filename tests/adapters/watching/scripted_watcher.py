@@ -75,7 +75,7 @@ class ScriptedWatcher(Watcher):
         )
         self.script = ScriptedSight(OwnLimits(ignore=tuple(ignore)) if ignore else NO_LIMITS)
         self.sight = cast(Any, self.script)
-        self._blind_at = -inf
+        self._unavailable_at = -inf
 
     def __enter__(self) -> Self:
         return self
