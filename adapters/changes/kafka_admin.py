@@ -263,7 +263,7 @@ class BrokerAdmin:
 def _describe_receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:
     """Return a phrase that names the node that receives changes in this cluster mode."""
     if mode in (Mode.KRAFT, Mode.MIGRATING):
-        return "any broker, which forwards it to the active controller"
+        return "any broker, which forwards the request to the active controller"
     if header.controller_id is None or header.controller_id not in addresses:
         return "the controller broker (currently unknown)"
     return f"broker {header.controller_id} ({addresses[header.controller_id]}), the controller"

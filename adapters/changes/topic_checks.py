@@ -59,7 +59,7 @@ def _topic_missing_error(name: str) -> RequestError:
 
 def _brokers_disagree_error(name: str) -> RequestError:
     """Return the error for a topic that only some brokers report."""
-    text = f"Only some brokers report topic {name}, so it is being created or deleted. Nothing was sent."
+    text = f"Only some brokers report topic {name}, so it is probably being created or deleted. Nothing was sent."
     return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 

@@ -177,7 +177,9 @@ async def _check_deletion(
     except AdapterError as error:
         return Deleted(False, f"its state cannot be checked: {error}")
     if is_marked is None:
-        requirement = "checking that its replicas are gone requires ZooKeeper access or the Create permission"
+        requirement = (
+            "ktui needs ZooKeeper access or the Create permission to check that its replicas are gone"
+        )
         return Deleted(False, requirement, is_queued=True)
     if not is_marked:
         return Deleted(True, None)

@@ -148,7 +148,7 @@ async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
     because a broker refuses an unknown or forbidden topic without reading ZooKeeper.
     """
     if not names:
-        detail = f"there is no topic whose configs could be read; {_USE_ZOOKEEPER}"
+        detail = f"no topic is available for the ZooKeeper check; {_USE_ZOOKEEPER}"
         return unverified(Unseen.ZOOKEEPER, detail, is_permanent=True)
     failure: AdapterError | None
     try:

@@ -220,7 +220,8 @@ class Watcher:
         )
         self._report_transition("sight", unavailable_reason, "the cluster is responding")
         for store, failure in failures.items():
-            self._report_transition(store, failure, f"the {store} is writable again")
+            name = "state directory" if store == "memory" else store
+            self._report_transition(store, failure, f"the {name} is writable again")
 
     def _report_transition(self, component: str, problem: str | None, recovery_message: str) -> None:
         """Print a message once when a problem begins and once when it ends, even if its text changes in between."""

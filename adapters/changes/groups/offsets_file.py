@@ -65,7 +65,7 @@ def read_offsets(
             if len(others) > 1
             else ""
         )
-        tell(f"{path}: ignoring the lines of group {group!r} (first at line {number}){more}")
+        tell(f"{path}: ignoring the offsets of group {group!r} (first at line {number}){more}")
     missing = next((group for group, partitions in found.items() if not partitions), None)
     if missing is not None:
         raise ConfigError(f"{path} has no offsets for {missing}.")

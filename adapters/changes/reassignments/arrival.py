@@ -88,5 +88,5 @@ def why_left(left: Misplaced) -> Iterator[str]:
         else:
             yield (
                 f"{topic}-{index} has replicas {', '.join(map(str, brokers))} and is no longer being "
-                "reassigned. The reassignment was cancelled or was not carried out."
+                "reassigned. The reassignment was cancelled or never started."
             )

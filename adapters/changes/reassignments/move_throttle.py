@@ -175,8 +175,8 @@ class MoveThrottle:
         restored = [broker for broker in previously_throttled if broker not in lost]
         if restored:
             yield (
-                f"{named_brokers(restored).capitalize()} back at the throttle rate from before this reassignment. To "
-                f"remove the throttle, run: {CLEAR}"
+                f"{named_brokers(restored).capitalize()} back at the previous throttle rate. To remove the "
+                f"throttle, run: {CLEAR}"
             )
         if lost:
             yield (

@@ -144,8 +144,8 @@ def _too_few_brokers_message(stuck: Mapping[str, int], broker: int, remaining: i
         else "no brokers remain"
     )
     return (
-        f"{subject} {max(stuck.values())} replicas, but without broker {broker} {remain}. Select only the topics "
-        "that can be reassigned, or add a broker."
+        f"{subject} {max(stuck.values())} replicas, but {remain} without broker {broker}. Select only the "
+        "topics that can be reassigned, or add a broker."
     )
 
 

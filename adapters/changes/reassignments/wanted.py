@@ -73,7 +73,7 @@ class WantedMoves:
             if topic not in covered:
                 names = ", ".join(sorted(covered)[:_MAX_LISTED_TOPICS]) or "none"
                 raise ConfigError(
-                    f"None of the assignments is for topic {topic}. They cover these topics: {names}."
+                    f"No assignment matches topic {topic}. The assignments cover these topics: {names}."
                 )
         return {
             key: replicas for key, replicas in assignments.items() if not self.topics or key[0] in self.topics

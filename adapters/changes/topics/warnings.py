@@ -43,7 +43,10 @@ def _create_warnings(
     """Yield warnings about a new topic's replication factor, min ISR, replica assignment and name."""
     factor, min_isr = asked_replication_factor(spec, defaults), asked_min_isr(spec, defaults)
     if factor is not None and factor > len(live_brokers):
-        yield f"Replication factor {factor} exceeds the {_format_broker_count(len(live_brokers))} currently up."
+        yield (
+            f"Replication factor {factor} is too high: the cluster has only "
+            f"{_format_broker_count(len(live_brokers))} up."
+        )
     if factor == 1:
         yield (
             "With one replica, a partition is offline whenever its broker is down, and a disk failure loses its "
@@ -108,8 +111,8 @@ def _delete_warnings(
         )
     if not has_overrides:
         yield (
-            "The topic's configs cannot be read (DescribeConfigs was denied, withheld or unanswered), so "
-            "only its partitions and replicas will be saved."
+            "The topic's configs could not be read with DescribeConfigs, so only its partitions and replicas "
+            "will be saved."
         )
     down = missing_brokers(replica_brokers(p.replicas for p in topic.partitions), identity)
     if down and identity.mode is not Mode.ZOOKEEPER:

@@ -118,7 +118,9 @@ async def test_kraft_changes_go_to_any_broker(context: FakeAnswers) -> None:
     assert (answer.code, answer.partitions, answer.replication_factor, answer.throttled_s) == (0, 2, 3, 1.5)
     await admin.delete(DeleteTopic("a", b"i" * 16), timeout_s=1)
     assert [where for where, _ in context.sent] == [("any", Lane.ADMIN)] * 2
-    assert (await admin.identity()).receiver == "any broker, which forwards it to the active controller"
+    assert (
+        await admin.identity()
+    ).receiver == "any broker, which forwards the request to the active controller"
 
 
 async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(context: FakeAnswers) -> None:

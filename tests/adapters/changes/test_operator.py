@@ -377,7 +377,7 @@ async def test_zookeeper_mode_is_queued_until_the_marker_is_gone(
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.QUEUED
     assert not outcome.is_done
-    assert ("broker 2 is down" if mark else "requires ZooKeeper access") in outcome.sentence
+    assert ("broker 2 is down" if mark else "needs ZooKeeper access") in outcome.sentence
     assert phases(paths)[-1] == ("result", "queued")
 
 

@@ -32,7 +32,7 @@ def test_of_other_groups_nothing_is_taken(tmp_path: Path) -> None:
     file.write_text("billing,orders,0,5\nother,orders,0,6\n")
     notes: list[str] = []
     assert read_offsets(file, ["other"], notes.append) == {"other": {("orders", 0): 6}}
-    assert notes == [f"{file}: ignoring the lines of group 'billing' (first at line 1)"]
+    assert notes == [f"{file}: ignoring the offsets of group 'billing' (first at line 1)"]
 
 
 @pytest.mark.parametrize(

@@ -409,7 +409,7 @@ async def test_what_is_said_of_several_topics_names_those_that_it_is_about(stage
     stage.groups.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert plan.warnings[0] == "orders: This topic is being consumed by billing (1 member, lag 13)."
-    assert "others: The topic's configs cannot be read" in " ".join(plan.warnings)
+    assert "others: The topic's configs could not be read" in " ".join(plan.warnings)
     assert any(warning.startswith("auto.create.topics.enable is true, so") for warning in plan.warnings)
 
 

@@ -270,8 +270,8 @@ async def test_a_move_that_nobody_carries_out_is_not_said_to_be_cancelled(
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.sentence == "Reassigned 0 partitions."
     assert outcome.notes == (
-        "orders-0 has replicas 1, 2 and is no longer being reassigned. The reassignment was cancelled or was "
-        "not carried out.",
+        "orders-0 has replicas 1, 2 and is no longer being reassigned. The reassignment was cancelled or "
+        "never started.",
     )
 
 

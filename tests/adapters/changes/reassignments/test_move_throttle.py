@@ -69,7 +69,7 @@ async def test_a_throttle_that_stood_there_is_put_back(cluster: LittleCluster) -
     throttle = of(cluster)
     await throttle.put_on(5000)
     (note,) = (await throttle.take_off()).notes
-    assert note.startswith("Broker 1 is back at the throttle rate from before this reassignment")
+    assert note.startswith("Broker 1 is back at the previous throttle rate")
     assert cluster.brokers == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
 
 

@@ -72,11 +72,11 @@ def test_off_a_broker_that_is_down_and_unknown_by_rack() -> None:
 
 
 def test_nobody_left_to_take_it() -> None:
-    with pytest.raises(ConfigError, match="t needs 2 replicas, but without broker 1 only 1 broker remains"):
+    with pytest.raises(ConfigError, match="t needs 2 replicas, but only 1 broker remains without broker 1"):
         off_broker(rows(row(1, 2)), 1, Brokers({1: None, 2: None}))
     many = [*rows(row(1, 2, 3)), (("u", 0), row(3, 2, 1)), (("free", 0), row(1, 2))]
     with pytest.raises(
-        ConfigError, match="2 topics need 3 replicas, but without broker 1 only 2 brokers remain"
+        ConfigError, match="2 topics need 3 replicas, but only 2 brokers remain without broker 1"
     ):
         off_broker(many, 1, Brokers({1: None, 2: None, 3: None}))
 

@@ -113,7 +113,7 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
     ],
 )
 async def test_a_topic_that_no_move_is_about(wanted: WantedMoves) -> None:
-    with pytest.raises(ConfigError, match=r"None of the assignments is for topic Orders.*topics: orders\."):
+    with pytest.raises(ConfigError, match=r"No assignment matches topic Orders.*topics: orders\."):
         await partition_changing.reassign(
             ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
         )
