@@ -1,4 +1,7 @@
-"""Which panel stands where: they fill the terminal, and what matters least goes where there is no room for all."""
+"""The layout of the overview panels.
+
+The panels fill the terminal. If they do not all fit, the least important ones are dropped.
+"""
 
 from __future__ import annotations
 
@@ -17,33 +20,38 @@ from ktui.tui.views.overview.traffic import busy_panel, chart_panel, large_panel
 from ktui.widgets.panels.panel import Panel, PlacedPanel, inner_width
 
 BOXED_FROM: Final = 100
-"""Cells across from which panels stand side by side in boxes."""
+"""The terminal width from which panels are drawn side by side in boxes."""
 ROOMY_FROM: Final = 140
+"""The terminal width from which the chart gets a larger share of its band."""
 LEAST_BELOW: Final = 5
-"""Lines, those of the frame too."""
+"""The minimum height of a band's `below` panel, including its border."""
 MOST_OF_BROKERS: Final = 30
 EVENTS_WANTED: Final = 8
 LISTS_WANTED: Final = 10
 
 Make = Callable[[OverviewFacts, int, int], Panel]
-"""From the facts, the cells of a row, and the rows."""
+"""A function that builds a panel from the facts, a width in cells and a number of rows."""
 
 
 @frozen
 class Band:
-    """Panels side by side, each with its part of the width, and between `least` and `wanted` rows."""
+    """A horizontal strip of panels, each with its share of the width.
+
+    `least` is the minimum number of rows and `wanted` is the preferred number.
+    """
 
     panels: Sequence[tuple[float, Make]]
     least: int
     wanted: int
     rank: int
-    """The highest goes first where there is no room."""
+    """The drop priority. The band with the highest rank is dropped first when space runs out."""
     below: Make | None = None
-    """Stands below the last panel where that has more room than `enough`."""
+    """An extra panel that is shown under the last panel if the band is taller than `enough` rows."""
     enough: int = 0
 
 
 def arranged(facts: OverviewFacts, size: Size) -> tuple[PlacedPanel, ...]:
+    """Build the overview panels and position them in an area of the given size."""
     is_boxed = size.width >= BOXED_FROM
     bands = list(_wide(facts, size.width) if is_boxed else _narrow(facts, size.width))
     frames = [2 if is_boxed and band.wanted else 1 for band in bands]
@@ -59,15 +67,18 @@ def arranged(facts: OverviewFacts, size: Size) -> tuple[PlacedPanel, ...]:
 
 
 def _health(facts: OverviewFacts, width: int, rows: int) -> Panel:
+    """Adapt `health_panel` to the `PanelFactory` signature by ignoring `rows`."""
     return health_panel(facts, width)
 
 
 def _health_band(facts: OverviewFacts, width: int) -> Band:
+    """Return the full-width band that holds the health panel."""
     rows = len(health_panel(facts, width).rows)
     return Band([(1.0, _health)], min(rows, 3), rows, 0)
 
 
 def _wide(facts: OverviewFacts, width: int) -> Iterator[Band]:
+    """Yield the bands for a wide terminal, where panels are side by side."""
     yield _health_band(facts, width)
     brokers = min(brokers_wanted(facts.snapshot.brokers), MOST_OF_BROKERS)
     part = 0.58 if width < ROOMY_FROM else 0.62
@@ -79,6 +90,7 @@ def _wide(facts: OverviewFacts, width: int) -> Iterator[Band]:
 
 
 def _narrow(facts: OverviewFacts, width: int) -> Iterator[Band]:
+    """Yield the bands for a narrow terminal, with one panel per band."""
     yield _health_band(facts, width)
     yield Band([(1.0, chart_panel)], 3, 4, 2)
     yield Band([(1.0, broker_panel)], min(3, max(1, len(facts.snapshot.brokers))), 4, 1)
@@ -88,11 +100,15 @@ def _narrow(facts: OverviewFacts, width: int) -> Iterator[Band]:
 
 
 def _events(facts: OverviewFacts) -> int:
+    """Return the preferred number of rows for the events panel."""
     return max(2, min(EVENTS_WANTED, len(facts.timeline.stories)))
 
 
 def _heights(bands: Sequence[Band], frames: Sequence[int], height: int, *, growing: int) -> list[int | None]:
-    """The rows of each band; None: it is left out. `growing` takes what is left when all have enough."""
+    """Return the number of rows for each band, or None for a band that does not fit.
+
+    Once every band has its preferred height, the band at position `growing` gets the remaining rows.
+    """
     rows: list[int | None] = [band.least for band in bands]
 
     def left() -> int:
@@ -112,6 +128,8 @@ def _heights(bands: Sequence[Band], frames: Sequence[int], height: int, *, growi
 
 
 def _placed(facts: OverviewFacts, band: Band, region: Region, *, is_boxed: bool) -> Iterator[PlacedPanel]:
+    """Build the panels of a band and yield each with its part of `region`."""
+
     def made(make: Make, place: Region) -> PlacedPanel:
         rows = place.height - (2 if is_boxed else 1)
         return PlacedPanel(make(facts, inner_width(place.width, is_boxed=is_boxed), rows), place, is_boxed)

@@ -1,4 +1,4 @@
-"""Brokers with what they lead and how full they are, the controllers, and what runs."""
+"""The Brokers panel of the overview: leader counts, disk usage, controllers and Kafka versions."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ QUORUM: Final = Place(ScreenName.QUORUM)
 
 
 def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Those that are not up come first where there is no room for all."""
+    """Build the Brokers panel. If not all brokers fit, those that are not up come first."""
     snapshot = facts.snapshot
     if not snapshot.brokers_loaded:
         return Panel((Run("Brokers", Tone.TITLE),), rows=(PanelRow((Run("loading…", Tone.MUTED),)),))
@@ -70,17 +70,17 @@ def _place(broker: Broker) -> Place:
 
 
 def _id_width(snapshot: ClusterSnapshot) -> int:
-    """Of the ids of all brokers, with a blank."""
+    """Return the width of the broker ID column, including a trailing space."""
     return max(4, 1 + max((len(str(broker.id)) for broker in snapshot.brokers), default=0))
 
 
 def _bar_width(width: int, ids: int) -> int:
-    """Of the bar of leaders; that of the disk is half as long."""
+    """Return the width of the leader count bar. The disk usage bar is half as wide."""
     return max(0, (width - 2 - ids - _RACK - _NUMBER - _DISK - 3) * 2 // 3)
 
 
 def _broker(facts: OverviewFacts, broker: Broker, most: int, width: int) -> Line:
-    """`● 1 r1  ━━━━━━━──── 70  ━━━━── 70%`."""
+    """Format a broker's state, leader count and disk usage, such as `● 1 r1  ━━━━━━━──── 70  ━━━━── 70%`."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
     sign = Run(f"{STATE_SIGN[broker.state]} ", _sign_tone(snapshot, broker))
@@ -108,7 +108,7 @@ def _broker(facts: OverviewFacts, broker: Broker, most: int, width: int) -> Line
 
 
 def _traffic(facts: OverviewFacts, broker: Broker, width: int) -> Line:
-    """`127.0.0.1:9092   12   ▂▃▅▆ msg/s`, below the broker."""
+    """Format a broker's address and message rate, such as `127.0.0.1:9092   12   ▂▃▅▆ msg/s`."""
     bar = _bar_width(width, _id_width(facts.snapshot))
     start = Run(f"{' ' * 6}{fit(address(broker), _RACK + bar)}", Tone.MUTED)
     if broker.state is not BrokerState.UP:
@@ -119,12 +119,14 @@ def _traffic(facts: OverviewFacts, broker: Broker, width: int) -> Line:
 
 
 def _sign_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
+    """Return the colour of a broker's state symbol, which is highlighted for the controller."""
     if broker.state is not BrokerState.UP:
         return STATE_TONE[broker.state]
     return Tone.ACCENT if is_controller(snapshot, broker.id) else Tone.GOOD
 
 
 def _disk(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
+    """Format a broker's disk usage as a bar and a percentage, or as a placeholder if it is unknown."""
     disk = disk_of(snapshot.sizes.directories.get(broker.id))
     if disk is None or not disk.total:
         mark = mark_for(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
@@ -135,6 +137,7 @@ def _disk(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
 
 
 def _controllers(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
+    """Yield lines that describe the quorum's voters and health, or only the controller if there is no quorum."""
     quorum = snapshot.quorum
     if quorum is None:
         yield (Run("Controller  ", Tone.TITLE), _controller(snapshot))
@@ -153,7 +156,10 @@ def _controllers(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
 
 
 def _leader(snapshot: ClusterSnapshot) -> Line:
-    """Where there is no row for the controllers: who leads them, and how many could."""
+    """Format the active controller and the number of caught-up voters for the panel title.
+
+    This is used when the controller rows do not fit.
+    """
     quorum = snapshot.quorum
     if quorum is None or snapshot.controller is None:
         return (Run("  controller "), _controller(snapshot))
@@ -167,6 +173,7 @@ def _leader(snapshot: ClusterSnapshot) -> Line:
 
 
 def _voter(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> Line:
+    """Format a quorum voter's ID with a symbol for its status."""
     if voter.id == leader_id:
         return (Run(f"{CONTROLLER_SIGN} {voter.id} leader", Tone.ACCENT),)
     sign, tone = {True: ("●", Tone.GOOD), False: ("▲", Tone.BAD), None: (UNKNOWN, Tone.MUTED)}[
@@ -176,6 +183,7 @@ def _voter(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> L
 
 
 def _controller(snapshot: ClusterSnapshot) -> Run:
+    """Format the active controller's ID and epoch, or the reason why it is unknown."""
     controller = snapshot.controller
     if controller is None:
         reason = safe(snapshot.controller_reason or "unknown")
@@ -185,6 +193,7 @@ def _controller(snapshot: ClusterSnapshot) -> Run:
 
 
 def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
+    """Yield lines with the Kafka versions, the cluster mode, the metadata source and the cluster ID."""
     versions = sorted({broker.version for broker in snapshot.brokers if broker.version})
     parts = [f"Kafka {', '.join(map(safe, versions))}"] if versions else []
     parts.append(MODE_WORD[snapshot.mode])
@@ -199,5 +208,5 @@ def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
 
 
 def brokers_wanted(brokers: Sequence[Broker]) -> int:
-    """Rows that show all there is to say."""
+    """Return the number of rows that the Brokers panel needs to show every detail."""
     return 3 * len(brokers) + 6

@@ -1,4 +1,4 @@
-"""What happened last, the newest first."""
+"""The Events panel of the overview, which lists recent events, newest first."""
 
 from __future__ import annotations
 
@@ -20,6 +20,8 @@ EVENTS: Final = Place(ScreenName.EVENTS)
 
 
 class _Told(NamedTuple):
+    """An entry in the Events panel: its time, its title (`what`), its consequences (`then`) and its link."""
+
     at: float
     what: Run
     then: str
@@ -27,6 +29,7 @@ class _Told(NamedTuple):
 
 
 def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
+    """Build the Events panel from the `rows` most recent events."""
     told = sorted(_told(facts, rows), key=lambda each: -int(each.at))[:rows]
     since = facts.timeline.since
     notes = () if since is None else (Run(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
@@ -38,6 +41,10 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def _told(facts: OverviewFacts, most: int) -> Iterator[_Told]:
+    """Yield the latest event groups, then the topics that recently went idle or became active.
+
+    Each of the three categories contributes at most `limit` events.
+    """
     for story in facts.timeline.stories[-most:] if most else ():
         then = ", ".join(part for part in (consequences(story), outcome(story, facts.now)) if part)
         what = Run(title(story), story_tone(story))
@@ -52,7 +59,7 @@ def _told(facts: OverviewFacts, most: int) -> Iterator[_Told]:
 
 
 def _line(facts: OverviewFacts, told: _Told, room: int) -> Line:
-    """`room`: for what happened, so that what followed stands below each other."""
+    """Format an event, padding its title to `title_width` so that the consequences line up."""
     what = told.what
     if told.then and text_width(what.text) < room:
         what = Run(fit(what.text, room), what.tone)

@@ -1,4 +1,4 @@
-"""What the panels of the overview are made of."""
+"""The data that the overview panels are built from."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ from ktui.widgets.charts.sparklines import Glyphs
 
 
 class Opens(NamedTuple):
-    """The key of a row: where `enter` leads, and what tells it from others that lead there too."""
+    """The key of a panel row.
+
+    `place` is the location that `enter` opens, and `row` distinguishes rows that open the same location.
+    """
 
     place: Place
     row: Hashable = None
@@ -31,7 +34,7 @@ class Opens(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class OverviewFacts:
-    """The picture of now, and what was found in it."""
+    """The current cluster state and the values derived from it for the overview panels."""
 
     snapshot: ClusterSnapshot
     now: float
@@ -39,7 +42,7 @@ class OverviewFacts:
     damage: Damage = NO_DAMAGE
     rates: RatesView = EMPTY_VIEW
     curve: Points = ()
-    """Messages a second of the cluster until something moved last."""
+    """The history of the cluster's message rate. It stops advancing while nothing is produced."""
     busiest: tuple[BusyTopic, ...] = ()
     largest: Sequence[NameAndBytes] = ()
     groups: GroupsView = EMPTY_GROUPS
@@ -51,14 +54,15 @@ class OverviewFacts:
     has_common_scale: bool = False
 
     def key(self, command: str) -> str:
+        """Return the display text of the key that is bound to a command."""
         return key_text(BY_NAME[command], self.keymap)
 
     def hint(self, command: str) -> str | None:
-        """Its key, to advise it; None in a replay, if the command needs a cluster."""
+        """Return the key to suggest for a command, or None in a replay if the command needs a live cluster."""
         return None if self.is_replay and BY_NAME[command].needs_cluster else self.key(command)
 
 
 def is_internal(topics: TopicMap, name: str) -> bool:
-    """Whether Kafka writes it itself."""
+    """Return whether the named topic exists and is one of Kafka's internal topics."""
     topic = topics.get(name)
     return topic is not None and topic.is_internal

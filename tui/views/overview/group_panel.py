@@ -1,4 +1,4 @@
-"""Consumer groups: those that are behind, the longest first, then the names of those that keep up."""
+"""The Consumer groups panel of the overview: lagging groups first, then the names of those that keep up."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ktui.widgets.text.cells import Align, Line, Run, Tone
 from ktui.widgets.text.fitting import fit
 
 ASKED: Final = 50
-"""Members and lag are asked for of this many groups, not of thousands."""
+"""The maximum number of groups whose members and lag are requested. A cluster may have thousands."""
 _LAG: Final = 11
 _BEHIND: Final = 5
 _WORDS: Final = 24
@@ -39,7 +39,7 @@ _TROUBLE: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
 
 @lru_cache(maxsize=1)
 def behind(view: GroupsView) -> tuple[GroupDetail, ...]:
-    """Those that do not keep up: the stuck ones, those whose delay is not known, then the longest behind."""
+    """Return the lagging groups: stalled ones first, then those with an unknown time lag, then by time lag."""
     known = (one for name, one in view.details.items() if name in view.by_name)
     late = [one for one in known if is_behind(one)]
     late.sort(key=lambda one: (one.behind_s is not None, -(one.behind_s or 0), -(one.lag or 0), one.name))
@@ -47,13 +47,17 @@ def behind(view: GroupsView) -> tuple[GroupDetail, ...]:
 
 
 def wanted(view: GroupsView) -> Wanted:
-    """The list, and more of the groups that are behind, then of the first in it."""
+    """Return the group data that the overview needs.
+
+    That is the group list, plus details for a limited number of groups, with lagging groups taking priority.
+    """
     names = [detail.name for detail in behind(view)[:ASKED]]
     names += [group.name for group in view.listed[: ASKED - len(names)]]
     return Wanted(has_list=True, groups=frozenset(names))
 
 
 def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
+    """Build the Consumer groups panel, with a row for each lagging group that fits."""
     view = facts.groups
     title = Run("Consumer groups", Tone.TITLE)
     if not view.listed:
@@ -77,6 +81,7 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def _why_empty(facts: OverviewFacts) -> str:
+    """Return the text to show when no groups are listed."""
     if not facts.groups.is_listed:
         return "not in the recording" if facts.is_replay else "loading…"
     if facts.groups.stale_coordinators:
@@ -87,7 +92,7 @@ def _why_empty(facts: OverviewFacts) -> str:
 
 
 def _unsaid(view: GroupsView) -> str:
-    """Why nothing can be said of any of them."""
+    """Return the reason why no group can be shown as either lagging or keeping up."""
     if any(map(view.is_stale, view.listed[:ASKED])):
         return "lag unknown: coordinator unavailable"
     told = [view.details.get(group.name) for group in view.listed[:ASKED]]
@@ -104,14 +109,17 @@ def _unsaid(view: GroupsView) -> str:
 
 
 def _opens(detail: GroupDetail) -> Opens:
+    """Return a row key that opens the group's page."""
     return Opens(Place(ScreenName.GROUP, detail.name))
 
 
 def _keeps_up(detail: GroupDetail | None) -> bool:
+    """Return whether the group's details are loaded and show that it is keeping up."""
     return detail is not None and keeps_up(detail)
 
 
 def _late(detail: GroupDetail, width: int) -> Line:
+    """Format a lagging group's name, status, lag and time lag."""
     is_gaining = detail.status is LagStatus.OK and (detail.trend or 0) < 0
     words, tone = _TROUBLE.get(detail.status, (CATCHES_UP if is_gaining else "lagging", Tone.NORMAL))
     if detail.status is LagStatus.OK and detail.lost:

@@ -1,4 +1,4 @@
-"""What is wrong, what it costs and what to do; or that nothing is."""
+"""The health panel of the overview: the worst problem, its impact and the next step, or an all-clear message."""
 
 from __future__ import annotations
 
@@ -23,18 +23,19 @@ from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Line, Run, Tone
 
 OTHERS: Final = 4
-"""Problems besides the worst that have a line each."""
+"""The maximum number of lines for problems other than the worst."""
 PROBLEMS: Final = Place(ScreenName.PROBLEMS)
 _BESIDE_TITLE: Final = 28
-"""Cells: since when, and the frame."""
+"""The number of cells reserved next to the title for the problem's duration and the border."""
 
 
 def is_calm(facts: OverviewFacts) -> bool:
-    """Whether there is nothing to tell but one sentence."""
+    """Return whether there is no problem to show, so that the health panel is a single sentence."""
     return facts.problems.worst is None
 
 
 def health_panel(facts: OverviewFacts, width: int) -> Panel:
+    """Build the panel that describes the worst problem and lists the others, or says that there are none."""
     worst = facts.problems.worst
     if worst is None:
         return _calm(facts)
@@ -53,16 +54,19 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
 
 
 def _is_away(problem: Problem) -> bool:
+    """Return whether the problem is a missing or fenced broker."""
     return problem.kind in (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
 
 
 def _title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
+    """Return the headline of the worst problem, or describe the absence of `broker` if one is given."""
     if broker is None:
         return headline(worst, facts.times, facts.now, width - _BESIDE_TITLE)
     return f"Broker {broker.id} {absence(broker, facts.times, facts.now)}"
 
 
 def _since(facts: OverviewFacts, worst: Problem) -> Line:
+    """Format how long the problem has lasted, or return an empty line if that is unknown."""
     if worst.since is None:
         return ()
     since = facts.now - worst.since
@@ -72,7 +76,10 @@ def _since(facts: OverviewFacts, worst: Problem) -> Line:
 
 
 def _costs(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[PanelRow]:
-    """By topic where it is about partitions: those that are lost, and those that are one loss from it."""
+    """Yield rows that describe the impact of the worst problem.
+
+    If it affects partitions, the rows name the topics that are unavailable or one failure away from it.
+    """
     if worst.kind is Kind.CLUSTER_UNREACHABLE or not worst.effect.partitions:
         for at, line in enumerate(consequences(worst, facts.snapshot, facts.times, width)):
             yield PanelRow(line, Opens(place_of(worst), at))
@@ -83,6 +90,7 @@ def _costs(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[PanelRo
 
 
 def _others(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
+    """Yield a row for each of the next worst problems, and one that counts those that do not fit."""
     others = facts.problems.wrong[1:]
     shown = others if len(others) <= OTHERS else others[: OTHERS - 1]
     for problem, line in zip(shown, short_lines(shown, width, facts.hint), strict=True):
@@ -93,6 +101,7 @@ def _others(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
 
 
 def _calm(facts: OverviewFacts) -> Panel:
+    """Build the one-line panel that is shown while loading or when no problem was found."""
     snapshot = facts.snapshot
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
         return Panel((Run("Loading…", Tone.MUTED),))

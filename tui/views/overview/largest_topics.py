@@ -1,4 +1,4 @@
-"""The topics that take most space."""
+"""Finds the topics that use the most disk space."""
 
 from __future__ import annotations
 
@@ -12,5 +12,5 @@ SHOWN: Final = 5
 
 
 def largest(sizes: Sizes, limit: int = SHOWN) -> Steps[tuple[NameAndBytes, ...]]:
-    """Names and bytes, the largest first; empty topics are left out."""
+    """Return the names and sizes in bytes of the largest topics, largest first. Empty topics are omitted."""
     return (yield from largest_of(sizes.by_topic.items(), limit))

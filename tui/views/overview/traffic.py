@@ -1,4 +1,4 @@
-"""Throughput on the overview: the curve of the cluster, the busiest topics, and what began or stopped of late."""
+"""The throughput panels of the overview: the cluster's message rate and the busiest or largest topics."""
 
 from __future__ import annotations
 
@@ -27,30 +27,39 @@ from ktui.widgets.text.fitting import fit
 
 OF_CLUSTER: Final = SparkWidths(24, 40, 60)
 SPANS_S: Final = (60.0, 120.0, 300.0)
-"""The shortest that holds all that is known: a curve that has just begun fills the panel too."""
+"""The time spans available to the chart.
+
+The shortest span that covers all the data is used, so that a short history also fills the panel.
+"""
 RECENT_S: Final = 300.0
+"""How long a topic counts as having recently gone idle or become active."""
 MUCH_MORE: Final = 2.0
+"""The factor by which a topic's rate must grow to be highlighted."""
 STILL_S: Final = 10.0
-"""After this long without a message the curve stands still."""
+"""The time without messages after which the chart stops advancing."""
 MARKS: Final = 3
 LARGEST: Final = "largest"
 _NUMBER: Final = 8
 _TIMES: Final = 6
 _SIZE: Final = 11
-"""`1,005 bytes`"""
+"""The width of the size column, which fits `1,005 bytes`."""
 _SPARK_PART: Final = 0.4
 CHART: Final = Place(ScreenName.CHART)
 TOPICS: Final = Place(ScreenName.TOPICS, aspect="busiest")
 
 
 def curve_of(rates: RatesView, before: Points) -> Points:
-    """The last minutes; what was drawn before while nothing is written, so that nothing moves on the screen."""
+    """Return the message rate of applications over the last few minutes.
+
+    While nothing is produced, return the previous points (`before`), so that the screen does not change.
+    """
     points = application_history(rates, SPANS_S[-1])
     is_still = all(not value for at, value in points if at > rates.at - STILL_S)
     return before if is_still and before else points
 
 
 def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
+    """Build the panel with the chart of the cluster's messages per second."""
     rates = facts.rates
     name = Run("Messages per second", Tone.TITLE)
     if rates is EMPTY_VIEW or facts.snapshot.sees_no_topic:
@@ -70,11 +79,15 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def _no_traffic(rates: RatesView) -> str:
-    """Leaders that do not answer may well be written to."""
+    """Return the text to show when there is no traffic to display.
+
+    An unknown rate is not reported as zero, because unresponsive leaders may still be receiving records.
+    """
     return "no data yet" if rates.per_s(CLUSTER) is None else "No records are being produced."
 
 
 def _area(facts: OverviewFacts) -> AreaData:
+    """Return the points, time span and event marks for the message rate chart."""
     known = [at for at, value in facts.curve if value is not None]
     length = known[-1] - known[0] if known else 0.0
     span = next((span for span in SPANS_S if span >= length), SPANS_S[-1])
@@ -89,7 +102,10 @@ def _area(facts: OverviewFacts) -> AreaData:
 
 
 def busy_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """Those that would be busy if they were not offline, then the busiest; where none moves, the largest."""
+    """Build the Busiest topics panel, listing topics whose traffic was cut off by an outage first.
+
+    If no topic has traffic, build the Largest topics panel instead.
+    """
     stopped = cut_off(facts.snapshot.topics, facts.rates)
     names = {change.topic for change in stopped}
     busiest = [busy for busy in facts.busiest if busy.name not in names]
@@ -107,6 +123,7 @@ def busy_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def _busy(facts: OverviewFacts, busy: BusyTopic, width: int, spark_width: int, top: float | None) -> Line:
+    """Format a topic's name, sparkline, and current and previous message rates."""
     more = times_more(busy)
     name = max(0, width - spark_width - 2 * _NUMBER - _TIMES - 1)
     drawn = spark(samples(facts.rates, busy.name, 2 * spark_width), spark_width, top=top)
@@ -123,6 +140,7 @@ def _busy(facts: OverviewFacts, busy: BusyTopic, width: int, spark_width: int, t
 
 
 def _cut_off(change: ActivityChange, width: int, spark_width: int) -> Line:
+    """Format a topic whose traffic stopped because it is offline, with its previous message rate."""
     name = max(0, width - spark_width - 2 * _NUMBER - _TIMES - 1)
     return (
         Run(fit(safe(change.topic), name) + " ", Tone.BAD),
@@ -133,7 +151,10 @@ def _cut_off(change: ActivityChange, width: int, spark_width: int) -> Line:
 
 
 def times_more(busy: BusyTopic) -> str:
-    """`×25` where a topic writes at least twice as much as before."""
+    """Return a label such as `×25` if a topic's rate has at least doubled, or an empty string otherwise.
+
+    The label is `new` if the previous rate was zero or negligible.
+    """
     if busy.before is None or busy.per_s < MUCH_MORE * busy.before:
         return ""
     times = busy.per_s / busy.before if busy.before else 0.0
@@ -141,7 +162,7 @@ def times_more(busy: BusyTopic) -> str:
 
 
 def large_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
-    """The topics that take most space."""
+    """Build the panel that lists the topics that use the most disk space."""
     shown = tuple(
         PanelRow(
             (Run(fit(safe(name), width - _SIZE)), Run(fit(size_in_words(held), _SIZE, Align.RIGHT))),
@@ -156,6 +177,9 @@ def large_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 
 def changes_of_late(rates: RatesView, which: str | None, now: float) -> list[ActivityChange]:
-    """`stopped` or `began`: what did in the last minutes, the newest first."""
+    """Return the topics that went idle or became active in the last five minutes, newest first.
+
+    `which` is `stopped` or `began`. Any other value gives an empty list.
+    """
     changes = {"stopped": rates.stopped, "began": rates.began}.get(which or "", ())
     return [change for change in changes if now - change.at < RECENT_S]

@@ -1,4 +1,4 @@
-"""What is going on in this cluster now."""
+"""The view of the Overview screen."""
 
 from __future__ import annotations
 
@@ -34,10 +34,12 @@ from ktui.widgets.panels.board import PanelBoard
 from ktui.widgets.text.cells import Line
 
 LISTED: Final = 15
-"""More topics than any terminal shows here."""
+"""The number of busiest and largest topics to find, which is more than any terminal shows."""
 
 
 class OverviewView(View):
+    """The Overview screen, a dashboard of cluster health, throughput, consumer lag and recent events."""
+
     ABOUT = HelpPage(
         "Cluster health, throughput, consumer lag and recent events.",
         (
@@ -65,7 +67,7 @@ class OverviewView(View):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        # In a replay ← and → go through time.
+        # In a replay, ← and → move through time instead of between panels.
         self._board = PanelBoard(moves_sideways=state.player is None)
         self._search = DamageSearch()
         self._damage: Damage = NO_DAMAGE
@@ -85,7 +87,7 @@ class OverviewView(View):
         self.call_after_refresh(self._show_panels, None)
 
     def show_title(self) -> None:
-        """The panels have their own."""
+        """Do nothing, because each panel has its own title."""
 
     def focus_content(self) -> None:
         self._board.focus()
@@ -95,6 +97,7 @@ class OverviewView(View):
         self._rebuild.ask()
 
     def _look(self) -> Steps[None]:
+        """Incrementally recompute the affected partitions, the largest and busiest topics, and the rate history."""
         snapshot, rates = self.state.snapshot, self.state.rates
         self._damage = yield from self._search.find(snapshot.topics)
         if snapshot.sizes.revision != self._largest_of:
@@ -105,11 +108,13 @@ class OverviewView(View):
         self._curve = curve_of(rates, self._curve)
 
     def _show_panels(self, _: None) -> None:
+        """Lay out and draw the panels, unless the board has no size yet."""
         size = self._board.size
         if size.width and size.height:
             self._board.show(arranged(self._facts(), size))
 
     def _facts(self) -> OverviewFacts:
+        """Collect the console state and the derived values that the panels are built from."""
         state = self.state
         return OverviewFacts(
             snapshot=state.snapshot,
@@ -131,24 +136,25 @@ class OverviewView(View):
 
     @on(PanelBoard.Opened)
     def _open(self, event: PanelBoard.Opened) -> None:
+        """Navigate to the location that the opened row links to."""
         event.stop()
         if isinstance(event.key, Opens):
             self.post_message(Go(event.key.place))
 
     @on(PanelBoard.Moved)
     def _other_selected(self, event: PanelBoard.Moved) -> None:
-        """Other keys help there."""
+        """Refresh the key hints, which depend on the selected row."""
         event.stop()
         super().update_view()
 
     @property
     def _place(self) -> Place | None:
-        """Where what is selected leads."""
+        """Return the location that the selected row links to, or None if it has no link."""
         selected = self._board.selected
         return selected.place if isinstance(selected, Opens) else None
 
     def _advised(self) -> Mapping[str, Opens]:
-        """The commands whose keys stand beside a problem, each with the first such row."""
+        """Map each command that is suggested next to a problem to the first row that suggests it."""
         wrong = {(place_of(one), next_step(one).command) for one in self.state.problems.wrong[: OTHERS + 1]}
         places = {place for place, _ in wrong}
         rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in places]
@@ -160,11 +166,13 @@ class OverviewView(View):
         }
 
     def select_for(self, command: str) -> None:
+        """Select the problem row that suggests `command`, unless the command already applies to the selection."""
         row = self._advised().get(command)
         if row is not None and command not in helps_at(self.chosen().thing):
             self._board.select(row)
 
     def leads(self, command: str) -> Place | None:
+        """Return the location that `command` opens from the selected row, or None to use the default."""
         if command == "schema-here":
             return Place(ScreenName.SCHEMAS)
         if command == "why-here" and (row := self._advised().get(command)) is not None:
@@ -174,24 +182,31 @@ class OverviewView(View):
         return Place(ScreenName.CHART, place.subject) if command == "chart" and place and has_rate else None
 
     def topic_here(self) -> str | None:
+        """Return the topic that the selected row links to, or None if it does not link to a topic."""
         place = self._place
         is_topic = place is not None and place.screen == ScreenName.TOPIC
         return str(place.subject) if place is not None and is_topic else None
 
     def chosen(self) -> Selection:
-        """What helps is about the group or connector that is selected, all else about the whole cluster."""
+        """Return the selected group or connector, which troubleshooting commands act on.
+
+        All other commands act on the whole cluster.
+        """
         return Selection(thing=thing_at(self._place, self.picture))
 
     def looked_at(self) -> Collection[str]:
+        """Return the names of the busiest topics, which the overview displays."""
         return [busy.name for busy in self._busiest]
 
     def wanted_groups(self) -> Wanted:
+        """Return the group data to poll for the Consumer groups panel."""
         return wanted(self.state.groups)
 
     def title(self) -> Line:
         return ()
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the commands that are available for the current selection."""
         schemas = {"schema-here"} if self.state.settings.schema_registry else set()
         return frozenset({"open", "next-tab", "copy", "elect", *schemas, *self._advised()}) | helps_at(
             self.chosen().thing
@@ -202,4 +217,5 @@ class OverviewView(View):
             self._board.action_next_panel()
 
     def copied_text(self) -> str:
+        """Return the text of the panels for the clipboard."""
         return self._board.text()

@@ -1,4 +1,4 @@
-"""Which of the partitions in sight changed a moment ago."""
+"""Tracks which of the visible partitions changed recently."""
 
 from __future__ import annotations
 
@@ -14,14 +14,20 @@ SHOWN_S: Final = 2.0
 
 
 class ChangeMarks:
-    """Compares only what is in sight, and of that only topics that are other objects than before."""
+    """A tracker of recent changes to visible partitions, so that their rows can be highlighted briefly.
+
+    It compares only visible partitions, and skips topics that are the same object as before.
+    """
 
     def __init__(self, monotonic: Callable[[], float]) -> None:
         self._monotonic = monotonic
         self._marks: dict[TopicPartition, tuple[frozenset[ChangedPart], float]] = {}
 
     def compare(self, seen: Iterable[tuple[Topic, int]], topics: TopicMap) -> None:
-        """`seen`: the topics as they are on the screen, with the partitions in sight."""
+        """Mark the visible partitions that differ in `topics`.
+
+        `seen` holds each visible partition as its currently displayed topic and its index.
+        """
         until = self._monotonic() + SHOWN_S
         for before, index in seen:
             now = topics.get(before.name)
@@ -34,6 +40,7 @@ class ChangeMarks:
                 self._marks[(now.name, index)] = (parts, until)
 
     def current(self) -> RecentChanges:
+        """Discard expired marks and return the remaining changes."""
         now = self._monotonic()
         self._marks = {key: mark for key, mark in self._marks.items() if mark[1] > now}
         return RecentChanges({key: parts for key, (parts, _) in self._marks.items()})

@@ -1,4 +1,4 @@
-"""Asks what a change of partitions should be, and shows it. Each runs in a worker."""
+"""Opens the dialogs for leader elections and partition reassignments. Each command runs in a worker."""
 
 from __future__ import annotations
 
@@ -28,7 +28,11 @@ if TYPE_CHECKING:
 
 
 async def elect(app: DialogHost, chosen: Selection) -> None:
-    """What is marked or under the cursor, or what a broker there should lead; else all that another replica leads."""
+    """Open the dialog that elects preferred leaders for the selected partitions.
+
+    If no partition is selected, include every partition that is not led by its preferred replica, limited to
+    the selected topics or broker.
+    """
     partitions, newest, broker = dict(chosen.partitions), app.state.newest, _broker(chosen)
     if not partitions and not newest.knows_topics:
         app.refuse("Topics have not been loaded yet, or you are not authorized to describe them.")
@@ -47,9 +51,13 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
 
 
 async def move(app: DialogHost, chosen: Selection) -> None:
-    """Of partitions that were chosen no topics are asked for."""
+    """Open the reassignment form, prefilled from the selection.
+
+    If partitions are selected, the form does not ask for topics.
+    """
 
     async def finish(asked: Reassign) -> Change:
+        """Resolve the form's request into concrete partition reassignments."""
         moves = await asyncio.to_thread(asked.wanted.told, notes.append)
         if moves is None:
             moves = asked.wanted.chosen(app.state.newest, await on_feed(app.state.feed, _running))
@@ -76,9 +84,10 @@ async def move(app: DialogHost, chosen: Selection) -> None:
 
 
 def first_to_go(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tuple[str, int] | None:
-    """The largest topic that another broker can take, and its bytes there; None: everything is meant.
+    """Return the largest topic that can be moved off a broker, with its size in bytes on that broker.
 
-    A topic is meant where the disk is full, and where the broker cannot be emptied anyway.
+    A single topic is suggested only if the disk is full or the broker cannot be emptied. Otherwise return None,
+    which means that all topics should be moved.
     """
     up = {each.id for each in snapshot.brokers if each.state is BrokerState.UP}
     held = snapshot.sizes.replicas.get(broker, {}) if broker in up else {}

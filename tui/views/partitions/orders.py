@@ -1,4 +1,4 @@
-"""Partitions in orders other than by topic: the first 10,000 of them."""
+"""Sorts partitions by a column other than the topic name, keeping the first 10,000."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ktui.tui.views.partitions.rows import SIZE
 
 PartitionSortKey = Callable[[Topic], Sequence[int]]
 OrderEntry = tuple[int, str, int]
-"""Sort value, topic name, partition index."""
+"""A sort value, a topic name and a partition index."""
 
 SORTS: Final[dict[str, PartitionSortKey]] = {
     "health": ranks,
@@ -25,14 +25,20 @@ SORTS: Final[dict[str, PartitionSortKey]] = {
     "isr": lambda topic: [-missing for missing in lacking(topic)],
     "epoch": lambda topic: [-epoch for epoch in column(topic.table, Column.LEADER_EPOCH)],
 }
-"""By column: a value for each partition of a topic, the least first. The order by topic is the index's own."""
+"""The sort key of each column, which returns one value per partition of a topic, sorted ascending.
+
+Sorting by topic needs no key, because the index is already in that order.
+"""
 
 GREATEST_FIRST: Final = frozenset({"health", "epoch", SIZE})
 _BATCH: Final = 500
 
 
 class OrderedPartitions:
-    """Partitions in an order of their own over the topics of now; keys that are gone keep their last topic."""
+    """A fixed ordering of partitions whose data is looked up in the current topics.
+
+    A partition that no longer exists falls back to its topic at the time of sorting.
+    """
 
     def __init__(self, order: KeyOrder[TopicPartition], then: TopicMap, now: TopicMap) -> None:
         self._order = order
@@ -44,6 +50,7 @@ class OrderedPartitions:
         return len(self._order.keys)
 
     def at(self, row: int) -> tuple[Topic, int]:
+        """Return the topic and the partition index at a row."""
         name, index = self._order.keys[row]
         topic = self._now.get(name)
         if topic is None or index >= topic.partition_count:
@@ -52,15 +59,19 @@ class OrderedPartitions:
         return topic, index
 
     def row_of(self, key: TopicPartition) -> int | None:
+        """Return the row of a partition, or None if it is not listed."""
         return self._order.row_of(key)
 
     def over(self, topics: TopicMap) -> OrderedPartitions:
-        """The same order over newer topics."""
+        """Return the same ordering backed by newer topics."""
         return OrderedPartitions(self._order, self._then, topics)
 
 
 def largest_first(sizes: Sizes, broker: int | None) -> PartitionSortKey:
-    """By the replicas of one broker, or else of the leaders; what is not known comes after what is empty."""
+    """Return a sort key that puts the largest partitions first, and unknown sizes after empty partitions.
+
+    The sizes are those of the replicas on `broker`, or of the leaders if it is None.
+    """
 
     def key(topic: Topic) -> Sequence[int]:
         holders = column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
@@ -73,13 +84,14 @@ def largest_first(sizes: Sizes, broker: int | None) -> PartitionSortKey:
 def ordered(
     index: PartitionIndex, topics: TopicMap, order: str | PartitionSortKey, *, is_reversed: bool
 ) -> Steps[OrderedPartitions]:
-    """The partitions of an index in one of the orders of `SORTS`, or by a key."""
+    """Incrementally sort the partitions of an index by a column of `SORTS` or by a key function."""
     batches = _batches(index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1)
     found: list[OrderEntry] = yield from first_in_order(batches)
     return OrderedPartitions(KeyOrder([(name, number) for _, name, number in found]), topics, topics)
 
 
 def _batches(index: PartitionIndex, key: PartitionSortKey, sign: int) -> Iterator[list[OrderEntry]]:
+    """Yield batches of sort entries for the partitions of an index. A `sign` of -1 reverses the order."""
     batch: list[OrderEntry] = []
     for topic, indexes in _by_topic(index):
         values = key(topic)
@@ -91,6 +103,7 @@ def _batches(index: PartitionIndex, key: PartitionSortKey, sign: int) -> Iterato
 
 
 def _by_topic(index: PartitionIndex) -> Iterator[tuple[Topic, Iterable[int]]]:
+    """Yield each topic of the index with the numbers of its included partitions."""
     if isinstance(index, AllPartitions):
         for topic in index.topics:
             yield topic, range(topic.partition_count)

@@ -1,4 +1,4 @@
-"""The rows of the partition table: leader, replicas and in-sync set of each, made when they are in sight."""
+"""The columns and rows of the partition table. Rows are built only when they become visible."""
 
 from __future__ import annotations
 
@@ -32,7 +32,10 @@ SIZE: Final = "size"
 
 
 def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
-    """Close together: names get the cells of the longest, if need be those of the epoch."""
+    """Return the columns of the partition table.
+
+    The topic column is `name_width` cells wide, and takes space from the epoch column if necessary.
+    """
     return (
         ColumnSpec("topic", "TOPIC", name_width, min_width=min(16, name_width), holds_names=True),
         ColumnSpec("partition", "PART", 5, Align.RIGHT),
@@ -48,7 +51,10 @@ def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
 
 
 def of_one_topic(spark_width: int) -> tuple[ColumnSpec, ...]:
-    """Without its name. Offsets may follow, which matter more there than sizes."""
+    """Return the partition columns without the topic name.
+
+    The size column is dropped early, because offset columns may follow and matter more.
+    """
     return tuple(replace(one, rank=3) if one.key == SIZE else one for one in columns(spark_width, 0)[1:])
 
 
@@ -58,21 +64,21 @@ CHANGED_SIGN: Final = "~"
 
 @frozen
 class PartitionLook:
-    """What the rows say besides the partitions themselves."""
+    """The data and options needed to render partition rows, besides the partitions themselves."""
 
     states: BrokerStates = field(default_factory=BrokerStates)
     changes: RecentChanges = field(default_factory=RecentChanges)
     with_topic: bool = True
     rates: RateLook = field(default_factory=RateLook)
     marks: Collection[Hashable] = frozenset()
-    """Keys of the marked rows."""
+    """The keys of the marked rows."""
     sizes: Sizes = field(default_factory=Sizes)
     broker: int | None = None
-    """Whose replicas are measured; None: each leader's."""
+    """The broker whose replica sizes are shown, or None to show the size on each leader."""
 
 
 class PartitionRows:
-    """A model over an index of partitions."""
+    """A table model that builds partition rows on demand from a partition index."""
 
     def __init__(self, index: PartitionIndex, look: PartitionLook, *, is_reversed: bool = False) -> None:
         self.index = index
@@ -84,6 +90,7 @@ class PartitionRows:
         return self.index.count
 
     def at(self, row: int) -> tuple[Topic, int]:
+        """Return the topic and the partition index at a row."""
         return self.index.at(self.index.count - 1 - row if self._is_reversed else row)
 
     def row(self, index: int) -> Row:
@@ -91,6 +98,7 @@ class PartitionRows:
         return partition_row(topic, partition_at(topic.table, number), self._look)
 
     def index_of(self, key: Hashable) -> int | None:
+        """Return the row of a `(topic, partition)` key, or None if it is not listed."""
         if not isinstance(key, tuple) or len(key) != 2:
             return None
         row = self.index.row_of(key)
@@ -98,6 +106,7 @@ class PartitionRows:
 
 
 def partition_row(topic: Topic, partition: Partition, look: PartitionLook) -> Row:
+    """Build the table row for one partition."""
     changed = look.changes.of(topic.name, partition.index)
     holder = partition.leader if look.broker is None else look.broker
     held = look.sizes.of_replica(holder, topic.name, partition.index)

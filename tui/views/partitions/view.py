@@ -1,4 +1,4 @@
-"""Leaders and in-sync replicas of everything, live; and the same for one broker."""
+"""The live partition tables for the whole cluster and for one broker."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, line
 
 
 class PartitionTableView(TableView):
-    """A table of partitions; subclasses say which of them."""
+    """The base class for partition tables. Subclasses decide which partitions are listed."""
 
     COLUMNS = partitions.COLUMNS
     SORTS: ClassVar[tuple[str, ...]] = ("topic", "health", SIZE, "leader", "isr", "epoch")
@@ -57,19 +57,20 @@ class PartitionTableView(TableView):
         self._order: KeptOrder[OrderedPartitions] = KeptOrder(state.monotonic)
 
     def question(self) -> Hashable:
-        """What is asked about partitions, as a value to compare; None: all of them."""
+        """Return a comparable value that identifies the current partition filter, or None to list all partitions."""
         raise NotImplementedError
 
     def picker(self) -> PartitionsKept:
-        """For the question that is asked now."""
+        """Create the selector that applies the current partition filter."""
         raise NotImplementedError
 
     @property
     def measured(self) -> int | None:
-        """The broker whose replicas the sizes are of; None: the leaders."""
+        """Return the broker whose replica sizes are shown, or None to show the sizes on the leaders."""
         return None
 
     def build(self) -> Steps[RowModel]:
+        """Incrementally filter and sort the partitions, and return the table model."""
         snapshot = self.state.snapshot
         topics = yield from self._named(snapshot.topics)
         index: PartitionIndex = AllPartitions(topics)
@@ -83,7 +84,7 @@ class PartitionTableView(TableView):
             everything = index
             key = largest_first(snapshot.sizes, self.measured) if column == SIZE else column
             index = yield from self._order.order(
-                # With other partitions than before the order is made anew at once.
+                # Including the count forces an immediate re-sort when the set of partitions changes.
                 (self.sort, self.name_filter.text, question, everything.count),
                 topics,
                 snapshot.sizes.revision if column == SIZE else 0,
@@ -102,6 +103,7 @@ class PartitionTableView(TableView):
         return partitions.PartitionRows(index, look, is_reversed=is_descending)
 
     def _named(self, topics: TopicMap) -> Steps[TopicMap]:
+        """Return the topics that match the name filter."""
         text = self.name_filter.text
         if self.name_filter.is_empty:
             return topics
@@ -111,12 +113,14 @@ class PartitionTableView(TableView):
         return (yield from self._names.select(topics))
 
     def _seen(self) -> Iterator[tuple[Topic, int]]:
+        """Yield the topic and the partition index of each visible row."""
         model = self.table.model
         if isinstance(model, partitions.PartitionRows):
             for row in self.table.visible_rows:
                 yield model.at(row)
 
     def _seen_keys(self) -> Iterator[tuple[str, int]]:
+        """Yield the topic name and the partition index of each visible row."""
         return ((topic.name, index) for topic, index in self._seen())
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
@@ -124,24 +128,26 @@ class PartitionTableView(TableView):
         return partitions.columns(spark_width, longest)
 
     def show_model(self, model: RowModel) -> None:
-        self._fit_columns()  # A longer name may have come.
+        self._fit_columns()  # A topic with a longer name may have appeared.
         super().show_model(model)
         if self._stays_on_top:
             self._stays_on_top = False
             self.table.move_to_index(0)
 
     def set_sort(self, column: str, is_descending: bool) -> None:
-        """Whoever sorts from the first row wants to see what comes first, not where that row went."""
+        """Change the sort order. A cursor on the first row stays there instead of following its partition."""
         self._stays_on_top = self.table.cursor_index <= 0
         super().set_sort(column, is_descending)
 
     def count_words(self, model: RowModel) -> str:
+        """Format the number of listed partitions out of the total, for the title."""
         everything = self.state.snapshot.topics.partition_count
         if model.count == LIMIT and self.sort[0] != "topic":
             return f"  the first {number(LIMIT)} of {number(everything)} in this order"
         return f"  {number(model.count)} of {number(everything)}"
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the available commands, including those for the partition under the cursor."""
         offered = super().offers()
         return (
             offered | {"open", "describe", "elect", "move"} if self.table.cursor_key is not None else offered
@@ -155,16 +161,18 @@ class PartitionTableView(TableView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Open the topic of the selected partition."""
         event.stop()
         if isinstance(event.key, tuple):
             self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
 
     def topic_here(self) -> str | None:
+        """Return the topic of the partition under the cursor, or None if there is no row."""
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None
 
     def chosen(self) -> Selection:
-        """The marked partitions; else the one under the cursor."""
+        """Return the marked partitions, or the partition under the cursor if none is marked."""
         keys = self.shown_marks or {self.table.cursor_key}
         return Selection(
             partitions=by_topic(key for key in keys if isinstance(key, tuple)),
@@ -172,10 +180,13 @@ class PartitionTableView(TableView):
         )
 
     def looked_at(self) -> Collection[str]:
+        """Return the names of the topics in the visible rows."""
         return {topic.name for topic, _ in self._seen()}
 
 
 class PartitionsView(PartitionTableView):
+    """The Partitions screen, which lists all partitions or only the unhealthy ones."""
+
     ABOUT = HelpPage(
         "The leader, replicas and ISR of every partition.",
         (
@@ -217,6 +228,7 @@ class PartitionsView(PartitionTableView):
         return super().empty_text(model)
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the available commands, including the toggle for unhealthy partitions."""
         return super().offers() | {"problems-only"}
 
     def run_command(self, name: str) -> None:
@@ -228,7 +240,7 @@ class PartitionsView(PartitionTableView):
 
 
 class BrokerView(PartitionTableView):
-    """Everything on one broker."""
+    """The page of one broker, which lists the partitions that have a replica on it."""
 
     ABOUT = HelpPage(
         "The replicas on one broker and the disk space they use.",
@@ -248,6 +260,7 @@ class BrokerView(PartitionTableView):
         self._ask = PartitionQuestion.ALL
 
     def show_place(self, place: Place) -> None:
+        """Show the broker that `place` names. If it is a different broker, reset the filters, marks and sort order."""
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._ask = place.subject, PartitionQuestion.ALL
             self.marks = frozenset()
@@ -256,11 +269,11 @@ class BrokerView(PartitionTableView):
         super().show_place(place)
 
     def sort_remark(self) -> Line:
-        """The arrow in the heading says it; there is no room here for what goes without saying."""
+        """Describe the sort order unless it is the default, for which the arrow in the heading is enough."""
         return () if self.sort == (self._first_order(self._broker), False) else super().sort_remark()
 
     def _first_order(self, broker: int) -> str:
-        """Of one that is not up the worst partitions come first, else the largest, where sizes are known."""
+        """Return the initial sort column: health if the broker is not up, otherwise size if known, otherwise topic."""
         known = self.state.snapshot.broker(broker)
         if known is not None and known.state is not BrokerState.UP:
             return "health"
@@ -277,6 +290,7 @@ class BrokerView(PartitionTableView):
         return partition_questions.on_broker(self._broker, self._ask)
 
     def history_here(self) -> Place | None:
+        """Return the location of this broker's events."""
         return Place(ScreenName.EVENTS, self._broker)
 
     def title(self) -> Line:
@@ -311,6 +325,7 @@ class BrokerView(PartitionTableView):
         return super().empty_text(model)
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the available commands, including the broker's filters and configs."""
         on_broker = set() if self.marks else {"edit-config"}
         return super().offers() | {"leaders-only", "out-of-sync", "describe"} | on_broker
 
@@ -328,7 +343,7 @@ class BrokerView(PartitionTableView):
         self.rebuild_from_start()
 
     def chosen(self) -> Selection:
-        """The broker, and what is marked on it."""
+        """Return the broker with its marked partitions, or with the topic under the cursor if none is marked."""
         if self.shown_marks:
             return replace(super().chosen(), thing=BrokerHere(self._broker))
         return Selection(thing=BrokerHere(self._broker, self.topic_here()))
