@@ -53,20 +53,20 @@ class Band:
 def arranged(facts: OverviewFacts, size: Size) -> tuple[PlacedPanel, ...]:
     """Build the overview panels and position them in an area of the given size."""
     is_boxed = size.width >= BOXED_FROM
-    bands = list(_wide(facts, size.width) if is_boxed else _narrow(facts, size.width))
+    bands = list(_wide_bands(facts, size.width) if is_boxed else _narrow_bands(facts, size.width))
     frames = [2 if is_boxed and band.wanted else 1 for band in bands]
-    is_drawn = any(value for _, value in facts.curve)
-    heights = _heights(bands, frames, size.height, growing=1 if is_drawn or not is_boxed else 2)
+    has_traffic = any(value for _, value in facts.curve)
+    heights = _allocate_heights(bands, frames, size.height, growing=1 if has_traffic or not is_boxed else 2)
     placed: list[PlacedPanel] = []
     y = 0
     for band, frame, rows in zip(bands, frames, heights, strict=True):
         if rows is not None:
-            placed += _placed(facts, band, Region(0, y, size.width, rows + frame), is_boxed=frame == 2)
+            placed += _place_band(facts, band, Region(0, y, size.width, rows + frame), is_boxed=frame == 2)
             y += rows + frame
     return tuple(placed)
 
 
-def _health(facts: OverviewFacts, width: int, rows: int) -> Panel:
+def _build_health_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Adapt `health_panel` to the `PanelFactory` signature by ignoring `rows`."""
     return health_panel(facts, width)
 
@@ -74,22 +74,24 @@ def _health(facts: OverviewFacts, width: int, rows: int) -> Panel:
 def _health_band(facts: OverviewFacts, width: int) -> Band:
     """Return the full-width band that holds the health panel."""
     rows = len(health_panel(facts, width).rows)
-    return Band([(1.0, _health)], min(rows, 3), rows, 0)
+    return Band([(1.0, _build_health_panel)], min(rows, 3), rows, 0)
 
 
-def _wide(facts: OverviewFacts, width: int) -> Iterator[Band]:
+def _wide_bands(facts: OverviewFacts, width: int) -> Iterator[Band]:
     """Yield the bands for a wide terminal, where panels are side by side."""
     yield _health_band(facts, width)
-    brokers = min(brokers_wanted(facts.snapshot.brokers), MOST_OF_BROKERS)
-    part = 0.58 if width < ROOMY_FROM else 0.62
-    columns = [(part, chart_panel), (1 - part, broker_panel)]
-    yield Band(columns, 5, min(brokers, 14), 1, below=large_panel if facts.busiest else None, enough=brokers)
-    lists = max(len(facts.busiest or facts.largest), len(facts.groups.listed), 3)
-    yield Band([(0.56, busy_panel), (0.44, group_panel)], 3, min(LISTS_WANTED, lists), 2)
-    yield Band([(1.0, event_panel)], 1, _events(facts), 3)
+    broker_rows = min(brokers_wanted(facts.snapshot.brokers), MOST_OF_BROKERS)
+    chart_share = 0.58 if width < ROOMY_FROM else 0.62
+    columns = [(chart_share, chart_panel), (1 - chart_share, broker_panel)]
+    yield Band(
+        columns, 5, min(broker_rows, 14), 1, below=large_panel if facts.busiest else None, enough=broker_rows
+    )
+    list_rows = max(len(facts.busiest or facts.largest), len(facts.groups.listed), 3)
+    yield Band([(0.56, busy_panel), (0.44, group_panel)], 3, min(LISTS_WANTED, list_rows), 2)
+    yield Band([(1.0, event_panel)], 1, _preferred_event_rows(facts), 3)
 
 
-def _narrow(facts: OverviewFacts, width: int) -> Iterator[Band]:
+def _narrow_bands(facts: OverviewFacts, width: int) -> Iterator[Band]:
     """Yield the bands for a narrow terminal, with one panel per band."""
     yield _health_band(facts, width)
     yield Band([(1.0, chart_panel)], 3, 4, 2)
@@ -99,51 +101,55 @@ def _narrow(facts: OverviewFacts, width: int) -> Iterator[Band]:
     yield Band([(1.0, event_panel)], 1, 3, 5)
 
 
-def _events(facts: OverviewFacts) -> int:
+def _preferred_event_rows(facts: OverviewFacts) -> int:
     """Return the preferred number of rows for the events panel."""
     return max(2, min(EVENTS_WANTED, len(facts.timeline.stories)))
 
 
-def _heights(bands: Sequence[Band], frames: Sequence[int], height: int, *, growing: int) -> list[int | None]:
+def _allocate_heights(
+    bands: Sequence[Band], frames: Sequence[int], height: int, *, growing: int
+) -> list[int | None]:
     """Return the number of rows for each band, or None for a band that does not fit.
 
     Once every band has its preferred height, the band at position `growing` gets the remaining rows.
     """
     rows: list[int | None] = [band.least for band in bands]
 
-    def left() -> int:
-        taken = (each + frame for each, frame in zip(rows, frames, strict=True) if each is not None)
+    def remaining() -> int:
+        taken = (
+            band_rows + frame for band_rows, frame in zip(rows, frames, strict=True) if band_rows is not None
+        )
         return height - sum(taken)
 
-    for place in sorted(range(len(bands)), key=lambda at: -bands[at].rank):
-        if left() < 0 and place:
-            rows[place] = None
-    shown = [at for at, each in enumerate(rows) if each is not None]
-    while left() > 0:
-        hungry = [at for at in shown if (rows[at] or 0) < bands[at].wanted]
-        for at in hungry or shown[growing : growing + 1] or shown:
-            if left() > 0:
-                rows[at] = (rows[at] or 0) + 1
+    for index in sorted(range(len(bands)), key=lambda position: -bands[position].rank):
+        if remaining() < 0 and index:
+            rows[index] = None
+    shown = [position for position, band_rows in enumerate(rows) if band_rows is not None]
+    while remaining() > 0:
+        too_short = [position for position in shown if (rows[position] or 0) < bands[position].wanted]
+        for position in too_short or shown[growing : growing + 1] or shown:
+            if remaining() > 0:
+                rows[position] = (rows[position] or 0) + 1
     return rows
 
 
-def _placed(facts: OverviewFacts, band: Band, region: Region, *, is_boxed: bool) -> Iterator[PlacedPanel]:
+def _place_band(facts: OverviewFacts, band: Band, region: Region, *, is_boxed: bool) -> Iterator[PlacedPanel]:
     """Build the panels of a band and yield each with its part of `region`."""
 
-    def made(make: Make, place: Region) -> PlacedPanel:
-        rows = place.height - (2 if is_boxed else 1)
-        return PlacedPanel(make(facts, inner_width(place.width, is_boxed=is_boxed), rows), place, is_boxed)
+    def build(factory: Make, area: Region) -> PlacedPanel:
+        rows = area.height - (2 if is_boxed else 1)
+        return PlacedPanel(factory(facts, inner_width(area.width, is_boxed=is_boxed), rows), area, is_boxed)
 
     x = 0
-    for part, make in band.panels[:-1]:
-        width = int(region.width * part)
-        yield made(make, Region(x, region.y, width, region.height))
+    for share, factory in band.panels[:-1]:
+        width = int(region.width * share)
+        yield build(factory, Region(x, region.y, width, region.height))
         x += width + 1
     last = Region(x, region.y, region.width - x, region.height)
     spare = region.height - band.enough - 2
     if band.below is None or spare < LEAST_BELOW:
-        yield made(band.panels[-1][1], last)
+        yield build(band.panels[-1][1], last)
         return
     above, below = last.split_horizontal(last.height - spare)
-    yield made(band.panels[-1][1], above)
-    yield made(band.below, below)
+    yield build(band.panels[-1][1], above)
+    yield build(band.below, below)

@@ -23,9 +23,9 @@ from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Align, Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, fit
 
-_NUMBER: Final = 8
-_DISK: Final = 6
-_RACK: Final = 6
+_NUMBER_WIDTH: Final = 8
+_DISK_WIDTH: Final = 6
+_RACK_WIDTH: Final = 6
 _NEARLY_FULL: Final = 0.85
 BROKERS: Final = Place(ScreenName.BROKERS)
 QUORUM: Final = Place(ScreenName.QUORUM)
@@ -36,36 +36,40 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     snapshot = facts.snapshot
     if not snapshot.brokers_loaded:
         return Panel((Run("Brokers", Tone.TITLE),), rows=(PanelRow((Run("loading…", Tone.MUTED),)),))
-    about = [PanelRow(line, Opens(QUORUM, at)) for at, line in enumerate(_controllers(snapshot, width))]
-    about += [PanelRow(line) for line in _cluster(snapshot, is_replay=facts.is_replay)]
+    cluster_rows = [
+        PanelRow(line, Opens(QUORUM, index)) for index, line in enumerate(_controller_lines(snapshot, width))
+    ]
+    cluster_rows += [PanelRow(line) for line in _cluster_info_lines(snapshot, is_replay=facts.is_replay)]
     brokers = snapshot.brokers
     if len(brokers) > rows:
         brokers = tuple(sorted(brokers, key=lambda broker: broker.state is BrokerState.UP))[: rows - 1]
-    most = max((share.leaders for share in snapshot.shares.values()), default=0)
-    spare = rows - max(1, len(brokers)) - len(about) - 1
+    max_leaders = max((share.leaders for share in snapshot.shares.values()), default=0)
+    spare = rows - max(1, len(brokers)) - len(cluster_rows) - 1
     shown = [] if brokers else [PanelRow((Run("no brokers yet", Tone.MUTED),))]
     for broker in brokers:
-        shown.append(PanelRow(_broker(facts, broker, most, width), Opens(_place(broker))))
+        shown.append(
+            PanelRow(_broker_line(facts, broker, max_leaders, width), Opens(_broker_location(broker)))
+        )
         if spare >= len(brokers):
-            shown.append(PanelRow(_traffic(facts, broker, width)))
+            shown.append(PanelRow(_traffic_line(facts, broker, width)))
         if spare >= 2 * len(brokers):
             shown.append(PanelRow())
-    left = len(snapshot.brokers) - len(brokers)
-    if left:
-        shown.append(PanelRow((Run(f"and {left:,} more", Tone.MUTED),), Opens(BROKERS)))
+    omitted = len(snapshot.brokers) - len(brokers)
+    if omitted:
+        shown.append(PanelRow((Run(f"and {omitted:,} more", Tone.MUTED),), Opens(BROKERS)))
     if spare >= 0:
         shown += [PanelRow()] if shown[-1].line else []
-        shown += about
+        shown += cluster_rows
     else:
-        shown += about[: max(0, rows - len(shown))]
-    has_controller = any(row in shown for row in about[:1])
-    title = (Run("Brokers", Tone.TITLE), *(() if has_controller else _leader(snapshot)))
+        shown += cluster_rows[: max(0, rows - len(shown))]
+    has_controller = any(row in shown for row in cluster_rows[:1])
+    title = (Run("Brokers", Tone.TITLE), *(() if has_controller else _controller_summary(snapshot)))
     bar = _bar_width(width, _id_width(snapshot))
-    notes = (Run(f"{'leaders':>{_NUMBER}}{'disk':>{_DISK + bar // 2 + 2}}", Tone.MUTED),)
+    notes = (Run(f"{'leaders':>{_NUMBER_WIDTH}}{'disk':>{_DISK_WIDTH + bar // 2 + 2}}", Tone.MUTED),)
     return Panel(title, notes, tuple(shown))
 
 
-def _place(broker: Broker) -> Place:
+def _broker_location(broker: Broker) -> Place:
     return Place(ScreenName.BROKER, broker.id)
 
 
@@ -74,115 +78,118 @@ def _id_width(snapshot: ClusterSnapshot) -> int:
     return max(4, 1 + max((len(str(broker.id)) for broker in snapshot.brokers), default=0))
 
 
-def _bar_width(width: int, ids: int) -> int:
+def _bar_width(width: int, id_width: int) -> int:
     """Return the width of the leader count bar. The disk usage bar is half as wide."""
-    return max(0, (width - 2 - ids - _RACK - _NUMBER - _DISK - 3) * 2 // 3)
+    return max(0, (width - 2 - id_width - _RACK_WIDTH - _NUMBER_WIDTH - _DISK_WIDTH - 3) * 2 // 3)
 
 
-def _broker(facts: OverviewFacts, broker: Broker, most: int, width: int) -> Line:
+def _broker_line(facts: OverviewFacts, broker: Broker, max_leaders: int, width: int) -> Line:
     """Format a broker's state, leader count and disk usage, such as `● 1 r1  ━━━━━━━──── 70  ━━━━── 70%`."""
     snapshot = facts.snapshot
     share = snapshot.shares.get(broker.id, BrokerShare())
-    sign = Run(f"{STATE_SIGN[broker.state]} ", _sign_tone(snapshot, broker))
+    symbol = Run(f"{STATE_SIGN[broker.state]} ", _symbol_tone(snapshot, broker))
     name = (
-        sign,
+        symbol,
         Run(f"{broker.id:<{_id_width(snapshot)}}", Tone.TITLE),
-        Run(fit(safe(broker.rack or ""), _RACK - 1) + " ", Tone.MUTED),
+        Run(fit(safe(broker.rack or ""), _RACK_WIDTH - 1) + " ", Tone.MUTED),
     )
     if broker.state is not BrokerState.UP:
         since = "" if broker.since is None else f" {age(facts.now - broker.since)}"
-        out = f"   {share.replicas - share.in_sync:,} out of sync" if snapshot.knows_topics else ""
-        told = (Run(f"{STATE_WORD[broker.state]}{since}", STATE_TONE[broker.state]), Run(out, Tone.WARN))
-        has_room = cell_width((*name, *told)) <= width
-        return (*name, *told) if has_room else (*name[:-1], *told)
+        out_of_sync = f"   {share.replicas - share.in_sync:,} out of sync" if snapshot.knows_topics else ""
+        status = (
+            Run(f"{STATE_WORD[broker.state]}{since}", STATE_TONE[broker.state]),
+            Run(out_of_sync, Tone.WARN),
+        )
+        fits = cell_width((*name, *status)) <= width
+        return (*name, *status) if fits else (*name[:-1], *status)
     if snapshot.is_unanswered:
         return (*name, Run(UNKNOWN, Tone.BAD))
     bar = _bar_width(width, _id_width(facts.snapshot))
     leaders = number(share.leaders) if snapshot.knows_topics else UNKNOWN
     return (
         *name,
-        *share_bar(share.leaders / most if most else 0.0, bar),
-        Run(f"{leaders:>{_NUMBER - 1}}   "),
-        *_disk(snapshot, broker, bar // 2),
+        *share_bar(share.leaders / max_leaders if max_leaders else 0.0, bar),
+        Run(f"{leaders:>{_NUMBER_WIDTH - 1}}   "),
+        *_disk_usage_bar(snapshot, broker, bar // 2),
     )
 
 
-def _traffic(facts: OverviewFacts, broker: Broker, width: int) -> Line:
+def _traffic_line(facts: OverviewFacts, broker: Broker, width: int) -> Line:
     """Format a broker's address and message rate, such as `127.0.0.1:9092   12   ▂▃▅▆ msg/s`."""
     bar = _bar_width(width, _id_width(facts.snapshot))
-    start = Run(f"{' ' * 6}{fit(address(broker), _RACK + bar)}", Tone.MUTED)
+    start = Run(f"{' ' * 6}{fit(address(broker), _RACK_WIDTH + bar)}", Tone.MUTED)
     if broker.state is not BrokerState.UP:
         return (start,)
-    drawn = fit(spark(samples(facts.rates, broker.id, bar), bar // 2), bar // 2)
-    per_s = Run(f"{rate(facts.rates.per_s(broker.id)):>{_NUMBER - 1}}   ", Tone.MUTED)
-    return (start, per_s, Run(drawn, Tone.PAST), Run(f"{'msg/s':>{_DISK}}", Tone.MUTED))
+    sparkline = fit(spark(samples(facts.rates, broker.id, bar), bar // 2), bar // 2)
+    per_s = Run(f"{rate(facts.rates.per_s(broker.id)):>{_NUMBER_WIDTH - 1}}   ", Tone.MUTED)
+    return (start, per_s, Run(sparkline, Tone.PAST), Run(f"{'msg/s':>{_DISK_WIDTH}}", Tone.MUTED))
 
 
-def _sign_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
+def _symbol_tone(snapshot: ClusterSnapshot, broker: Broker) -> Tone:
     """Return the colour of a broker's state symbol, which is highlighted for the controller."""
     if broker.state is not BrokerState.UP:
         return STATE_TONE[broker.state]
     return Tone.ACCENT if is_controller(snapshot, broker.id) else Tone.GOOD
 
 
-def _disk(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
+def _disk_usage_bar(snapshot: ClusterSnapshot, broker: Broker, width: int) -> Line:
     """Format a broker's disk usage as a bar and a percentage, or as a placeholder if it is unknown."""
     disk = disk_of(snapshot.sizes.directories.get(broker.id))
     if disk is None or not disk.total:
         mark = mark_for(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
-        return (Run(fit(mark, width + _DISK, Align.RIGHT), Tone.MUTED),)
+        return (Run(fit(mark, width + _DISK_WIDTH, Align.RIGHT), Tone.MUTED),)
     used = 1 - disk.usable / disk.total
     tone = Tone.GOOD if used < _NEARLY_FULL else Tone.WARN
-    return (*share_bar(used, width, tone), Run(f"{disk.used_percent:>{_DISK}}"))
+    return (*share_bar(used, width, tone), Run(f"{disk.used_percent:>{_DISK_WIDTH}}"))
 
 
-def _controllers(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
+def _controller_lines(snapshot: ClusterSnapshot, width: int) -> Iterator[Line]:
     """Yield lines that describe the quorum's voters and health, or only the controller if there is no quorum."""
     quorum = snapshot.quorum
     if quorum is None:
-        yield (Run("Controller  ", Tone.TITLE), _controller(snapshot))
+        yield (Run("Controller  ", Tone.TITLE), _controller_label(snapshot))
         return
-    voters = [_voter(snapshot, voter, quorum.leader_id) for voter in quorum.voters]
+    voters = [_voter_label(snapshot, voter, quorum.leader_id) for voter in quorum.voters]
     wide, narrow = (
         (Run("Controllers", Tone.TITLE), *(run for voter in voters for run in (Run(gap), *voter)))
         for gap in ("  ", " ")
     )
     yield wide if cell_width(wide) <= width else narrow
-    late = behind(snapshot)
-    if late:
-        yield (Run("; ".join(map(behind_words, late)), Tone.WARN),)
-    sentence = majority_sentence(quorum)
-    yield (Run(sentence.text, Tone.MUTED if sentence.tone is Tone.NORMAL else sentence.tone),)
+    lagging = behind(snapshot)
+    if lagging:
+        yield (Run("; ".join(map(behind_words, lagging)), Tone.WARN),)
+    majority = majority_sentence(quorum)
+    yield (Run(majority.text, Tone.MUTED if majority.tone is Tone.NORMAL else majority.tone),)
 
 
-def _leader(snapshot: ClusterSnapshot) -> Line:
+def _controller_summary(snapshot: ClusterSnapshot) -> Line:
     """Format the active controller and the number of caught-up voters for the panel title.
 
     This is used when the controller rows do not fit.
     """
     quorum = snapshot.quorum
     if quorum is None or snapshot.controller is None:
-        return (Run("  controller "), _controller(snapshot))
+        return (Run("  controller "), _controller_label(snapshot))
     voters = len(quorum.voters)
-    well = voters - len(behind(snapshot))
-    tone = Tone.MUTED if well == voters else Tone.WARN
+    caught_up = voters - len(behind(snapshot))
+    tone = Tone.MUTED if caught_up == voters else Tone.WARN
     return (
         Run(f"  {CONTROLLER_SIGN} controller {quorum.leader_id}", Tone.ACCENT),
-        Run(f"  quorum {well}/{voters}", tone),
+        Run(f"  quorum {caught_up}/{voters}", tone),
     )
 
 
-def _voter(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> Line:
+def _voter_label(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> Line:
     """Format a quorum voter's ID with a symbol for its status."""
     if voter.id == leader_id:
         return (Run(f"{CONTROLLER_SIGN} {voter.id} leader", Tone.ACCENT),)
-    sign, tone = {True: ("●", Tone.GOOD), False: ("▲", Tone.BAD), None: (UNKNOWN, Tone.MUTED)}[
+    symbol, tone = {True: ("●", Tone.GOOD), False: ("▲", Tone.BAD), None: (UNKNOWN, Tone.MUTED)}[
         has_log(snapshot, voter)
     ]
-    return Run(sign, tone), Run(f" {voter.id}")
+    return Run(symbol, tone), Run(f" {voter.id}")
 
 
-def _controller(snapshot: ClusterSnapshot) -> Run:
+def _controller_label(snapshot: ClusterSnapshot) -> Run:
     """Format the active controller's ID and epoch, or the reason why it is unknown."""
     controller = snapshot.controller
     if controller is None:
@@ -192,7 +199,7 @@ def _controller(snapshot: ClusterSnapshot) -> Run:
     return Run(f"{CONTROLLER_SIGN} {controller.id}{epoch}", Tone.ACCENT)
 
 
-def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
+def _cluster_info_lines(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
     """Yield lines with the Kafka versions, the cluster mode, the metadata source and the cluster ID."""
     versions = sorted({broker.version for broker in snapshot.brokers if broker.version})
     parts = [f"Kafka {', '.join(map(safe, versions))}"] if versions else []

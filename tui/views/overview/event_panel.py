@@ -15,11 +15,11 @@ from ktui.widgets.panels.panel import Panel, PanelRow
 from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
-_WHAT: Final = 26
+_MAX_TITLE_WIDTH: Final = 26
 EVENTS: Final = Place(ScreenName.EVENTS)
 
 
-class _Told(NamedTuple):
+class _PanelEvent(NamedTuple):
     """An entry in the Events panel: its time, its title (`what`), its consequences (`then`) and its link."""
 
     at: float
@@ -30,41 +30,45 @@ class _Told(NamedTuple):
 
 def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Events panel from the `rows` most recent events."""
-    told = sorted(_told(facts, rows), key=lambda each: -int(each.at))[:rows]
+    events = sorted(_recent_events(facts, rows), key=lambda event: -int(event.at))[:rows]
     since = facts.timeline.since
     notes = () if since is None else (Run(f"since {facts.times.short(since, facts.now)}", Tone.MUTED),)
-    longest = max((text_width(each.what.text) for each in told if each.then), default=0)
-    shown = [PanelRow(_line(facts, each, min(_WHAT, longest)), each.opens) for each in told]
+    longest = max((text_width(event.what.text) for event in events if event.then), default=0)
+    shown = [
+        PanelRow(_event_line(facts, event, min(_MAX_TITLE_WIDTH, longest)), event.opens) for event in events
+    ]
     if not shown:
         shown = [PanelRow((Run("No events yet.", Tone.MUTED),), Opens(EVENTS))]
     return Panel((Run("Events", Tone.TITLE),), notes, tuple(shown))
 
 
-def _told(facts: OverviewFacts, most: int) -> Iterator[_Told]:
+def _recent_events(facts: OverviewFacts, limit: int) -> Iterator[_PanelEvent]:
     """Yield the latest event groups, then the topics that recently went idle or became active.
 
     Each of the three categories contributes at most `limit` events.
     """
-    for story in facts.timeline.stories[-most:] if most else ():
-        then = ", ".join(part for part in (consequences(story), outcome(story, facts.now)) if part)
-        what = Run(title(story), story_tone(story))
-        yield _Told(story.started_at, what, then, Opens(EVENTS, story.id))
-    for which, word in (("stopped", "went idle"), ("began", "became active")):
-        for change in changes_of_late(facts.rates, which, facts.now)[:most]:
+    for group in facts.timeline.stories[-limit:] if limit else ():
+        effects = ", ".join(part for part in (consequences(group), outcome(group, facts.now)) if part)
+        label = Run(title(group), story_tone(group))
+        yield _PanelEvent(group.started_at, label, effects, Opens(EVENTS, group.id))
+    for direction, phrase in (("stopped", "went idle"), ("began", "became active")):
+        for change in changes_of_late(facts.rates, direction, facts.now)[:limit]:
             if is_internal(facts.snapshot.topics, change.topic):
                 continue
             before = f"was {rate(change.before)} msg/s" if change.before else ""
-            what = Run(f"{safe(change.topic)} {word}")
-            yield _Told(change.at, what, before, Opens(Place(ScreenName.TOPIC, change.topic), which))
+            label = Run(f"{safe(change.topic)} {phrase}")
+            yield _PanelEvent(
+                change.at, label, before, Opens(Place(ScreenName.TOPIC, change.topic), direction)
+            )
 
 
-def _line(facts: OverviewFacts, told: _Told, room: int) -> Line:
+def _event_line(facts: OverviewFacts, event: _PanelEvent, title_width: int) -> Line:
     """Format an event, padding its title to `title_width` so that the consequences line up."""
-    what = told.what
-    if told.then and text_width(what.text) < room:
-        what = Run(fit(what.text, room), what.tone)
+    label = event.what
+    if event.then and text_width(label.text) < title_width:
+        label = Run(fit(label.text, title_width), label.tone)
     return (
-        Run(f"{facts.times.short(told.at, facts.now):<10}", Tone.MUTED),
-        what,
-        Run(f"  {told.then}" if told.then else ""),
+        Run(f"{facts.times.short(event.at, facts.now):<10}", Tone.MUTED),
+        label,
+        Run(f"  {event.then}" if event.then else ""),
     )

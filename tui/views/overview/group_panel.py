@@ -22,12 +22,12 @@ from ktui.widgets.text.fitting import fit
 
 ASKED: Final = 50
 """The maximum number of groups whose members and lag are requested. A cluster may have thousands."""
-_LAG: Final = 11
-_BEHIND: Final = 5
-_WORDS: Final = 24
-_LEAST_NAME: Final = 8
+_LAG_WIDTH: Final = 11
+_TIME_LAG_WIDTH: Final = 5
+_STATUS_WIDTH: Final = 24
+_MIN_NAME_WIDTH: Final = 8
 GROUPS: Final = Place(ScreenName.GROUPS)
-_TROUBLE: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
+_STATUS_LABELS: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.BEYOND_END: ("offset beyond log end", Tone.BAD),
     LagStatus.STOPPED: ("no consumers", Tone.BAD),
     LagStatus.STALLED: ("stuck: no commits", Tone.BAD),
@@ -40,10 +40,17 @@ _TROUBLE: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
 @lru_cache(maxsize=1)
 def behind(view: GroupsView) -> tuple[GroupDetail, ...]:
     """Return the lagging groups: stalled ones first, then those with an unknown time lag, then by time lag."""
-    known = (one for name, one in view.details.items() if name in view.by_name)
-    late = [one for one in known if is_behind(one)]
-    late.sort(key=lambda one: (one.behind_s is not None, -(one.behind_s or 0), -(one.lag or 0), one.name))
-    return tuple(sorted(late, key=lambda one: one.status is not LagStatus.STALLED))
+    known = (detail for name, detail in view.details.items() if name in view.by_name)
+    lagging = [detail for detail in known if is_behind(detail)]
+    lagging.sort(
+        key=lambda detail: (
+            detail.behind_s is not None,
+            -(detail.behind_s or 0),
+            -(detail.lag or 0),
+            detail.name,
+        )
+    )
+    return tuple(sorted(lagging, key=lambda detail: detail.status is not LagStatus.STALLED))
 
 
 def wanted(view: GroupsView) -> Wanted:
@@ -58,29 +65,29 @@ def wanted(view: GroupsView) -> Wanted:
 
 def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the Consumer groups panel, with a row for each lagging group that fits."""
-    view = facts.groups
+    groups = facts.groups
     title = Run("Consumer groups", Tone.TITLE)
-    if not view.listed:
-        return Panel((title,), rows=(PanelRow((Run(_why_empty(facts), Tone.MUTED),), Opens(GROUPS)),))
-    late = behind(view)
-    current = (group.name for group in view.listed[:ASKED] if not view.is_stale(group))
-    calm = [name for name in current if _keeps_up(view.details.get(name))]
-    shown = [PanelRow(_late(detail, width), _opens(detail)) for detail in late[:rows]]
-    if calm and len(shown) < rows:
-        names = f"keeping up: {', '.join(map(safe, calm))}"
+    if not groups.listed:
+        return Panel((title,), rows=(PanelRow((Run(_no_groups_message(facts), Tone.MUTED),), Opens(GROUPS)),))
+    lagging = behind(groups)
+    current = (group.name for group in groups.listed[:ASKED] if not groups.is_stale(group))
+    keeping_up = [name for name in current if _is_known_to_keep_up(groups.details.get(name))]
+    shown = [PanelRow(_lagging_group_line(detail, width), _group_link(detail)) for detail in lagging[:rows]]
+    if keeping_up and len(shown) < rows:
+        names = f"keeping up: {', '.join(map(safe, keeping_up))}"
         shown.append(PanelRow((Run(names, Tone.MUTED),), Opens(GROUPS)))
     if not shown:
-        words = f"{counted(len(view.listed), 'group')}, {_unsaid(view)}"
-        shown = [PanelRow((Run(words, Tone.MUTED),), Opens(GROUPS))]
-    count = number(len(view.listed))
+        text = f"{counted(len(groups.listed), 'group')}, {_no_lag_reason(groups)}"
+        shown = [PanelRow((Run(text, Tone.MUTED),), Opens(GROUPS))]
+    count = number(len(groups.listed))
     counts: Line = (Run(f"  {count}", Tone.MUTED),)
-    if late:
-        counts = (Run(f"  {number(len(late))} lagging", Tone.WARN), Run(f" of {count}", Tone.MUTED))
-    heads = Run(f"lag{fit('time', _BEHIND + 1, Align.RIGHT)}", Tone.MUTED)
-    return Panel((title, *counts), (heads,) if late else (), tuple(shown))
+    if lagging:
+        counts = (Run(f"  {number(len(lagging))} lagging", Tone.WARN), Run(f" of {count}", Tone.MUTED))
+    headings = Run(f"lag{fit('time', _TIME_LAG_WIDTH + 1, Align.RIGHT)}", Tone.MUTED)
+    return Panel((title, *counts), (headings,) if lagging else (), tuple(shown))
 
 
-def _why_empty(facts: OverviewFacts) -> str:
+def _no_groups_message(facts: OverviewFacts) -> str:
     """Return the text to show when no groups are listed."""
     if not facts.groups.is_listed:
         return "not in the recording" if facts.is_replay else "loading…"
@@ -91,49 +98,53 @@ def _why_empty(facts: OverviewFacts) -> str:
     return "No groups are visible to you."
 
 
-def _unsaid(view: GroupsView) -> str:
+def _no_lag_reason(groups: GroupsView) -> str:
     """Return the reason why no group can be shown as either lagging or keeping up."""
-    if any(map(view.is_stale, view.listed[:ASKED])):
+    if any(map(groups.is_stale, groups.listed[:ASKED])):
         return "lag unknown: coordinator unavailable"
-    told = [view.details.get(group.name) for group in view.listed[:ASKED]]
-    if any(one is None or (one.parts is None and one.reason is None) for one in told):
+    details = [groups.details.get(group.name) for group in groups.listed[:ASKED]]
+    if any(detail is None or (detail.parts is None and detail.reason is None) for detail in details):
         return "loading…"
-    if any(one is not None and one.is_partial for one in told):
+    if any(detail is not None and detail.is_partial for detail in details):
         return "lag unknown: requires Describe on Topic"
-    if any(one is not None and one.parts is None for one in told):
+    if any(detail is not None and detail.parts is None for detail in details):
         return "offsets could not be read"
-    has_committed = any(part.committed is not None for one in told if one for part in one.parts or ())
-    if has_committed and not any(has_members(one) for one in told if one):
+    has_committed = any(
+        part.committed is not None for detail in details if detail for part in detail.parts or ()
+    )
+    if has_committed and not any(has_members(detail) for detail in details if detail):
         return "no members"
     return "loading…" if has_committed else "no committed offsets"
 
 
-def _opens(detail: GroupDetail) -> Opens:
+def _group_link(detail: GroupDetail) -> Opens:
     """Return a row key that opens the group's page."""
     return Opens(Place(ScreenName.GROUP, detail.name))
 
 
-def _keeps_up(detail: GroupDetail | None) -> bool:
+def _is_known_to_keep_up(detail: GroupDetail | None) -> bool:
     """Return whether the group's details are loaded and show that it is keeping up."""
     return detail is not None and keeps_up(detail)
 
 
-def _late(detail: GroupDetail, width: int) -> Line:
+def _lagging_group_line(detail: GroupDetail, width: int) -> Line:
     """Format a lagging group's name, status, lag and time lag."""
-    is_gaining = detail.status is LagStatus.OK and (detail.trend or 0) < 0
-    words, tone = _TROUBLE.get(detail.status, (CATCHES_UP if is_gaining else "lagging", Tone.NORMAL))
+    is_catching_up = detail.status is LagStatus.OK and (detail.trend or 0) < 0
+    status, tone = _STATUS_LABELS.get(
+        detail.status, (CATCHES_UP if is_catching_up else "lagging", Tone.NORMAL)
+    )
     if detail.status is LagStatus.OK and detail.lost:
-        words, tone = "records lost", Tone.BAD
+        status, tone = "records lost", Tone.BAD
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
-        words += f", +{rate(detail.trend)}/s"
-    lag, time = number(detail.lag), fit(behind_cell(detail).text, _BEHIND, Align.RIGHT)
-    room = width - _BEHIND
-    name = max(_LEAST_NAME, room - _WORDS - _LAG - 1)
-    left = room - name - 1
-    said = min(_WORDS, left - len(lag) - 1)
+        status += f", +{rate(detail.trend)}/s"
+    lag, time_lag = number(detail.lag), fit(behind_cell(detail).text, _TIME_LAG_WIDTH, Align.RIGHT)
+    available = width - _TIME_LAG_WIDTH
+    name_width = max(_MIN_NAME_WIDTH, available - _STATUS_WIDTH - _LAG_WIDTH - 1)
+    remaining = available - name_width - 1
+    status_width = min(_STATUS_WIDTH, remaining - len(lag) - 1)
     return (
-        Run(fit(safe(detail.name), name) + " "),
-        Run(fit(words, said), tone),
-        Run(fit(lag, left - said, Align.RIGHT), Tone.TITLE),
-        Run(time, Tone.TITLE),
+        Run(fit(safe(detail.name), name_width) + " "),
+        Run(fit(status, status_width), tone),
+        Run(fit(lag, remaining - status_width, Align.RIGHT), Tone.TITLE),
+        Run(time_lag, Tone.TITLE),
     )

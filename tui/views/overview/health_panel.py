@@ -25,7 +25,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 OTHERS: Final = 4
 """The maximum number of lines for problems other than the worst."""
 PROBLEMS: Final = Place(ScreenName.PROBLEMS)
-_BESIDE_TITLE: Final = 28
+_TITLE_MARGIN: Final = 28
 """The number of cells reserved next to the title for the problem's duration and the border."""
 
 
@@ -38,72 +38,72 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
     """Build the panel that describes the worst problem and lists the others, or says that there are none."""
     worst = facts.problems.worst
     if worst is None:
-        return _calm(facts)
+        return _no_problems_panel(facts)
     tone = SEVERITY_TONE[worst.severity]
-    broker_id = worst.about.broker if _is_away(worst) else None
+    broker_id = worst.about.broker if _is_broker_down(worst) else None
     broker = None if broker_id is None else facts.snapshot.broker(broker_id)
-    title: Line = (Run(f"{SEVERITY_SIGN[worst.severity]} {_title(facts, worst, broker, width)}", tone),)
+    title: Line = (Run(f"{SEVERITY_SIGN[worst.severity]} {_panel_title(facts, worst, broker, width)}", tone),)
     if broker is not None:
         title = (*title, Run(f"  {whereabouts(broker)}".rstrip(), Tone.MUTED))
     rows = (
-        *_costs(facts, worst, width),
+        *_impact_rows(facts, worst, width),
         PanelRow(next_line(worst, facts.snapshot, facts.hint, width)),
-        *_others(facts, width),
+        *_other_problem_rows(facts, width),
     )
-    return Panel(title, _since(facts, worst), rows, Opens(place_of(worst), "all"), tone)
+    return Panel(title, _duration_note(facts, worst), rows, Opens(place_of(worst), "all"), tone)
 
 
-def _is_away(problem: Problem) -> bool:
+def _is_broker_down(problem: Problem) -> bool:
     """Return whether the problem is a missing or fenced broker."""
     return problem.kind in (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
 
 
-def _title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
+def _panel_title(facts: OverviewFacts, worst: Problem, broker: Broker | None, width: int) -> str:
     """Return the headline of the worst problem, or describe the absence of `broker` if one is given."""
     if broker is None:
-        return headline(worst, facts.times, facts.now, width - _BESIDE_TITLE)
+        return headline(worst, facts.times, facts.now, width - _TITLE_MARGIN)
     return f"Broker {broker.id} {absence(broker, facts.times, facts.now)}"
 
 
-def _since(facts: OverviewFacts, worst: Problem) -> Line:
+def _duration_note(facts: OverviewFacts, worst: Problem) -> Line:
     """Format how long the problem has lasted, or return an empty line if that is unknown."""
     if worst.since is None:
         return ()
-    since = facts.now - worst.since
-    if worst.is_at_least and since < 1:
+    elapsed = facts.now - worst.since
+    if worst.is_at_least and elapsed < 1:
         return ()
-    return (Run(f"ongoing for {'at least ' if worst.is_at_least else ''}{age(since)}", Tone.MUTED),)
+    return (Run(f"ongoing for {'at least ' if worst.is_at_least else ''}{age(elapsed)}", Tone.MUTED),)
 
 
-def _costs(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[PanelRow]:
+def _impact_rows(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[PanelRow]:
     """Yield rows that describe the impact of the worst problem.
 
     If it affects partitions, the rows name the topics that are unavailable or one failure away from it.
     """
     if worst.kind is Kind.CLUSTER_UNREACHABLE or not worst.effect.partitions:
-        for at, line in enumerate(consequences(worst, facts.snapshot, facts.times, width)):
-            yield PanelRow(line, Opens(place_of(worst), at))
+        for index, line in enumerate(consequences(worst, facts.snapshot, facts.times, width)):
+            yield PanelRow(line, Opens(place_of(worst), index))
         return
-    for loss in Loss:
-        if loss in facts.damage.of:
-            yield PanelRow(loss_line(facts.damage, loss, width), Opens(PROBLEMS, loss))
+    for level in Loss:
+        if level in facts.damage.of:
+            yield PanelRow(loss_line(facts.damage, level, width), Opens(PROBLEMS, level))
 
 
-def _others(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
+def _other_problem_rows(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
     """Yield a row for each of the next worst problems, and one that counts those that do not fit."""
     others = facts.problems.wrong[1:]
     shown = others if len(others) <= OTHERS else others[: OTHERS - 1]
     for problem, line in zip(shown, short_lines(shown, width, facts.hint), strict=True):
         yield PanelRow(line, Opens(place_of(problem), problem.key))
-    if left := len(others) - len(shown):
-        more = Run(f" shows {counted(left, 'more problem')}", Tone.MUTED)
+    if omitted := len(others) - len(shown):
+        more = Run(f" shows {counted(omitted, 'more problem')}", Tone.MUTED)
         yield PanelRow((Run(facts.key("problems"), Tone.KEY), more), Opens(PROBLEMS, "more"))
 
 
-def _calm(facts: OverviewFacts) -> Panel:
+def _no_problems_panel(facts: OverviewFacts) -> Panel:
     """Build the one-line panel that is shown while loading or when no problem was found."""
     snapshot = facts.snapshot
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
         return Panel((Run("Loading…", Tone.MUTED),))
-    calm = Run(calm_sentence(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE)
-    return Panel((Run(f"{OK_SIGN} ", Tone.GOOD), calm) if facts.problems.is_well else (calm,))
+    message = Run(calm_sentence(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE)
+    return Panel((Run(f"{OK_SIGN} ", Tone.GOOD), message) if facts.problems.is_well else (message,))

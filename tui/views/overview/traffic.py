@@ -39,11 +39,11 @@ STILL_S: Final = 10.0
 """The time without messages after which the chart stops advancing."""
 MARKS: Final = 3
 LARGEST: Final = "largest"
-_NUMBER: Final = 8
-_TIMES: Final = 6
-_SIZE: Final = 11
+_NUMBER_WIDTH: Final = 8
+_SURGE_WIDTH: Final = 6
+_SIZE_WIDTH: Final = 11
 """The width of the size column, which fits `1,005 bytes`."""
-_SPARK_PART: Final = 0.4
+_SPARK_SHARE: Final = 0.4
 CHART: Final = Place(ScreenName.CHART)
 TOPICS: Final = Place(ScreenName.TOPICS, aspect="busiest")
 
@@ -54,8 +54,8 @@ def curve_of(rates: RatesView, before: Points) -> Points:
     While nothing is produced, return the previous points (`before`), so that the screen does not change.
     """
     points = application_history(rates, SPANS_S[-1])
-    is_still = all(not value for at, value in points if at > rates.at - STILL_S)
-    return before if is_still and before else points
+    is_idle = all(not value for at, value in points if at > rates.at - STILL_S)
+    return before if is_idle and before else points
 
 
 def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
@@ -65,20 +65,22 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     if rates is EMPTY_VIEW or facts.snapshot.sees_no_topic:
         return Panel((name,), rows=(PanelRow((Run("no data yet", Tone.MUTED),)),), key=Opens(CHART))
     notes = [bytes_words(rates.bytes_per_s(CLUSTER))]
-    out = rates.bytes_out_per_s(CLUSTER)
-    notes += [f"out {size(round(out))}/s"] if out is not None else []
+    bytes_out = rates.bytes_out_per_s(CLUSTER)
+    notes += [f"out {size(round(bytes_out))}/s"] if bytes_out is not None else []
     by_applications, internal = written(rates)
     notes += [f"+{rate(internal)} internal"] if internal else []
-    now = Run(f"  {rate(by_applications)}", Tone.KEY)
-    words = "   ".join(filter(None, notes))
-    lines: Sequence[Line] = ((Run(_no_traffic(rates), Tone.MUTED),),)
+    current_rate = Run(f"  {rate(by_applications)}", Tone.KEY)
+    note_text = "   ".join(filter(None, notes))
+    lines: Sequence[Line] = ((Run(_no_traffic_message(rates), Tone.MUTED),),)
     if any(value for _, value in facts.curve):
-        lines = area_chart(_area(facts), width, rows, facts.glyphs)
+        lines = area_chart(_chart_data(facts), width, rows, facts.glyphs)
     shown = tuple(PanelRow(line) for line in lines)
-    return Panel((name, now), (Run(words, Tone.MUTED),) if words else (), shown, Opens(CHART))
+    return Panel(
+        (name, current_rate), (Run(note_text, Tone.MUTED),) if note_text else (), shown, Opens(CHART)
+    )
 
 
-def _no_traffic(rates: RatesView) -> str:
+def _no_traffic_message(rates: RatesView) -> str:
     """Return the text to show when there is no traffic to display.
 
     An unknown rate is not reported as zero, because unresponsive leaders may still be receiving records.
@@ -86,7 +88,7 @@ def _no_traffic(rates: RatesView) -> str:
     return "no data yet" if rates.per_s(CLUSTER) is None else "No records are being produced."
 
 
-def _area(facts: OverviewFacts) -> AreaData:
+def _chart_data(facts: OverviewFacts) -> AreaData:
     """Return the points, time span and event marks for the message rate chart."""
     known = [at for at, value in facts.curve if value is not None]
     length = known[-1] - known[0] if known else 0.0
@@ -111,42 +113,46 @@ def busy_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     busiest = [busy for busy in facts.busiest if busy.name not in names]
     if not busiest and not stopped:
         return large_panel(facts, width, rows)
-    spark_width = int(width * _SPARK_PART)
-    top = None
+    spark_width = int(width * _SPARK_SHARE)
+    scale_max = None
     if facts.has_common_scale:
-        top = common_top(facts.rates, [busy.name for busy in busiest], spark_width)
-    lines = {change.topic: _cut_off(change, width, spark_width) for change in stopped}
-    lines |= {busy.name: _busy(facts, busy, width, spark_width, top) for busy in busiest[:rows]}
-    shown = tuple(PanelRow(told, Opens(Place(ScreenName.TOPIC, name))) for name, told in lines.items())[:rows]
-    notes = (Run(f"{'msg/s':>{_NUMBER}}{'before':>{_NUMBER}}".lstrip(), Tone.MUTED),)
+        scale_max = common_top(facts.rates, [busy.name for busy in busiest], spark_width)
+    lines = {change.topic: _offline_topic_line(change, width, spark_width) for change in stopped}
+    lines |= {
+        busy.name: _busy_topic_line(facts, busy, width, spark_width, scale_max) for busy in busiest[:rows]
+    }
+    shown = tuple(PanelRow(line, Opens(Place(ScreenName.TOPIC, name))) for name, line in lines.items())[:rows]
+    notes = (Run(f"{'msg/s':>{_NUMBER_WIDTH}}{'before':>{_NUMBER_WIDTH}}".lstrip(), Tone.MUTED),)
     return Panel((Run("Busiest topics", Tone.TITLE),), notes, shown)
 
 
-def _busy(facts: OverviewFacts, busy: BusyTopic, width: int, spark_width: int, top: float | None) -> Line:
+def _busy_topic_line(
+    facts: OverviewFacts, busy: BusyTopic, width: int, spark_width: int, scale_max: float | None
+) -> Line:
     """Format a topic's name, sparkline, and current and previous message rates."""
-    more = times_more(busy)
-    name = max(0, width - spark_width - 2 * _NUMBER - _TIMES - 1)
-    drawn = spark(samples(facts.rates, busy.name, 2 * spark_width), spark_width, top=top)
-    older = len(drawn) * 3 // 4
-    tones = (Tone.WARN, Tone.WARN) if more else (Tone.PAST, Tone.ACCENT)
+    surge = times_more(busy)
+    name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
+    sparkline = spark(samples(facts.rates, busy.name, 2 * spark_width), spark_width, top=scale_max)
+    older = len(sparkline) * 3 // 4
+    tones = (Tone.WARN, Tone.WARN) if surge else (Tone.PAST, Tone.ACCENT)
     return (
-        Run(fit(safe(busy.name), name) + " "),
-        Run(drawn[:older], tones[0]),
-        Run(drawn[older:], tones[1]),
-        Run(fit(more, _TIMES, Align.RIGHT), Tone.WARN),
-        Run(fit(rate(busy.per_s), _NUMBER, Align.RIGHT), Tone.TITLE),
-        Run(fit("" if busy.before is None else rate(busy.before), _NUMBER, Align.RIGHT), Tone.MUTED),
+        Run(fit(safe(busy.name), name_width) + " "),
+        Run(sparkline[:older], tones[0]),
+        Run(sparkline[older:], tones[1]),
+        Run(fit(surge, _SURGE_WIDTH, Align.RIGHT), Tone.WARN),
+        Run(fit(rate(busy.per_s), _NUMBER_WIDTH, Align.RIGHT), Tone.TITLE),
+        Run(fit("" if busy.before is None else rate(busy.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED),
     )
 
 
-def _cut_off(change: ActivityChange, width: int, spark_width: int) -> Line:
+def _offline_topic_line(change: ActivityChange, width: int, spark_width: int) -> Line:
     """Format a topic whose traffic stopped because it is offline, with its previous message rate."""
-    name = max(0, width - spark_width - 2 * _NUMBER - _TIMES - 1)
+    name_width = max(0, width - spark_width - 2 * _NUMBER_WIDTH - _SURGE_WIDTH - 1)
     return (
-        Run(fit(safe(change.topic), name) + " ", Tone.BAD),
-        Run(fit("offline", spark_width + _TIMES), Tone.BAD),
-        Run(fit("0", _NUMBER, Align.RIGHT), Tone.BAD),
-        Run(fit(rate(change.before), _NUMBER, Align.RIGHT), Tone.MUTED),
+        Run(fit(safe(change.topic), name_width) + " ", Tone.BAD),
+        Run(fit("offline", spark_width + _SURGE_WIDTH), Tone.BAD),
+        Run(fit("0", _NUMBER_WIDTH, Align.RIGHT), Tone.BAD),
+        Run(fit(rate(change.before), _NUMBER_WIDTH, Align.RIGHT), Tone.MUTED),
     )
 
 
@@ -157,22 +163,25 @@ def times_more(busy: BusyTopic) -> str:
     """
     if busy.before is None or busy.per_s < MUCH_MORE * busy.before:
         return ""
-    times = busy.per_s / busy.before if busy.before else 0.0
-    return f"×{times:.0f}" if 0 < times < 1_000 else "new"
+    factor = busy.per_s / busy.before if busy.before else 0.0
+    return f"×{factor:.0f}" if 0 < factor < 1_000 else "new"
 
 
 def large_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Build the panel that lists the topics that use the most disk space."""
     shown = tuple(
         PanelRow(
-            (Run(fit(safe(name), width - _SIZE)), Run(fit(size_in_words(held), _SIZE, Align.RIGHT))),
+            (
+                Run(fit(safe(name), width - _SIZE_WIDTH)),
+                Run(fit(size_in_words(size_bytes), _SIZE_WIDTH, Align.RIGHT)),
+            ),
             Opens(Place(ScreenName.TOPIC, name), LARGEST),
         )
-        for name, held in facts.largest[:rows]
+        for name, size_bytes in facts.largest[:rows]
     )
     if not shown:
-        words = Run(_no_traffic(facts.rates), Tone.MUTED)
-        return Panel((Run("Busiest topics", Tone.TITLE),), rows=(PanelRow((words,), Opens(TOPICS)),))
+        message = Run(_no_traffic_message(facts.rates), Tone.MUTED)
+        return Panel((Run("Busiest topics", Tone.TITLE),), rows=(PanelRow((message,), Opens(TOPICS)),))
     return Panel((Run("Largest topics", Tone.TITLE),), (Run("size on leaders", Tone.MUTED),), shown)
 
 

@@ -72,10 +72,10 @@ class OverviewView(View):
         self._search = DamageSearch()
         self._damage: Damage = NO_DAMAGE
         self._largest: Sequence[NameAndBytes] = ()
-        self._largest_of = -1
+        self._sizes_revision = -1
         self._busiest: tuple[BusyTopic, ...] = ()
         self._curve: Points = ()
-        self._rebuild: Rebuild[None] = Rebuild(self, self._look, self._show_panels)
+        self._rebuild: Rebuild[None] = Rebuild(self, self._compute_panel_data, self._show_panels)
 
     def content(self) -> Sequence[Widget]:
         return (self._board,)
@@ -96,13 +96,13 @@ class OverviewView(View):
         super().update_view()
         self._rebuild.ask()
 
-    def _look(self) -> Steps[None]:
+    def _compute_panel_data(self) -> Steps[None]:
         """Incrementally recompute the affected partitions, the largest and busiest topics, and the rate history."""
         snapshot, rates = self.state.snapshot, self.state.rates
         self._damage = yield from self._search.find(snapshot.topics)
-        if snapshot.sizes.revision != self._largest_of:
+        if snapshot.sizes.revision != self._sizes_revision:
             self._largest = yield from largest(snapshot.sizes, LISTED)
-            self._largest_of = snapshot.sizes.revision
+            self._sizes_revision = snapshot.sizes.revision
         busiest = yield from busiest_topics(rates, LISTED)
         self._busiest = tuple(busy for busy in busiest if not is_internal(snapshot.topics, busy.name))
         self._curve = curve_of(rates, self._curve)
@@ -111,9 +111,9 @@ class OverviewView(View):
         """Lay out and draw the panels, unless the board has no size yet."""
         size = self._board.size
         if size.width and size.height:
-            self._board.show(arranged(self._facts(), size))
+            self._board.show(arranged(self._collect_facts(), size))
 
-    def _facts(self) -> OverviewFacts:
+    def _collect_facts(self) -> OverviewFacts:
         """Collect the console state and the derived values that the panels are built from."""
         state = self.state
         return OverviewFacts(
@@ -142,32 +142,35 @@ class OverviewView(View):
             self.post_message(Go(event.key.place))
 
     @on(PanelBoard.Moved)
-    def _other_selected(self, event: PanelBoard.Moved) -> None:
+    def _selection_moved(self, event: PanelBoard.Moved) -> None:
         """Refresh the key hints, which depend on the selected row."""
         event.stop()
         super().update_view()
 
     @property
-    def _place(self) -> Place | None:
+    def _selected_location(self) -> Place | None:
         """Return the location that the selected row links to, or None if it has no link."""
         selected = self._board.selected
         return selected.place if isinstance(selected, Opens) else None
 
-    def _advised(self) -> Mapping[str, Opens]:
+    def _suggested_commands(self) -> Mapping[str, Opens]:
         """Map each command that is suggested next to a problem to the first row that suggests it."""
-        wrong = {(place_of(one), next_step(one).command) for one in self.state.problems.wrong[: OTHERS + 1]}
-        places = {place for place, _ in wrong}
-        rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in places]
+        next_steps = {
+            (place_of(problem), next_step(problem).command)
+            for problem in self.state.problems.wrong[: OTHERS + 1]
+        }
+        locations = {location for location, _ in next_steps}
+        rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in locations]
         return {
             name: row
             for row in reversed(rows)
             for name in helps_at(thing_at(row.place, self.picture))
-            if (row.place, name) in wrong
+            if (row.place, name) in next_steps
         }
 
     def select_for(self, command: str) -> None:
         """Select the problem row that suggests `command`, unless the command already applies to the selection."""
-        row = self._advised().get(command)
+        row = self._suggested_commands().get(command)
         if row is not None and command not in helps_at(self.chosen().thing):
             self._board.select(row)
 
@@ -175,24 +178,28 @@ class OverviewView(View):
         """Return the location that `command` opens from the selected row, or None to use the default."""
         if command == "schema-here":
             return Place(ScreenName.SCHEMAS)
-        if command == "why-here" and (row := self._advised().get(command)) is not None:
+        if command == "why-here" and (row := self._suggested_commands().get(command)) is not None:
             return Place(ScreenName.WHY, row.place.subject)
-        place = self._place
-        has_rate = place is not None and place.screen in (ScreenName.TOPIC, ScreenName.BROKER)
-        return Place(ScreenName.CHART, place.subject) if command == "chart" and place and has_rate else None
+        location = self._selected_location
+        has_rate = location is not None and location.screen in (ScreenName.TOPIC, ScreenName.BROKER)
+        return (
+            Place(ScreenName.CHART, location.subject)
+            if command == "chart" and location and has_rate
+            else None
+        )
 
     def topic_here(self) -> str | None:
         """Return the topic that the selected row links to, or None if it does not link to a topic."""
-        place = self._place
-        is_topic = place is not None and place.screen == ScreenName.TOPIC
-        return str(place.subject) if place is not None and is_topic else None
+        location = self._selected_location
+        is_topic = location is not None and location.screen == ScreenName.TOPIC
+        return str(location.subject) if location is not None and is_topic else None
 
     def chosen(self) -> Selection:
         """Return the selected group or connector, which troubleshooting commands act on.
 
         All other commands act on the whole cluster.
         """
-        return Selection(thing=thing_at(self._place, self.picture))
+        return Selection(thing=thing_at(self._selected_location, self.picture))
 
     def looked_at(self) -> Collection[str]:
         """Return the names of the busiest topics, which the overview displays."""
@@ -208,9 +215,9 @@ class OverviewView(View):
     def offers(self) -> frozenset[str]:
         """Return the names of the commands that are available for the current selection."""
         schemas = {"schema-here"} if self.state.settings.schema_registry else set()
-        return frozenset({"open", "next-tab", "copy", "elect", *schemas, *self._advised()}) | helps_at(
-            self.chosen().thing
-        )
+        return frozenset(
+            {"open", "next-tab", "copy", "elect", *schemas, *self._suggested_commands()}
+        ) | helps_at(self.chosen().thing)
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":

@@ -30,14 +30,14 @@ class ChangeMarks:
         """
         until = self._monotonic() + SHOWN_S
         for before, index in seen:
-            now = topics.get(before.name)
-            if now is None or now is before or now.table == before.table:
+            after = topics.get(before.name)
+            if after is None or after is before or after.table == before.table:
                 continue
-            if index >= min(now.partition_count, before.partition_count):
+            if index >= min(after.partition_count, before.partition_count):
                 continue
-            parts = changed_parts(partition_at(before.table, index), partition_at(now.table, index))
+            parts = changed_parts(partition_at(before.table, index), partition_at(after.table, index))
             if parts:
-                self._marks[(now.name, index)] = (parts, until)
+                self._marks[(after.name, index)] = (parts, until)
 
     def current(self) -> RecentChanges:
         """Discard expired marks and return the remaining changes."""

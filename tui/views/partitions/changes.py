@@ -33,18 +33,18 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
     If no partition is selected, include every partition that is not led by its preferred replica, limited to
     the selected topics or broker.
     """
-    partitions, newest, broker = dict(chosen.partitions), app.state.newest, _broker(chosen)
-    if not partitions and not newest.knows_topics:
+    partitions, snapshot, broker = dict(chosen.partitions), app.state.newest, _selected_broker_id(chosen)
+    if not partitions and not snapshot.knows_topics:
         app.refuse("Topics have not been loaded yet, or you are not authorized to describe them.")
         return
     if not partitions:
-        partitions = not_preferred(newest, chosen.topics or None, broker)
+        partitions = not_preferred(snapshot, chosen.topics or None, broker)
     if not partitions:
-        whose = f" of {', '.join(map(safe, chosen.topics))}" if chosen.topics else ""
+        scope = f" of {', '.join(map(safe, chosen.topics))}" if chosen.topics else ""
         if broker is not None:
-            whose = f" that prefer broker {broker}"
+            scope = f" that prefer broker {broker}"
         app.say(
-            f"No election is needed for partitions{whose}: every in-sync preferred replica is already the leader."
+            f"No election is needed for partitions{scope}: every in-sync preferred replica is already the leader."
         )
         return
     await show_change(app, ElectLeaders(partitions), "Elect preferred leaders", "Elect")
@@ -60,7 +60,9 @@ async def move(app: DialogHost, chosen: Selection) -> None:
         """Resolve the form's request into concrete partition reassignments."""
         moves = await asyncio.to_thread(asked.wanted.told, notes.append)
         if moves is None:
-            moves = asked.wanted.chosen(app.state.newest, await on_feed(app.state.feed, _running))
+            moves = asked.wanted.chosen(
+                app.state.newest, await on_feed(app.state.feed, _fetch_running_reassignments)
+            )
         if notes:
             app.say(safe(notes.pop()))
         return Reassign(moves, asked.throttle, drained=asked.wanted.drained)
@@ -73,14 +75,14 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     if (broker := chosen.one(BrokerHere)) is not None:
         offered |= {"how": OFF_BROKER, "how broker": str(broker.id), "topics": safe(broker.topic or "")}
     count = sum(map(len, chosen.partitions.values()))
-    here = {"topics": chosen.partitions} if count else {}
-    about = f"Reassign {counted(count, 'partition') if count else 'partitions'}"
+    fixed_values = {"topics": chosen.partitions} if count else {}
+    title = f"Reassign {counted(count, 'partition') if count else 'partitions'}"
     if broker is not None and not (count or broker.topic):
-        is_full = any(each.about.broker == broker.id for each in app.state.problems.of(Kind.DISK_FULL))
+        is_full = any(problem.about.broker == broker.id for problem in app.state.problems.of(Kind.DISK_FULL))
         if found := await asyncio.to_thread(first_to_go, app.state.newest, broker.id, is_full=is_full):
             offered["topics"] = safe(found[0])
-            about += f": the largest movable topic uses {size(found[1])} on this broker"
-    await fill_in(app, ReassignOperation(), here, about, offered=offered, finish=finish)
+            title += f": the largest movable topic uses {size(found[1])} on this broker"
+    await fill_in(app, ReassignOperation(), fixed_values, title, offered=offered, finish=finish)
 
 
 def first_to_go(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tuple[str, int] | None:
@@ -89,21 +91,23 @@ def first_to_go(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tup
     A single topic is suggested only if the disk is full or the broker cannot be emptied. Otherwise return None,
     which means that all topics should be moved.
     """
-    up = {each.id for each in snapshot.brokers if each.state is BrokerState.UP}
-    held = snapshot.sizes.replicas.get(broker, {}) if broker in up else {}
-    topics = list(filter(None, map(snapshot.topics.get, held)))
-    free = [topic for topic in topics if (topic.replication_factor or len(up)) < len(up)]
-    if len(free) == len(topics) and not is_full:
+    up = {candidate.id for candidate in snapshot.brokers if candidate.state is BrokerState.UP}
+    replica_sizes = snapshot.sizes.replicas.get(broker, {}) if broker in up else {}
+    topics = list(filter(None, map(snapshot.topics.get, replica_sizes)))
+    movable = [topic for topic in topics if (topic.replication_factor or len(up)) < len(up)]
+    if len(movable) == len(topics) and not is_full:
         return None
-    sizes = ((topic.name, sum(held[topic.name].values())) for topic in free if not topic.is_internal)
-    return max(sizes, key=lambda each: each[1], default=None)
+    sizes = (
+        (topic.name, sum(replica_sizes[topic.name].values())) for topic in movable if not topic.is_internal
+    )
+    return max(sizes, key=lambda entry: entry[1], default=None)
 
 
-async def _running(cluster: Cluster) -> Running:
+async def _fetch_running_reassignments(cluster: Cluster) -> Running:
     return await running_moves(cluster.operator.admin, PATIENCE_S)
 
 
-def _broker(chosen: Selection) -> int | None:
+def _selected_broker_id(chosen: Selection) -> int | None:
     found = chosen.one(BrokerHere)
     return None if found is None else found.id
 

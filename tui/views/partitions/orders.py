@@ -31,7 +31,7 @@ Sorting by topic needs no key, because the index is already in that order.
 """
 
 GREATEST_FIRST: Final = frozenset({"health", "epoch", SIZE})
-_BATCH: Final = 500
+_BATCH_SIZE: Final = 500
 
 
 class OrderedPartitions:
@@ -42,8 +42,8 @@ class OrderedPartitions:
 
     def __init__(self, order: KeyOrder[TopicPartition], then: TopicMap, now: TopicMap) -> None:
         self._order = order
-        self._then = then
-        self._now = now
+        self._sorted_topics = then
+        self._current_topics = now
 
     @property
     def count(self) -> int:
@@ -52,9 +52,9 @@ class OrderedPartitions:
     def at(self, row: int) -> tuple[Topic, int]:
         """Return the topic and the partition index at a row."""
         name, index = self._order.keys[row]
-        topic = self._now.get(name)
+        topic = self._current_topics.get(name)
         if topic is None or index >= topic.partition_count:
-            topic = self._then.get(name)
+            topic = self._sorted_topics.get(name)
         assert topic is not None
         return topic, index
 
@@ -64,7 +64,7 @@ class OrderedPartitions:
 
     def over(self, topics: TopicMap) -> OrderedPartitions:
         """Return the same ordering backed by newer topics."""
-        return OrderedPartitions(self._order, self._then, topics)
+        return OrderedPartitions(self._order, self._sorted_topics, topics)
 
 
 def largest_first(sizes: Sizes, broker: int | None) -> PartitionSortKey:
@@ -74,9 +74,13 @@ def largest_first(sizes: Sizes, broker: int | None) -> PartitionSortKey:
     """
 
     def key(topic: Topic) -> Sequence[int]:
-        holders = column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
-        found = (sizes.of_replica(holder, topic.name, index) for index, holder in enumerate(holders))
-        return [1 if held is None else -held for held in found]
+        broker_ids = (
+            column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
+        )
+        replica_sizes = (
+            sizes.of_replica(broker_id, topic.name, index) for index, broker_id in enumerate(broker_ids)
+        )
+        return [1 if size is None else -size for size in replica_sizes]
 
     return key
 
@@ -85,24 +89,28 @@ def ordered(
     index: PartitionIndex, topics: TopicMap, order: str | PartitionSortKey, *, is_reversed: bool
 ) -> Steps[OrderedPartitions]:
     """Incrementally sort the partitions of an index by a column of `SORTS` or by a key function."""
-    batches = _batches(index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1)
+    batches = _sort_entry_batches(
+        index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1
+    )
     found: list[OrderEntry] = yield from first_in_order(batches)
     return OrderedPartitions(KeyOrder([(name, number) for _, name, number in found]), topics, topics)
 
 
-def _batches(index: PartitionIndex, key: PartitionSortKey, sign: int) -> Iterator[list[OrderEntry]]:
+def _sort_entry_batches(
+    index: PartitionIndex, key: PartitionSortKey, sign: int
+) -> Iterator[list[OrderEntry]]:
     """Yield batches of sort entries for the partitions of an index. A `sign` of -1 reverses the order."""
     batch: list[OrderEntry] = []
-    for topic, indexes in _by_topic(index):
+    for topic, indexes in _partitions_by_topic(index):
         values = key(topic)
         batch.extend((sign * values[number], topic.name, number) for number in indexes)
-        if len(batch) >= _BATCH:
+        if len(batch) >= _BATCH_SIZE:
             yield batch
             batch = []
     yield batch
 
 
-def _by_topic(index: PartitionIndex) -> Iterator[tuple[Topic, Iterable[int]]]:
+def _partitions_by_topic(index: PartitionIndex) -> Iterator[tuple[Topic, Iterable[int]]]:
     """Yield each topic of the index with the numbers of its included partitions."""
     if isinstance(index, AllPartitions):
         for topic in index.topics:

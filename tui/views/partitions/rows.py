@@ -55,7 +55,7 @@ def of_one_topic(spark_width: int) -> tuple[ColumnSpec, ...]:
 
     The size column is dropped early, because offset columns may follow and matter more.
     """
-    return tuple(replace(one, rank=3) if one.key == SIZE else one for one in columns(spark_width, 0)[1:])
+    return tuple(replace(spec, rank=3) if spec.key == SIZE else spec for spec in columns(spark_width, 0)[1:])
 
 
 COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
@@ -82,7 +82,7 @@ class PartitionRows:
 
     def __init__(self, index: PartitionIndex, look: PartitionLook, *, is_reversed: bool = False) -> None:
         self.index = index
-        self._look = look
+        self._context = look
         self._is_reversed = is_reversed
 
     @property
@@ -95,7 +95,7 @@ class PartitionRows:
 
     def row(self, index: int) -> Row:
         topic, number = self.at(index)
-        return partition_row(topic, partition_at(topic.table, number), self._look)
+        return partition_row(topic, partition_at(topic.table, number), self._context)
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the row of a `(topic, partition)` key, or None if it is not listed."""
@@ -108,8 +108,8 @@ class PartitionRows:
 def partition_row(topic: Topic, partition: Partition, look: PartitionLook) -> Row:
     """Build the table row for one partition."""
     changed = look.changes.of(topic.name, partition.index)
-    holder = partition.leader if look.broker is None else look.broker
-    held = look.sizes.of_replica(holder, topic.name, partition.index)
+    broker_id = partition.leader if look.broker is None else look.broker
+    size_bytes = look.sizes.of_replica(broker_id, topic.name, partition.index)
     cells = (
         Run(str(partition.index)),
         leader_cell(partition, changed),
@@ -118,11 +118,11 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionLook) -> Ro
         min_isr_cell(topic),
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
-        Run(size(held), Tone.NORMAL if held else Tone.MUTED),
+        Run(size(size_bytes), Tone.NORMAL if size_bytes else Tone.MUTED),
         health_cell(topic, partition),
     )
-    sign = CHANGED_SIGN if changed else ""
+    symbol = CHANGED_SIGN if changed else ""
     if not look.with_topic:
-        return Row(partition.index, cells, sign=sign, marked=partition.index in look.marks)
+        return Row(partition.index, cells, sign=symbol, marked=partition.index in look.marks)
     key = (topic.name, partition.index)
-    return Row(key, (Run(safe(topic.name)), *cells), sign=sign, marked=key in look.marks)
+    return Row(key, (Run(safe(topic.name)), *cells), sign=symbol, marked=key in look.marks)

@@ -48,12 +48,12 @@ class PartitionTableView(TableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._marks = ChangeMarks(state.monotonic)
-        self._names: TopicsKept | None = None
-        self._names_for = ""
+        self._change_marks = ChangeMarks(state.monotonic)
+        self._name_selector: TopicsKept | None = None
+        self._name_selector_text = ""
         self._stays_on_top = False
-        self._picked: PartitionsKept | None = None
-        self._picked_for: Hashable = None
+        self._selector: PartitionsKept | None = None
+        self._selector_key: Hashable = None
         self._order: KeptOrder[OrderedPartitions] = KeptOrder(state.monotonic)
 
     def question(self) -> Hashable:
@@ -72,56 +72,59 @@ class PartitionTableView(TableView):
     def build(self) -> Steps[RowModel]:
         """Incrementally filter and sort the partitions, and return the table model."""
         snapshot = self.state.snapshot
-        topics = yield from self._named(snapshot.topics)
+        topics = yield from self._filter_by_name(snapshot.topics)
         index: PartitionIndex = AllPartitions(topics)
-        question = self.question()
-        if question is not None:
-            if question != self._picked_for or self._picked is None:
-                self._picked, self._picked_for = self.picker(), question
-            index = yield from self._picked.select(topics)
+        filter_key = self.question()
+        if filter_key is not None:
+            if filter_key != self._selector_key or self._selector is None:
+                self._selector, self._selector_key = self.picker(), filter_key
+            index = yield from self._selector.select(topics)
         column, is_descending = self.sort
         if column != "topic":
-            everything = index
+            unsorted = index
             key = largest_first(snapshot.sizes, self.measured) if column == SIZE else column
             index = yield from self._order.order(
                 # Including the count forces an immediate re-sort when the set of partitions changes.
-                (self.sort, self.name_filter.text, question, everything.count),
+                (self.sort, self.name_filter.text, filter_key, unsorted.count),
                 topics,
                 snapshot.sizes.revision if column == SIZE else 0,
-                lambda: ordered(everything, topics, key, is_reversed=is_descending),
+                lambda: ordered(unsorted, topics, key, is_reversed=is_descending),
             )
             is_descending = False
-        self._marks.compare(self._seen(), snapshot.topics)
-        look = partitions.PartitionLook(
+        self._change_marks.compare(self._visible_partitions(), snapshot.topics)
+        context = partitions.PartitionLook(
             BrokerStates.in_snapshot(snapshot),
-            self._marks.current(),
-            rates=self.state.rate_look(self.spark_width, self._seen_keys),
+            self._change_marks.current(),
+            rates=self.state.rate_look(self.spark_width, self._visible_keys),
             marks=self.marks,
             sizes=snapshot.sizes,
             broker=self.measured,
         )
-        return partitions.PartitionRows(index, look, is_reversed=is_descending)
+        return partitions.PartitionRows(index, context, is_reversed=is_descending)
 
-    def _named(self, topics: TopicMap) -> Steps[TopicMap]:
+    def _filter_by_name(self, topics: TopicMap) -> Steps[TopicMap]:
         """Return the topics that match the name filter."""
         text = self.name_filter.text
         if self.name_filter.is_empty:
             return topics
-        if text != self._names_for or self._names is None:
+        if text != self._name_selector_text or self._name_selector is None:
             matches = self.name_filter.matches
-            self._names, self._names_for = TopicsKept(lambda topic: matches(topic.name)), text
-        return (yield from self._names.select(topics))
+            self._name_selector, self._name_selector_text = (
+                TopicsKept(lambda topic: matches(topic.name)),
+                text,
+            )
+        return (yield from self._name_selector.select(topics))
 
-    def _seen(self) -> Iterator[tuple[Topic, int]]:
+    def _visible_partitions(self) -> Iterator[tuple[Topic, int]]:
         """Yield the topic and the partition index of each visible row."""
         model = self.table.model
         if isinstance(model, partitions.PartitionRows):
             for row in self.table.visible_rows:
                 yield model.at(row)
 
-    def _seen_keys(self) -> Iterator[tuple[str, int]]:
+    def _visible_keys(self) -> Iterator[tuple[str, int]]:
         """Yield the topic name and the partition index of each visible row."""
-        return ((topic.name, index) for topic, index in self._seen())
+        return ((topic.name, index) for topic, index in self._visible_partitions())
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         longest = max([8, *(chunk.longest_name for chunk in self.state.snapshot.topics.chunks)])
@@ -141,10 +144,10 @@ class PartitionTableView(TableView):
 
     def count_words(self, model: RowModel) -> str:
         """Format the number of listed partitions out of the total, for the title."""
-        everything = self.state.snapshot.topics.partition_count
+        total = self.state.snapshot.topics.partition_count
         if model.count == LIMIT and self.sort[0] != "topic":
-            return f"  the first {number(LIMIT)} of {number(everything)} in this order"
-        return f"  {number(model.count)} of {number(everything)}"
+            return f"  the first {number(LIMIT)} of {number(total)} in this order"
+        return f"  {number(model.count)} of {number(total)}"
 
     def offers(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the partition under the cursor."""
@@ -181,7 +184,7 @@ class PartitionTableView(TableView):
 
     def looked_at(self) -> Collection[str]:
         """Return the names of the topics in the visible rows."""
-        return {topic.name for topic, _ in self._seen()}
+        return {topic.name for topic, _ in self._visible_partitions()}
 
 
 class PartitionsView(PartitionTableView):
@@ -204,10 +207,10 @@ class PartitionsView(PartitionTableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._troubled_only = False
+        self._problems_only = False
 
     def question(self) -> Hashable:
-        return "troubled" if self._troubled_only else None
+        return "troubled" if self._problems_only else None
 
     def picker(self) -> PartitionsKept:
         return partition_questions.troubled_only()
@@ -216,12 +219,12 @@ class PartitionsView(PartitionTableView):
         name = Run("Partitions", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
             return (name, Run("  not loaded", Tone.MUTED))
-        words = Run(self.count_words(self.table.model), Tone.MUTED)
-        only = (Run("  problems only", Tone.ACCENT),) if self._troubled_only else ()
-        return (name, words, *only)
+        count = Run(self.count_words(self.table.model), Tone.MUTED)
+        only = (Run("  problems only", Tone.ACCENT),) if self._problems_only else ()
+        return (name, count, *only)
 
     def empty_text(self, model: RowModel) -> str:
-        if self.state.snapshot.knows_topics and self._troubled_only and self.name_filter.is_empty:
+        if self.state.snapshot.knows_topics and self._problems_only and self.name_filter.is_empty:
             return "No partitions have problems."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
@@ -233,7 +236,7 @@ class PartitionsView(PartitionTableView):
 
     def run_command(self, name: str) -> None:
         if name == "problems-only":
-            self._troubled_only = not self._troubled_only
+            self._problems_only = not self._problems_only
             self.rebuild_from_start()
         else:
             super().run_command(name)
@@ -257,22 +260,22 @@ class BrokerView(PartitionTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._broker = -1
-        self._ask = PartitionQuestion.ALL
+        self._partition_filter = PartitionQuestion.ALL
 
     def show_place(self, place: Place) -> None:
         """Show the broker that `place` names. If it is a different broker, reset the filters, marks and sort order."""
         if isinstance(place.subject, int) and place.subject != self._broker:
-            self._broker, self._ask = place.subject, PartitionQuestion.ALL
+            self._broker, self._partition_filter = place.subject, PartitionQuestion.ALL
             self.marks = frozenset()
-            self.sort, self._stays_on_top = (self._first_order(place.subject), False), True
+            self.sort, self._stays_on_top = (self._default_sort_column(place.subject), False), True
             self.set_filter("")
         super().show_place(place)
 
     def sort_remark(self) -> Line:
         """Describe the sort order unless it is the default, for which the arrow in the heading is enough."""
-        return () if self.sort == (self._first_order(self._broker), False) else super().sort_remark()
+        return () if self.sort == (self._default_sort_column(self._broker), False) else super().sort_remark()
 
-    def _first_order(self, broker: int) -> str:
+    def _default_sort_column(self, broker: int) -> str:
         """Return the initial sort column: health if the broker is not up, otherwise size if known, otherwise topic."""
         known = self.state.snapshot.broker(broker)
         if known is not None and known.state is not BrokerState.UP:
@@ -284,10 +287,10 @@ class BrokerView(PartitionTableView):
         return self._broker
 
     def question(self) -> Hashable:
-        return (self._broker, self._ask)
+        return (self._broker, self._partition_filter)
 
     def picker(self) -> PartitionsKept:
-        return partition_questions.on_broker(self._broker, self._ask)
+        return partition_questions.on_broker(self._broker, self._partition_filter)
 
     def history_here(self) -> Place | None:
         """Return the location of this broker's events."""
@@ -299,29 +302,32 @@ class BrokerView(PartitionTableView):
         if broker is None:
             return (name, Run("  not found in this cluster", Tone.WARN))
         state = brokers.state_cell(broker, self.state.now())
-        where = Run(f"  {brokers.address(broker)}  ", Tone.MUTED)
-        asked = counted(self.table.model.count, "partition")
+        address = Run(f"  {brokers.address(broker)}  ", Tone.MUTED)
+        count = counted(self.table.model.count, "partition")
         only = {
             PartitionQuestion.ALL: "",
             PartitionQuestion.LEADERS: ", as leader",
             PartitionQuestion.OUT_OF_SYNC: ", out of sync",
-        }[self._ask]
-        tone = Tone.MUTED if self._ask is PartitionQuestion.ALL else Tone.ACCENT
+        }[self._partition_filter]
+        tone = Tone.MUTED if self._partition_filter is PartitionQuestion.ALL else Tone.ACCENT
         return line(
-            name, where, *([state] if isinstance(state, Run) else state), Run(f"  {asked}{only}", tone)
+            name, address, *([state] if isinstance(state, Run) else state), Run(f"  {count}{only}", tone)
         )
 
     def empty_text(self, model: RowModel) -> str:
         snapshot = self.state.snapshot
         if snapshot.is_loaded and self.name_filter.is_empty and not snapshot.sees_no_topic:
-            nothing = {
+            messages = {
                 PartitionQuestion.ALL: "No partition has a replica on this broker.",
                 PartitionQuestion.LEADERS: "This broker leads no partitions.",
                 PartitionQuestion.OUT_OF_SYNC: "Every replica on this broker is in sync.",
             }
-            if snapshot.topics.health.without_replicas and self._ask is not PartitionQuestion.LEADERS:
+            if (
+                snapshot.topics.health.without_replicas
+                and self._partition_filter is not PartitionQuestion.LEADERS
+            ):
                 return "Replicas are unknown: the server does not list them."
-            return nothing[self._ask]
+            return messages[self._partition_filter]
         return super().empty_text(model)
 
     def offers(self) -> frozenset[str]:
@@ -333,13 +339,14 @@ class BrokerView(PartitionTableView):
         if name == "describe":
             self.post_message(Go(Place(ScreenName.BROKER_SETTINGS, self._broker)))
             return
-        asked = {"leaders-only": PartitionQuestion.LEADERS, "out-of-sync": PartitionQuestion.OUT_OF_SYNC}.get(
-            name
-        )
-        if asked is None:
+        requested = {
+            "leaders-only": PartitionQuestion.LEADERS,
+            "out-of-sync": PartitionQuestion.OUT_OF_SYNC,
+        }.get(name)
+        if requested is None:
             super().run_command(name)
             return
-        self._ask = PartitionQuestion.ALL if self._ask is asked else asked
+        self._partition_filter = PartitionQuestion.ALL if self._partition_filter is requested else requested
         self.rebuild_from_start()
 
     def chosen(self) -> Selection:
