@@ -1,4 +1,4 @@
-"""What is wrong by topic: the worst state of its partitions, what that means, and who reads it."""
+"""The table of unhealthy topics: the worst partition state of each, its impact, and the topic's consumers."""
 
 from __future__ import annotations
 
@@ -37,17 +37,18 @@ COLUMNS: Final = (
 
 
 def troubled_topics() -> TopicsKept:
+    """Create a selector for the topics that have unhealthy or reassigning partitions."""
     return TopicsKept(lambda topic: topic.health.troubled > 0 or topic.health.moving > 0)
 
 
 def by_topic(topics: TopicMap) -> Steps[OrderedTopics]:
-    """The worst first; `topics` are those in trouble."""
+    """Incrementally sort the given unhealthy topics, worst first."""
     return (yield from ordered(topics, health_order, is_reversed=False))
 
 
 @frozen
 class TopicProblemLook:
-    """What the rows say besides the partitions themselves."""
+    """The data needed to render the rows of unhealthy topics, besides the topics themselves."""
 
     states: BrokerStates = field(default_factory=BrokerStates)
     rates: RatesView = EMPTY_VIEW
@@ -55,7 +56,7 @@ class TopicProblemLook:
 
 
 class TopicProblemRows:
-    """The key of a row is the topic's name."""
+    """A table model with one row per unhealthy topic, keyed by topic name."""
 
     def __init__(self, index: OrderedTopics, look: TopicProblemLook) -> None:
         self.index = index
@@ -77,6 +78,7 @@ class TopicProblemRows:
 
 
 def _row(topic: Topic, look: TopicProblemLook) -> Row:
+    """Build the table row for a topic with unhealthy or reassigning partitions."""
     if topic.health.troubled:
         state, in_sync, why = _worst(topic, look.states)
         count = topic.health.of_class(topic.health.worst)
@@ -97,7 +99,7 @@ def _row(topic: Topic, look: TopicProblemLook) -> Row:
 
 
 def _worst(topic: Topic, states: BrokerStates) -> tuple[Run, Run, str]:
-    """The worst class, the fewest copies in sync in it, and what that means."""
+    """Return the topic's worst health class, the smallest ISR in that class, and a description of the impact."""
     which = topic.health.worst
     indexes = list(not_well(topic) if which is PartitionClass.UNDER_REPLICATED else of_class(topic, which))
     if not indexes:

@@ -1,4 +1,8 @@
-"""How the selected problem came about: what happened to the thing itself, or else around that time."""
+"""Lists the events that led to the selected problem.
+
+These are the events of the affected resource or, failing that, the events from around the time the problem
+began.
+"""
 
 from __future__ import annotations
 
@@ -27,21 +31,22 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 SHORTLY_S: Final = 300.0
-"""Before a problem: what changed in this time may have to do with it."""
+"""How long before a problem an event can happen and still count as possibly related."""
 SAME_MOMENT_S: Final = 5.0
+"""How long after the start of a problem an event still counts as simultaneous."""
 LOOKED_AT: Final = 1_000
-"""Stories, parts of one, and changes of leaders."""
+"""The maximum number of event groups, parts of a group, or leader changes to examine."""
 _FEW: Final = 5
-"""Entries that are told one by one."""
+"""The maximum number of entries that are listed individually."""
 _WHAT: Final = 22
 Step = tuple[str, str, str]
-"""When, what, and a word more."""
+"""The time, title and detail of one line in the event list."""
 
 
 def course_lines(
     problem: Problem, timeline: TimelineView, times: Times, now: float, width: int
 ) -> Sequence[Line]:
-    """Nothing where nothing is known."""
+    """Return a heading and the events related to a problem, or no lines if none is known."""
     if (story := own_story(problem, timeline)) is not None:
         return (heading((Run("Events", Tone.TITLE),), width), *_drawn(_steps(story, times, now)))
     if problem.since is None or problem.is_at_least:
@@ -61,7 +66,7 @@ def course_lines(
 
 
 def own_story(problem: Problem, timeline: TimelineView) -> Story | None:
-    """The newest that is still open and began with what the problem is about."""
+    """Return the newest open event group that began with the problem's broker or connector, or None."""
     about = problem.about
     for story in islice(reversed(timeline.stories), LOOKED_AT):
         if (head := story.head) is None or not story.is_open:
@@ -74,14 +79,14 @@ def own_story(problem: Problem, timeline: TimelineView) -> Story | None:
 
 
 def _before(since: float, timeline: TimelineView) -> Iterator[Story]:
-    """Oldest first."""
+    """Yield the event groups that started shortly before or at the time `since`, oldest first."""
     for story in timeline.stories[-LOOKED_AT:]:
         if since - SHORTLY_S <= story.started_at <= since + SAME_MOMENT_S:
             yield story
 
 
 def _steps(story: Story, times: Times, now: float) -> Iterator[Step]:
-    """The cause, then what followed: one by one where that is little, else how many of what."""
+    """Yield the cause of an event group and then its effects, individually if they are few and otherwise as counts."""
     if story.head is not None:
         yield time_words(story.head, times, now), title(story), _more(story, story.head)
     if story.size <= _FEW and not story.dropped:
@@ -96,26 +101,33 @@ def _steps(story: Story, times: Times, now: float) -> Iterator[Step]:
                 first.setdefault(kind, part.entry(0))
     for kind, words in counted_changes(story.counts):
         more = _new_leaders(story) if kind is Kind.LEADER_MOVED else ""
-        # What was forgotten for want of memory is still counted.
+        # Entries that were dropped to save memory are still counted, but have no time.
         yield time_words(first[kind], times, now) if kind in first else "", words, more
 
 
 def _more(story: Story, head: Entry) -> str:
-    """Why a connector failed, and how a broker left: only the metadata log tells, and of one that led something."""
+    """Return why a connector failed or how a broker went down, or an empty string if that is unknown.
+
+    Only the metadata log shows how a broker went down, and a crash can be recognized only if the broker led
+    partitions.
+    """
     if head.kind is Kind.CONNECTOR_FAILED:
         return consequences(story)
     if head.stamp.source is not SourceName.METADATA_LOG:
         return ""
     if head.kind is Kind.BROKER_SHUTTING_DOWN:
         return "controlled shutdown"
-    # A broker that leads nothing may go at once: it is fenced then, as if it had crashed.
+    # A broker that leads no partitions can shut down immediately, and is then fenced as if it had crashed.
     if head.kind is Kind.BROKER_FENCED and not OF_LEADERS.isdisjoint(story.counts):
         return "crashed or lost its connection"
     return ""
 
 
 def _new_leaders(story: Story) -> str:
-    """`9 to broker 1, 3 to broker 2`; nothing where they are too many to look at, or some are forgotten."""
+    """Count the leader changes by new leader, as in `9 to broker 1, 3 to broker 2`.
+
+    Return an empty string if the group has too many entries to examine, or if some were dropped.
+    """
     if story.size > LOOKED_AT or story.dropped:
         return ""
     moved = Counter(
@@ -125,6 +137,7 @@ def _new_leaders(story: Story) -> str:
 
 
 def _drawn(steps: Iterator[Step]) -> Iterator[Line]:
+    """Format the steps as lines with aligned time, title and detail columns."""
     told = list(steps)
     room = max([_WHAT, *(text_width(what) for _, what, more in told if more)])
     time = max((text_width(when) for when, _, _ in told), default=0)

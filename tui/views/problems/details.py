@@ -1,4 +1,4 @@
-"""What is told of the selected problem below the list: what it does, what follows from it, and what to do."""
+"""The details of the selected problem: its impact, the problems that it causes, and the next step."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import wrap_line
 
 FOLLOW: Final = 12
-"""Problems that are named of those that follow from another."""
+"""The maximum number of problems that are listed as caused by the selected one."""
 _INDENT: Final = Run("   ")
 
 
 def head_line(problem: Problem, snapshot: ClusterSnapshot, now: float, width: int) -> Line:
-    """`─ broker 3 is missing  for 9s   127.0.0.1:26796, rack r3 ───`."""
+    """Format the heading of the details, such as `─ broker 3 is missing  for 9s   127.0.0.1:26796, rack r3 ───`."""
     since = "" if problem.since is None or problem.is_at_least else f"  for {age(now - problem.since)}"
     broker = None if problem.about.broker is None else snapshot.broker(problem.about.broker)
     where = "" if broker is None else f"   {whereabouts(broker)}"
@@ -44,7 +44,10 @@ def detail_lines(
     width: int,
     times: Times,
 ) -> Iterator[Line]:
-    """`damage`: to the partitions of the broker that it is about."""
+    """Yield lines with a problem's impact, the affected clients, the problems that it causes, and the next step.
+
+    `damage` is the impact on the partitions of the broker that the problem is about.
+    """
     room = width - len(_INDENT.text) - 1
     told = list(consequences(problem, snapshot, times, room))
     if damage.of and problem.kind is not Kind.CLUSTER_UNREACHABLE:
@@ -64,4 +67,5 @@ def detail_lines(
 
 
 def _indented(line: Line, room: int) -> Sequence[Line]:
+    """Wrap a line to `width` and indent each resulting line."""
     return [(_INDENT, *piece) for piece in wrap_line(line, room)]

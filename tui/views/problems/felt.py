@@ -1,4 +1,4 @@
-"""Who feels the selected problem: those who read and write the topics that it stops, or the group's own members."""
+"""Describes the clients that a problem affects: the producers and consumers of its topics, or a group's members."""
 
 from __future__ import annotations
 
@@ -22,23 +22,23 @@ from ktui.widgets.text.fitting import cut_start
 LABEL: Final = "Affects  "
 MOST_NAMED: Final = 4
 NAME: Final = 40
-"""Cells of one, at most."""
+"""The maximum width of one name, in cells."""
 MOST_PARTS: Final = 3
 MOST_READ: Final = 100
-"""Topics whose readers are looked up."""
+"""The maximum number of topics whose consumers are looked up."""
 _OF_KAFKA: Final = {
     CONSUMER_OFFSETS: "offset commits",
     TRANSACTION_STATE: "transactions",
     "__share_group_state": "share groups",
 }
-"""What its own topics are written for: who writes there has no other name."""
+"""The purpose of each internal topic, which is shown because its producers have no names."""
 _STOPPED: Final = (Loss.OFFLINE, Loss.NO_WRITES)
 _AT_RISK: Final = (Loss.WRITES_AT_RISK, Loss.LAST_COPY)
 
 
 @frozen
 class Users:
-    """What is known of those who use the cluster."""
+    """The known consumers, groups and connectors of the cluster."""
 
     readers: Readers = NOT_KNOWN
     groups: GroupsView = EMPTY_GROUPS
@@ -46,6 +46,7 @@ class Users:
 
 
 def felt_lines(problem: Problem, damage: Damage, users: Users) -> Iterator[Line]:
+    """Yield lines that say which clients a problem affects, or would affect after one more failure."""
     about = problem.about
     stopped, at_risk = _topics(problem, damage)
     if about.group is not None:
@@ -60,11 +61,12 @@ def felt_lines(problem: Problem, damage: Damage, users: Users) -> Iterator[Line]
 
 
 def _felt(words: str) -> Line:
+    """Return `text` as a line with the "Affects" label."""
     return (Run(LABEL, Tone.TITLE), Run(words))
 
 
 def _topics(problem: Problem, damage: Damage) -> tuple[Sequence[str], Sequence[str]]:
-    """Those that are stopped, and those that one more loss stops."""
+    """Return the topics that the problem blocks, and the topics that one more failure would block."""
     topic, effect = problem.about.topic, problem.effect
     if topic is None:
         return _lost(damage, _STOPPED), _lost(damage, _AT_RISK)
@@ -74,21 +76,23 @@ def _topics(problem: Problem, damage: Damage) -> tuple[Sequence[str], Sequence[s
 
 
 def _lost(damage: Damage, losses: Sequence[Loss]) -> Sequence[str]:
+    """Return the distinct names of the topics that have any of the given impact levels."""
     return list(dict.fromkeys(lost.topic.name for loss in losses for lost in damage.of.get(loss, ())))
 
 
 def _writers_and_readers(problem: Problem, topics: Sequence[str], readers: Readers) -> str:
-    """`commits of groups, and writers of orders; read by billing`."""
+    """Describe the clients of the topics, as in `offset commits, and producers to orders (consumed by billing)`."""
     of_kafka = [_OF_KAFKA[name] for name in topics if name in _OF_KAFKA]
     others = [name for name in topics if name not in _OF_KAFKA]
     if not others:
         return listing(of_kafka, "and")
-    # The topic that the problem is about stands above.
+    # The heading already names the problem's own topic.
     writers = f"producers to {_some(others)}" if problem.about.topic is None else "its producers"
     return f"{', '.join([*of_kafka, 'and ']) if of_kafka else ''}{writers} ({_readers(others, readers)})"
 
 
 def _readers(topics: Sequence[str], readers: Readers) -> str:
+    """Name the groups that consume the topics, or say that there are none or that they are unknown."""
     names = list(dict.fromkeys(reader.name for topic in topics[:MOST_READ] for reader in readers.of(topic)))
     if names:
         return f"consumed by {_some(sorted(names))}"
@@ -97,7 +101,7 @@ def _readers(topics: Sequence[str], readers: Readers) -> str:
 
 
 def _some(names: Sequence[str]) -> str:
-    """`billing, reports and 3 more`."""
+    """Join the first few names and count the rest, as in `billing, reports and 3 more`."""
     most = MOST_NAMED if len(names) > MOST_NAMED + 1 else len(names)
     told = [cut_start(safe(name), NAME) for name in names[:most]]
     left = len(names) - len(told)
@@ -105,7 +109,7 @@ def _some(names: Sequence[str]) -> str:
 
 
 def _places(detail: GroupDetail | None) -> Iterator[Line]:
-    """Where a group does not get on, and who reads there."""
+    """Yield a line for each of the worst partitions on which a group has a lag problem or lost records."""
     parts = () if detail is None else detail.parts or ()
     wrong = [part for part in parts if part.status not in (None, LagStatus.OK) or part.lost]
     wrong.sort(key=lambda part: (-(part.lost or 0), -(part.lag or 0)))
@@ -116,6 +120,7 @@ def _places(detail: GroupDetail | None) -> Iterator[Line]:
 
 
 def _standing(part: GroupPart) -> Iterator[str]:
+    """Yield phrases with a group's offset, lost records, lag, stall time and assigned member on one partition."""
     offset = "" if part.committed is None else f" offset {number(part.committed)}"
     yield f"{safe(part.topic)}-{part.index}{offset}"
     if part.lost:
@@ -129,7 +134,7 @@ def _standing(part: GroupPart) -> Iterator[str]:
 
 
 def _without(problem: Problem, users: Users) -> Iterator[Line]:
-    """What a failed connector does not bring any more."""
+    """Yield a line that says which topics a failed connector no longer fully delivers or produces."""
     connector = users.connectors.by_name.get(problem.about.connector or "")
     if connector is None or not connector.topics:
         return

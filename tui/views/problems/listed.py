@@ -1,4 +1,4 @@
-"""All that is wrong as rows of a table, whatever its kind."""
+"""The table that lists problems of every kind."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width
 
 BARS_FROM: Final = 140
-"""Cells across from which each row has its bar on one axis of time."""
+"""The table width from which each row has a duration bar on a shared time axis."""
 BAR: Final = 36
 _DAY_S: Final = 86_400.0
 SPANS_S: Final = (300.0, 900.0, 3_600.0, 6 * 3_600.0, _DAY_S, 7 * _DAY_S)
@@ -29,32 +29,39 @@ _WHAT: Final = 27
 _SCROLLBAR: Final = 1
 _SINCE: Final = ColumnSpec("since", "SINCE", 8)
 _DOES: Final = ColumnSpec("does", "IMPACT", 26, min_width=16, grow=True, max_width=70, rank=1)
-"""Left out where there is no room: what helps stands nowhere else in the list, and this below it."""
+"""The impact column, which is dropped first when space is short.
+
+The impact is repeated below the table, whereas the next step appears nowhere else in the list.
+"""
 _NEXT: Final = ColumnSpec("next", "NEXT", 14, grow=True, max_width=28)
 
 
 def rows_of(problems: ProblemsView, name_filter: NameFilter) -> Sequence[Problem]:
-    """Each with what it explains below it, not beside it; a filter finds those too."""
+    """Return the problems that get a row: the root causes, or every match if there is a filter.
+
+    Without a filter, a problem that another one explains appears only in the details of its cause.
+    """
     if name_filter.is_empty:
         return [problem for problem in problems.problems if problem.explained_by is None]
     return [problem for problem in problems.problems if name_filter.matches(what(problem))]
 
 
 def span_of(problems: Sequence[Problem], now: float) -> float:
-    """Of the axis: the shortest on which most of them began."""
+    """Return the shortest span in seconds for the time axis that includes the start of most problems."""
     ages = sorted(now - problem.since for problem in problems if problem.since is not None)
     middle = ages[len(ages) // 2] if ages else 0.0
     return next((span for span in SPANS_S if span > 1.2 * middle), SPANS_S[-1])
 
 
 def columns(room: int, axis: str = "") -> tuple[ColumnSpec, ...]:
+    """Return the columns for a table that is `room` cells wide. `axis` is the heading of the duration bars."""
     name = ColumnSpec("what", "PROBLEM", max(_WHAT, min(44, room // 4)))
     bar = (ColumnSpec("bar", axis, BAR),) if room >= BARS_FROM else ()
     return (_SINCE, name, _DOES, *bar, _NEXT)
 
 
 def axis_title(times: Times, now: float, span_s: float) -> str:
-    """`13:45                           14:00`, or the day where it began days ago."""
+    """Format the start and end of the time axis, such as `13:45      14:00`. A start days ago is shown as a date."""
     begin = now - span_s
     begins = times.clock(begin)[:5] if span_s < _DAY_S else times.short(begin, now)
     ends = times.clock(now)[:5]
@@ -62,7 +69,7 @@ def axis_title(times: Times, now: float, span_s: float) -> str:
 
 
 class ListedRows:
-    """The key of a row is that of its problem."""
+    """A table model with one row per problem, keyed by the problem's key."""
 
     def __init__(
         self,
@@ -87,6 +94,7 @@ class ListedRows:
 
     @property
     def axis(self) -> str:
+        """Return the heading of the duration bar column."""
         return axis_title(self._times, self._now, self._span_s)
 
     def row(self, index: int) -> Row:
@@ -105,12 +113,15 @@ class ListedRows:
         return Row(problem.key, tuple(cells[column.key] for column in self._columns), sign=sign)
 
     def _put_off(self, problem: Problem) -> Run:
+        """Format the remaining snooze time, or the key to unsnooze if the snooze has no end."""
         until = self._until(problem.key)
         words = f"{self._key('put-off')} unsnooze" if isinf(until) else f"snoozed {age(until - self._now)}"
         return Run(words, Tone.MUTED)
 
     def _next(self, problem: Problem) -> Line:
-        """Who is to be started stands in the row."""
+        """Format the suggested next step, shortened in a narrow table where the row already names the broker to
+        start.
+        """
         told = next_runs(problem, self._key)
         is_long = cell_width(told) > _NEXT.width and self._room < BARS_FROM
         if not is_long or problem.next not in (Act.START, Act.UNREGISTER):
@@ -126,18 +137,22 @@ class ListedRows:
 
 
 def _rest(problem: Problem) -> Tone:
+    """Return the tone of the impact cell, which is muted for problems that are snoozed or only informational."""
     return Tone.MUTED if problem.is_put_off or not problem.counts else Tone.NORMAL
 
 
 def _since(problem: Problem, times: Times, now: float) -> str:
-    """What was there when somebody looked first began before."""
+    """Format the time at which a problem began, or return `earlier` if it already existed at the first check."""
     if problem.since is None:
         return UNKNOWN
     return "earlier" if problem.is_at_least else times.short(problem.since, now)
 
 
 def bar(problem: Problem, now: float, span_s: float) -> str:
-    """From its beginning to now, on an axis of `span_s` seconds; dotted where it may have been there before."""
+    """Draw a bar from the start of a problem to now, on an axis of `span_s` seconds.
+
+    The time before the bar is dotted if the problem may have begun earlier.
+    """
     if problem.since is None:
         return ""
     cells = max(1, min(BAR, round(BAR * (now - problem.since) / span_s)))

@@ -1,4 +1,4 @@
-"""Only what is wrong with partitions, worst first; what is being moved comes apart, at the end."""
+"""The table of unhealthy partitions, worst first. Partitions that are only being reassigned come last."""
 
 from __future__ import annotations
 
@@ -47,13 +47,14 @@ MOVING_WORD: Final = "reassigning"
 
 
 class ProblemSearch:
-    """Finds the partitions that are not OK; remembers what it found in chunks that did not change."""
+    """A search for unhealthy and reassigning partitions that reuses its results for unchanged chunks of topics."""
 
     def __init__(self) -> None:
         self._of_class = {which: _search_for(which) for which in WORST_FIRST}
         self._moving = PartitionsKept(_picked_moving, lambda chunk: chunk.health.moving > 0)
 
     def find(self, topics: TopicMap, limit: int = LIMIT) -> Steps[ProblemList]:
+        """Incrementally find up to `limit` unhealthy or reassigning partitions, worst first."""
         groups: list[tuple[PartitionClass | None, SomePartitions]] = []
         left = limit
         for which, search in (*self._of_class.items(), (None, self._moving)):
@@ -67,7 +68,10 @@ class ProblemSearch:
 
 
 def _search_for(which: PartitionClass) -> PartitionsKept:
+    """Create a selector for the partitions in one health class."""
+
     def pick(topic: Topic) -> Iterable[int]:
+        """Return the indexes of the topic's partitions that are in the health class."""
         if topic.health is ALL_WELL or not topic.health.of_class(which):
             return ()
         return of_class(topic, which)
@@ -78,7 +82,7 @@ def _search_for(which: PartitionClass) -> PartitionsKept:
 
 
 def _picked_moving(topic: Topic) -> Iterable[int]:
-    """Those that are nothing worse than moving."""
+    """Return the indexes of the topic's partitions that are being reassigned and are otherwise healthy."""
     if not topic.moving:
         return ()
     well = ranks(topic)
@@ -87,18 +91,22 @@ def _picked_moving(topic: Topic) -> Iterable[int]:
 
 @dataclass(frozen=True, eq=False)
 class ProblemList:
-    """Groups of partitions, worst class first; None stands for those that are only being moved."""
+    """A list of partitions grouped by health class, worst first.
+
+    The class None holds the partitions that are only being reassigned.
+    """
 
     groups: tuple[tuple[PartitionClass | None, SomePartitions], ...] = ()
     limit: int = LIMIT
 
     @cached_property
     def _ends(self) -> tuple[int, ...]:
+        """Return the cumulative row count at the end of each group."""
         return tuple(accumulate(found.count for _, found in self.groups))
 
     @property
     def is_full(self) -> bool:
-        """Whether the search ended at the limit, and there may be more."""
+        """Return whether the search stopped at the limit, so that there may be more partitions."""
         return bool(self.groups) and self._ends[-1] >= self.limit
 
     @property
@@ -106,12 +114,14 @@ class ProblemList:
         return min(self.limit, self._ends[-1]) if self.groups else 0
 
     def at(self, row: int) -> tuple[PartitionClass | None, Topic, int]:
+        """Return the health class, the topic and the partition index at a row."""
         position = bisect_right(self._ends, row)
         which, found = self.groups[position]
         topic, index = found.at(row - (self._ends[position - 1] if position else 0))
         return which, topic, index
 
     def row_of(self, key: TopicPartition) -> int | None:
+        """Return the row of a partition, or None if it is not listed."""
         for position, (_, found) in enumerate(self.groups):
             row = found.row_of(key)
             if row is not None:
@@ -122,7 +132,7 @@ class ProblemList:
 
 @frozen
 class ProblemLook:
-    """What the rows say besides the partitions themselves."""
+    """The data needed to render the rows of unhealthy partitions, besides the partitions themselves."""
 
     states: BrokerStates = field(default_factory=BrokerStates)
     since: Mapping[TopicPartition, float] = field(default_factory=dict)
@@ -130,7 +140,7 @@ class ProblemLook:
 
 
 class ProblemRows:
-    """A model over a list of problems."""
+    """A table model with one row per unhealthy partition, keyed by `(topic, partition)`."""
 
     def __init__(self, problems: ProblemList, look: ProblemLook) -> None:
         self.problems = problems

@@ -1,4 +1,4 @@
-"""All that is wrong, worst first; behind `tab` the partitions that are not well, by topic and each by itself."""
+"""The view of the Problems screen, where `tab` cycles through problems, unhealthy topics and unhealthy partitions."""
 
 from __future__ import annotations
 
@@ -45,12 +45,14 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 
 
 class Shown(Enum):
-    """What the rows are, in the order of `tab`."""
+    """The table that the Problems screen shows, in the order in which `tab` cycles through them.
+
+    Each value is the label of the next mode.
+    """
 
     ALL = "by topic"
     TOPICS = "by partition"
     PARTITIONS = "all problems"
-    """The value says what `tab` leads to."""
 
 
 _ORDER: Final = tuple(Shown)
@@ -58,6 +60,8 @@ MOST_DAYS_OFF: Final = 30
 
 
 class ProblemsView(DetailedTableView):
+    """The Problems screen, which lists problems worst first and shows the details of the selected one."""
+
     ABOUT = HelpPage(
         "Current problems, worst first, with their impact and the next step.",
         (
@@ -108,6 +112,7 @@ class ProblemsView(DetailedTableView):
         super().set_filter(text)
 
     def build(self) -> Steps[RowModel]:
+        """Incrementally build the table model for the current mode and filter."""
         state, snapshot = self.state, self.state.snapshot
         if self._shown is Shown.ALL:
             found = listed.rows_of(state.problems, self.name_filter)
@@ -137,12 +142,14 @@ class ProblemsView(DetailedTableView):
         return BrokerStates.in_snapshot(snapshot)
 
     def show_model(self, model: RowModel) -> None:
-        """Rows of one kind never stand under the headings of the other."""
+        """Show the rows and switch the columns with them, so that rows never appear under another mode's headings."""
         super().show_model(model)
         self.table.set_columns(tuple(self.columns(self.spark_width)))
 
     def details(self) -> Steps[Sequence[Line]]:
-        """What the selected problem does; of a topic the partitions that are in trouble."""
+        """Return the detail lines: the selected problem's impact and events, or the selected topic's unhealthy
+        partitions.
+        """
         problem, state, width = self._problem, self.state, self.size.width
         if problem is not None:
             damage = NO_DAMAGE
@@ -187,7 +194,7 @@ class ProblemsView(DetailedTableView):
         return (name, Run(f"  {count}", Tone.MUTED))
 
     def _count(self) -> Line:
-        """`5 things are wrong, worst first`."""
+        """Format the number of problems for the title, such as `5 problems, worst first`."""
         view = self.state.problems
         wrong = len(view.wrong)
         words = counted(wrong, "problem")
@@ -199,6 +206,7 @@ class ProblemsView(DetailedTableView):
         return (Run(words, Tone.TITLE), Run(order), Run(missing, Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
+        """Return the notes next to the title, including a hint about the table that `tab` shows next."""
         to = (Run(f"{self.state.key('next-tab')}: {self._shown.value}", Tone.MUTED),)
         return (*super().remarks(), to)
 
@@ -211,6 +219,7 @@ class ProblemsView(DetailedTableView):
         return calm_sentence(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the available commands, including the suggested next step for the selected problem."""
         offered = super().offers() | {"next-tab"}
         if self.table.cursor_key is None:
             return offered
@@ -239,6 +248,9 @@ class ProblemsView(DetailedTableView):
             super().run_command(name)
 
     def run_typed(self, name: str, argument: str) -> str:
+        """Snooze the selected problem for a typed duration and return a confirmation. Other commands go to the
+        base class.
+        """
         problem = self._problem
         if name != "put-off" or problem is None:
             return super().run_typed(name, argument)
@@ -247,6 +259,7 @@ class ProblemsView(DetailedTableView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Open the resource that the selected problem is about, or the selected topic."""
         event.stop()
         problem, topic = self._problem, self.topic_here()
         if problem is not None:
@@ -256,12 +269,16 @@ class ProblemsView(DetailedTableView):
 
     @property
     def _problem(self) -> Problem | None:
-        """The one under the cursor, by the rows that are seen: after `tab` others may still be made."""
+        """Return the problem under the cursor, or None if the table does not list problems.
+
+        This checks the displayed rows instead of the mode, because the new rows may not be ready after `tab`.
+        """
         key: Hashable = self.table.cursor_key
         is_listed = isinstance(self.table.model, listed.ListedRows)
         return self.state.problems.by_key.get(str(key)) if is_listed and key is not None else None
 
     def chosen(self) -> Selection:
+        """Return the broker, group, connector or topic that the row under the cursor is about."""
         problem = self._problem
         place = None if problem is None else place_of(problem)
         if place is not None and place.screen == ScreenName.BROKER and isinstance(place.subject, int):
@@ -270,6 +287,7 @@ class ProblemsView(DetailedTableView):
         return super().chosen() if found is None else Selection(thing=found)
 
     def topic_here(self) -> str | None:
+        """Return the topic of the row under the cursor, or None if the row is not about a topic."""
         problem, key = self._problem, self.table.cursor_key
         if isinstance(self.table.model, listed.ListedRows):
             return None if problem is None else problem.about.topic
@@ -277,6 +295,7 @@ class ProblemsView(DetailedTableView):
         return name if isinstance(name, str) else None
 
     def looked_at(self) -> Collection[str]:
+        """Return the names of the topics in the visible topic or partition rows."""
         model, seen = self.table.model, self.table.visible_rows
         if isinstance(model, topic_problems.TopicProblemRows):
             return {model.index.name_at(row) for row in seen}
@@ -286,6 +305,7 @@ class ProblemsView(DetailedTableView):
 
 
 def _seconds_off(text: str) -> float:
+    """Parse a snooze duration into seconds. Raises `NotUnderstood` if it is invalid or out of range."""
     try:
         seconds = duration_ms(text) / 1_000
     except ValueError:

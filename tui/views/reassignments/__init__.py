@@ -1,1 +1,4 @@
-"""Partitions that are being moved: from where to where, how far, how fast."""
+"""The Reassignments screen, which shows the progress of running partition reassignments.
+
+`view.py` polls the cluster, and `rows.py` computes the copy rates and builds the rows.
+"""

@@ -1,4 +1,4 @@
-"""The rows of the screen of moves: from where to where, how far, how fast."""
+"""The rows of the Reassignments screen: source and target brokers, progress and copy rate."""
 
 from __future__ import annotations
 
@@ -27,14 +27,17 @@ MovedPartition = tuple[str, int]
 
 
 class MovePace:
-    """Bytes a second by the last two looks."""
+    """A tracker of each reassignment's copy rate in bytes per second, based on the last two polls."""
 
     def __init__(self) -> None:
         self._before: dict[MovedPartition, tuple[float, int]] = {}
         self._per_s: dict[MovedPartition, float] = {}
 
     def take(self, seen: Sequence[Moving], now: float) -> None:
-        """`now` in seconds, monotonic, for moves that do not say when their bytes were read."""
+        """Update the copy rates from a new poll.
+
+        `now` is the monotonic time in seconds. It is used for reassignments that have no `read_at`.
+        """
         kept: dict[MovedPartition, tuple[float, int]] = {}
         for move in seen:
             key = (move.topic, move.partition)
@@ -49,14 +52,17 @@ class MovePace:
         self._per_s = {key: per_s for key, per_s in self._per_s.items() if key in kept}
 
     def of(self, move: Moving) -> float | None:
+        """Return the copy rate of a reassignment in bytes per second, or None if it is unknown."""
         return self._per_s.get((move.topic, move.partition))
 
     @property
     def total(self) -> float | None:
+        """Return the sum of all known copy rates in bytes per second, or None if none is known."""
         return sum(self._per_s.values()) if self._per_s else None
 
 
 def rows(seen: Sequence[Moving], pace: MovePace, marks: Collection[Hashable]) -> list[Row]:
+    """Build a table row for each running reassignment."""
     return [_row(move, pace.of(move), marks) for move in seen]
 
 
@@ -78,13 +84,14 @@ def _row(move: Moving, per_s: float | None, marks: Collection[Hashable]) -> Row:
 
 
 def _left(move: Moving, per_s: float | None) -> str:
+    """Format the estimated time until a reassignment has finished copying."""
     if move.copied_bytes is None or move.total_bytes is None or not per_s:
         return UNKNOWN
     return age(max(0, move.total_bytes - move.copied_bytes) / per_s)
 
 
 def summary(seen: Sequence[Moving], pace: MovePace) -> str:
-    """`3 partitions, 12% done, 4.1M bytes/s`"""
+    """Summarize the reassignments for the title, as in `3 partitions, 12% done, 4.1M bytes/s`."""
     if not seen:
         return "none"
     parts = [counted(len(seen), "partition")]
@@ -99,7 +106,7 @@ def summary(seen: Sequence[Moving], pace: MovePace) -> str:
 
 
 def throttle_remark(throttled: Throttled) -> Line:
-    """What brokers are held to; empty where none is."""
+    """Format the lowest replication throttle, or return an empty line if no broker is throttled."""
     if not throttled.brokers:
         return ()
     told = [per_s for per_s in throttled.brokers.values() if per_s is not None]

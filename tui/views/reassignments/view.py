@@ -1,4 +1,4 @@
-"""Partitions that are being moved: which way, how far, how fast; where they can be stopped."""
+"""The view of the Reassignments screen."""
 
 from __future__ import annotations
 
@@ -30,10 +30,14 @@ if TYPE_CHECKING:
 PERIOD_S: Final = 2.0
 _TIMEOUT_S: Final = 10.0
 Looked = tuple[tuple[Moving, ...], Throttled]
+"""The running reassignments and the replication throttles."""
 
 
 class MovesView(TableView):
-    """Asks again and again while it is shown, and never twice at once."""
+    """The Reassignments screen, which shows running reassignments and lets the user cancel them.
+
+    It polls while it is visible, with at most one request in flight.
+    """
 
     ABOUT = HelpPage(
         "Partition reassignments in progress.",
@@ -62,6 +66,7 @@ class MovesView(TableView):
         self._reader: FreshReader[Looked] = FreshReader(state, self, self._took, _look, period_s=PERIOD_S)
 
     def show_place(self, place: Place) -> None:
+        """Show the screen and refresh its data immediately."""
         self._reader.make_stale()
         super().show_place(place)
 
@@ -70,6 +75,7 @@ class MovesView(TableView):
         super().update_view()
 
     def _took(self) -> None:
+        """Update the copy rates after a poll, and redraw if the screen is visible."""
         if self._moves is not None and self._reader.error is None:
             self._pace.take(self._moves, self.state.monotonic())
         if self.is_shown:
@@ -77,14 +83,16 @@ class MovesView(TableView):
 
     @property
     def _moves(self) -> tuple[Moving, ...] | None:
+        """Return the running reassignments, or None if they have not been loaded."""
         return None if self._reader.value is None else self._reader.value[0]
 
     @property
     def _throttled(self) -> Throttled | None:
+        """Return the replication throttles, or None if they have not been loaded."""
         return None if self._reader.value is None else self._reader.value[1]
 
     def _is_there(self, marked: Hashable) -> bool:
-        """Whether it is still being moved."""
+        """Return whether a marked partition is still being reassigned."""
         return self._moves is None or any((move.topic, move.partition) == marked for move in self._moves)
 
     def build(self) -> Steps[RowModel]:
@@ -100,10 +108,12 @@ class MovesView(TableView):
         return (name, Run(f"  {moves.summary(self._moves, self._pace)}", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
+        """Return the notes next to the title, including the replication throttle if there is one."""
         throttled = () if self._throttled is None else moves.throttle_remark(self._throttled)
         return tuple(remark for remark in (throttled, *super().remarks()) if remark)
 
     def faults(self) -> Sequence[Fault]:
+        """Return the read failures to display, including a failure to list the reassignments."""
         return (*super().faults(), *self._reader.faults("reassignments"))
 
     def empty_text(self, model: RowModel) -> str:
@@ -113,6 +123,7 @@ class MovesView(TableView):
         return "No reassignments are in progress." if self.name_filter.is_empty else super().empty_text(model)
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the commands that apply to the selected row and the current throttles."""
         offered = super().offers() | {"move"}
         if self.table.cursor_key is not None:
             offered |= {"open", "cancel-move"}
@@ -121,6 +132,7 @@ class MovesView(TableView):
         return offered
 
     def chosen(self) -> Selection:
+        """Return the marked partitions, or the partition under the cursor if none is marked."""
         keys = self.shown_marks or ({self.table.cursor_key} if self.table.cursor_key is not None else set())
         return Selection(
             partitions=by_topic(key for key in keys if isinstance(key, tuple)),
@@ -128,17 +140,20 @@ class MovesView(TableView):
         )
 
     def topic_here(self) -> str | None:
+        """Return the topic of the row under the cursor, or None if there is no row."""
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Open the topic of the selected reassignment."""
         event.stop()
         if isinstance(event.key, tuple):
             self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
 
 
 async def _look(cluster: Cluster) -> Looked:
+    """Fetch the running reassignments and the replication throttles."""
     admin = cluster.operator.admin
     seen = await look_at_moves(admin, _TIMEOUT_S)
     return seen, await look_at(admin, sorted({move.topic for move in seen}))

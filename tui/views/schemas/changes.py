@@ -1,4 +1,4 @@
-"""Asks what a change of the subject under the cursor should be, and opens its dialog. Each runs in a worker."""
+"""Opens the dialogs that change the selected subject. Each command runs in a worker."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ NONE_HERE: Final = "No subject is selected."
 
 
 async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
+    """Open the form that sets the compatibility level of the selected subject."""
     registry, subject = _here(app, chosen)
     rule = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
     here = {"registry": registry, "subject": subject}
@@ -29,12 +30,14 @@ async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
 
 
 async def delete_schema(app: DialogHost, chosen: Selection) -> None:
+    """Open the form that deletes the selected subject or one of its versions."""
     registry, subject = _here(app, chosen)
     here = {"registry": registry, "subject": subject}
     await fill_in(app, DeleteSchemaOperation(), here, f"Delete {safe(subject)}")
 
 
 def _here(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
+    """Return a registry client and the selected subject's name. Raises `ConfigError` if either is missing."""
     settings, subject = app.state.settings, chosen.one(SubjectHere)
     if settings.schema_registry is None or subject is None:
         raise ConfigError(NONE_HERE)

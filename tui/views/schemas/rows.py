@@ -1,4 +1,4 @@
-"""Rows of subjects, and what stands below the table of the selected one."""
+"""The rows of the subject table, and the lines that show the selected schema below it."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=12, rank=1, holds_names=True),
 )
 MOST_LINES: Final = 1_000
-"""Of a schema; `ktui schema show` has all."""
+"""The maximum number of schema lines to display. `ktui schema show` prints them all."""
 _INDENT: Final = Run("   ")
 _TONES: Final = {"+": Tone.GOOD, "-": Tone.BAD, "~": Tone.WARN}
 _WAITING: Final = Run("…", Tone.MUTED)
@@ -32,7 +32,11 @@ _UNKNOWN: Final = Run("?", Tone.MUTED)
 
 
 class SubjectRows:
-    """Of names in their order, each with what was known when this was made; `None`: it could not be read."""
+    """A table model with one row per subject name.
+
+    `known` holds the details that were loaded when the model was built. A value of None means that loading
+    failed.
+    """
 
     def __init__(
         self,
@@ -60,6 +64,7 @@ class SubjectRows:
 
 
 def _facts(subject: SchemaSubject | None) -> tuple[Run, Run, Run]:
+    """Return a subject's type, versions and compatibility cells, or question marks if it could not be loaded."""
     if subject is None:
         return (_UNKNOWN,) * 3
     return (
@@ -70,13 +75,13 @@ def _facts(subject: SchemaSubject | None) -> tuple[Run, Run, Run]:
 
 
 def waiting_lines(name: str, problem: str | None, width: int) -> Sequence[Line]:
-    """In place of a schema that is not known."""
+    """Return the lines to show while a schema is loading, or after loading failed with `problem`."""
     why = "Loading…" if problem is None else f"Cannot load the schema: {problem}"
     return (heading((Run(safe(name), Tone.TITLE),), width), (_INDENT, Run(safe(why), Tone.MUTED)))
 
 
 def page_lines(page: SchemaPage, width: int) -> Sequence[Line]:
-    """What a version changed, then its text."""
+    """Return the lines that show a schema version: its changes, its references and its text."""
     version = page.version
     told = f"  version {version.number}" + ("" if version.id is None else f", schema {version.id}")
     links = (
@@ -92,6 +97,7 @@ def page_lines(page: SchemaPage, width: int) -> Sequence[Line]:
 
 
 def _changes(page: SchemaPage) -> Iterator[Line]:
+    """Yield lines that list the field changes since the previous version, if they are known."""
     if page.changes is None:
         return
     what = "Changes" if page.changes else "No field changes"
@@ -101,11 +107,13 @@ def _changes(page: SchemaPage) -> Iterator[Line]:
 
 
 def _change(change: FieldChange) -> Run:
+    """Format a field change, coloured by whether the field was added, removed or changed."""
     text = str(change)
     return Run(safe(text), _TONES[text[0]])
 
 
 def _text(text: str, *, is_json: bool) -> Iterator[Line]:
+    """Yield the indented lines of a schema, truncated if it is long and highlighted if it is JSON."""
     lines = text.splitlines()
     for line in lines[:MOST_LINES]:
         yield (_INDENT, *(coloured(line) if is_json else (Run(safe(line)),)))

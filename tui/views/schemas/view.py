@@ -1,4 +1,4 @@
-"""Which schemas there are, and what the newest version of one changed. Only rows in sight are asked about."""
+"""The view of the Schemas screen. Details are requested only for the visible subjects."""
 
 from __future__ import annotations
 
@@ -36,6 +36,8 @@ _ON_EACH: Final = frozenset({"open", "edit-config", "set-compatibility", "delete
 
 
 class SchemasView(DetailedTableView):
+    """The Schemas screen, which lists registry subjects and shows the selected schema with its latest changes."""
+
     ABOUT = HelpPage(
         "Schema Registry subjects, and what changed in each version.",
         (
@@ -74,15 +76,16 @@ class SchemasView(DetailedTableView):
             )
             self._book = SubjectCache(registry, self._more_is_known, state.monotonic, state.now)
         self._listed: tuple[object, tuple[str, ...], dict[str, int]] = (None, (), {})
-        """For which names and filter, those that match, and where each stands."""
+        """The cached filter result: its input (names and filter text), the matching names, and the row of each."""
         self._version: SubjectVersion | None = None
-        """The one that is shown; None: the newest of the subject under the cursor."""
+        """The displayed version, or None for the latest version of the subject under the cursor."""
         self._sought: Met | None = None
-        """The schema of a record that one came from, until it is found."""
+        """The schema of the record that the user navigated from, until its subject is found."""
         self._refreshes = state.refreshes
         self.detail_panel.can_focus = True
 
     def build(self) -> Steps[RowModel]:
+        """Incrementally filter the subject names and return the table model."""
         names = () if self._book is None else self._book.names or ()
         wish = (names, self.name_filter.text)
         if self._listed[0] != wish:
@@ -94,13 +97,16 @@ class SchemasView(DetailedTableView):
         return rows.SubjectRows(*self._listed[1:], self._known(), self._topics_of)
 
     def _known(self) -> Mapping[str, SchemaSubject | None]:
-        """None: it could not be read."""
+        """Return the loaded subjects by name, with None for those that failed to load."""
         if self._book is None:
             return {}
         return {**{key: None for key in self._book.problems if isinstance(key, str)}, **self._book.subjects}
 
     def _topics_of(self, subject: str) -> Sequence[str]:
-        """The one that it is named after, then those whose records were written by it; in this cluster."""
+        """Return the topics in this cluster that use a subject.
+
+        The topic that the subject is named after comes first, then those whose records were seen using it.
+        """
         places = {} if self._book is None else self._book.places
         met = (
             topic for (_, topic), found in places.items() if any(each.subject == subject for each in found)
@@ -119,12 +125,14 @@ class SchemasView(DetailedTableView):
 
     @on(BigTable.Highlighted)
     def _looks_elsewhere(self) -> None:
+        """Reset the displayed version and the scroll position, and load the details of the highlighted subject."""
         if self._version is not None and self._version.subject != self._selected:
             self._version = None
         self.detail_panel.scroll_to(y=0, animate=False)
         self._ask_for_what_is_seen()
 
     def _ask_for_what_is_seen(self) -> None:
+        """Request the details of the visible subjects and the selected version, unless the view is hidden or paused."""
         if self._book is None or not self.is_shown or self.state.is_paused:
             return
         if self._refreshes != self.state.refreshes:
@@ -138,6 +146,7 @@ class SchemasView(DetailedTableView):
         self._book.look_at(ShownSubjects(names[seen.start : seen.stop], self._selected, number, met))
 
     def _more_is_known(self) -> None:
+        """Redraw the table and the details after the cache has loaded new data."""
         if self.is_shown:
             self.update_view()
             self._tell()
@@ -148,20 +157,22 @@ class SchemasView(DetailedTableView):
         return key if isinstance(key, str) else None
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Return the lines that show the selected schema version, or a placeholder until it has loaded."""
         yield from ()
         book, selected = self._book, self._selected
         if book is None or selected is None:
             return ()
-        width = self.size.width - 1  # beside the bar for scrolling
+        width = self.size.width - 1  # Leave one column for the scrollbar.
         wanted = book.page_wanted()
         page = None if wanted is None else book.pages.get(wanted)
         if page is not None:
             return rows.page_lines(page, width)
         return rows.waiting_lines(selected, book.problems.get(wanted or selected), width)
 
-    # The schema by which a record was written
+    # Navigating from a record to its schema
 
     def show_place(self, place: Place) -> None:
+        """Show the screen, and either jump to the schema ID in `place` or filter by its subject."""
         self._sought = None if place.aspect is None else (read_schema_id(place.aspect), str(place.subject))
         if self._sought is not None:
             self.set_filter("")
@@ -171,7 +182,10 @@ class SchemasView(DetailedTableView):
         super().show_place(place)
 
     def _go_to_sought(self) -> None:
-        """To where it stands, as soon as that is known: for choice in the subject of the record's topic."""
+        """Move the cursor to the requested schema once its subject is known, or report that it was not found.
+
+        If several subjects contain the schema, prefer the one that is named after the record's topic.
+        """
         sought, book = self._sought, self._book
         if sought is None or book is None or book.names is None:
             return
@@ -188,10 +202,11 @@ class SchemasView(DetailedTableView):
         if self.table.move_to_key(found.subject):
             self._version, self._sought = found, None
 
-    # The schema below the table is entered, to scroll, and left again
+    # Moving the focus to the schema for scrolling, and back to the table
 
     @on(BigTable.Selected)
     def _read_schema(self, event: BigTable.Selected) -> None:
+        """Focus the schema panel so that it can be scrolled."""
         event.stop()
         self.detail_panel.focus()
 
@@ -199,16 +214,19 @@ class SchemasView(DetailedTableView):
         return self.detail_panel.has_focus if action == "leave_schema" else True
 
     def action_leave_schema(self) -> None:
+        """Return the focus to the subject table."""
         self.table.focus()
 
-    # What is said around it
+    # Commands, title and messages
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the available commands, including those for the selected subject."""
         if self._selected is None:
             return super().offers()
         return super().offers() | _ON_EACH | ({"next-tab"} if len(self._numbers()) > 1 else set())
 
     def run_command(self, name: str) -> None:
+        """Run a command. `next-tab` shows the next older version, and wraps around to the latest."""
         if name == "next-tab" and self._selected is not None:
             numbers = self._numbers()
             here = numbers[-1] if self._version is None else self._version.number
@@ -220,15 +238,17 @@ class SchemasView(DetailedTableView):
             super().run_command(name)
 
     def _numbers(self) -> Sequence[int]:
-        """The versions of the subject under the cursor."""
+        """Return the version numbers of the subject under the cursor."""
         subject = None if self._book is None else self._book.subjects.get(self._selected or "")
         return () if subject is None else subject.versions
 
     def chosen(self) -> Selection:
+        """Return the subject under the cursor and its topic."""
         thing = None if self._selected is None else SubjectHere(self._selected)
         return replace(super().chosen(), thing=thing)
 
     def topic_here(self) -> str | None:
+        """Return the first topic that uses the selected subject, or None if there is none."""
         topics = () if self._selected is None else self._topics_of(self._selected)
         return topics[0] if topics else None
 
@@ -242,7 +262,10 @@ class SchemasView(DetailedTableView):
         )
 
     def faults(self) -> Sequence[Fault]:
-        """Without any name the empty place says why."""
+        """Return the read failures to display, including a failure to refresh the subject list.
+
+        If the list never loaded, the empty table shows the error instead.
+        """
         book = self._book
         if book is None or book.error is None or book.names is None:
             return super().faults()
