@@ -60,7 +60,7 @@ class TopicProblemRows:
 
     def __init__(self, index: OrderedTopics, look: TopicProblemLook) -> None:
         self.index = index
-        self._look = look
+        self._context = look
 
     @property
     def count(self) -> int:
@@ -71,45 +71,49 @@ class TopicProblemRows:
         if topic is None:
             name = self.index.name_at(index)
             return Row(name, (Run(safe(name)), Run("deleted", Tone.MUTED)), Tone.MUTED)
-        return _row(topic, self._look)
+        return _topic_row(topic, self._context)
 
     def index_of(self, key: Hashable) -> int | None:
         return self.index.row_of(key) if isinstance(key, str) else None
 
 
-def _row(topic: Topic, look: TopicProblemLook) -> Row:
+def _topic_row(topic: Topic, context: TopicProblemLook) -> Row:
     """Build the table row for a topic with unhealthy or reassigning partitions."""
     if topic.health.troubled:
-        state, in_sync, why = _worst(topic, look.states)
+        state, in_sync, impact = _describe_worst_partition(topic, context.states)
         count = topic.health.of_class(topic.health.worst)
     else:
-        state, in_sync, why = Run(MOVING_WORD, Tone.MUTED), Run(""), "planned"
+        state, in_sync, impact = Run(MOVING_WORD, Tone.MUTED), Run(""), "planned"
         count = topic.health.moving
-    of_now = look.rates.per_s(topic.name)
+    per_s = context.rates.per_s(topic.name)
     cells = (
         Run(safe(topic.name), Tone.TITLE if state.tone is Tone.BAD else Tone.NORMAL),
         state,
         Run(f"{number(count)} of {number(topic.partition_count)}"),
         in_sync,
-        Run(why),
-        Run(rate(of_now), Tone.NORMAL if of_now else Tone.MUTED),
-        look.readers.cell(topic),
+        Run(impact),
+        Run(rate(per_s), Tone.NORMAL if per_s else Tone.MUTED),
+        context.readers.cell(topic),
     )
     return Row(topic.name, cells)
 
 
-def _worst(topic: Topic, states: BrokerStates) -> tuple[Run, Run, str]:
+def _describe_worst_partition(topic: Topic, states: BrokerStates) -> tuple[Run, Run, str]:
     """Return the topic's worst health class, the smallest ISR in that class, and a description of the impact."""
-    which = topic.health.worst
-    indexes = list(not_well(topic) if which is PartitionClass.UNDER_REPLICATED else of_class(topic, which))
+    health_class = topic.health.worst
+    indexes = list(
+        not_well(topic) if health_class is PartitionClass.UNDER_REPLICATED else of_class(topic, health_class)
+    )
     if not indexes:
-        return Run(CLASS_WORD[which], CLASS_TONE[which]), Run(""), ""
-    worst = min((partition_at(topic.table, index) for index in indexes), key=lambda each: len(each.isr))
-    in_sync = 0 if which is PartitionClass.OFFLINE else len(worst.isr)
+        return Run(CLASS_WORD[health_class], CLASS_TONE[health_class]), Run(""), ""
+    worst = min(
+        (partition_at(topic.table, index) for index in indexes), key=lambda partition: len(partition.isr)
+    )
+    in_sync = 0 if health_class is PartitionClass.OFFLINE else len(worst.isr)
     return (
-        Run(CLASS_WORD[which], CLASS_TONE[which]),
+        Run(CLASS_WORD[health_class], CLASS_TONE[health_class]),
         Run(f"{in_sync} of {len(worst.replicas)}"),
-        consequence(worst, which, states, topic.name),
+        consequence(worst, health_class, states, topic.name),
     )
 
 

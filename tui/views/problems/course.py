@@ -36,9 +36,9 @@ SAME_MOMENT_S: Final = 5.0
 """How long after the start of a problem an event still counts as simultaneous."""
 LOOKED_AT: Final = 1_000
 """The maximum number of event groups, parts of a group, or leader changes to examine."""
-_FEW: Final = 5
+_MAX_LISTED: Final = 5
 """The maximum number of entries that are listed individually."""
-_WHAT: Final = 22
+_MIN_TITLE_WIDTH: Final = 22
 Step = tuple[str, str, str]
 """The time, title and detail of one line in the event list."""
 
@@ -47,103 +47,103 @@ def course_lines(
     problem: Problem, timeline: TimelineView, times: Times, now: float, width: int
 ) -> Sequence[Line]:
     """Return a heading and the events related to a problem, or no lines if none is known."""
-    if (story := own_story(problem, timeline)) is not None:
-        return (heading((Run("Events", Tone.TITLE),), width), *_drawn(_steps(story, times, now)))
+    if (group := own_story(problem, timeline)) is not None:
+        return (heading((Run("Events", Tone.TITLE),), width), *_format_steps(_event_steps(group, times, now)))
     if problem.since is None or problem.is_at_least:
         return ()
-    before = list(_before(problem.since, timeline))
+    before = list(_event_groups_near(problem.since, timeline))
     if not before:
         return ()
     steps = (
         (
-            f"{OBSERVED if story.is_observed else ' '}{times.exact(story.started_at, now)}",
-            title(story),
-            consequences(story),
+            f"{OBSERVED if group.is_observed else ' '}{times.exact(group.started_at, now)}",
+            title(group),
+            consequences(group),
         )
-        for story in before[-_FEW:]
+        for group in before[-_MAX_LISTED:]
     )
-    return (heading((Run("Events around that time", Tone.TITLE),), width), *_drawn(steps))
+    return (heading((Run("Events around that time", Tone.TITLE),), width), *_format_steps(steps))
 
 
 def own_story(problem: Problem, timeline: TimelineView) -> Story | None:
     """Return the newest open event group that began with the problem's broker or connector, or None."""
     about = problem.about
-    for story in islice(reversed(timeline.stories), LOOKED_AT):
-        if (head := story.head) is None or not story.is_open:
+    for group in islice(reversed(timeline.stories), LOOKED_AT):
+        if (head := group.head) is None or not group.is_open:
             continue
         is_broker = about.broker is not None and head.broker == about.broker
         is_connector = about.connector is not None and head.connector == about.connector
         if is_broker or is_connector:
-            return story
+            return group
     return None
 
 
-def _before(since: float, timeline: TimelineView) -> Iterator[Story]:
+def _event_groups_near(since: float, timeline: TimelineView) -> Iterator[Story]:
     """Yield the event groups that started shortly before or at the time `since`, oldest first."""
-    for story in timeline.stories[-LOOKED_AT:]:
-        if since - SHORTLY_S <= story.started_at <= since + SAME_MOMENT_S:
-            yield story
+    for group in timeline.stories[-LOOKED_AT:]:
+        if since - SHORTLY_S <= group.started_at <= since + SAME_MOMENT_S:
+            yield group
 
 
-def _steps(story: Story, times: Times, now: float) -> Iterator[Step]:
+def _event_steps(group: Story, times: Times, now: float) -> Iterator[Step]:
     """Yield the cause of an event group and then its effects, individually if they are few and otherwise as counts."""
-    if story.head is not None:
-        yield time_words(story.head, times, now), title(story), _more(story, story.head)
-    if story.size <= _FEW and not story.dropped:
-        for entry in map(story.entry, range(story.head is not None, story.size)):
-            about, what = subject(entry), what_happened(entry)
-            yield time_words(entry, times, now), about or what, what if about else ""
+    if group.head is not None:
+        yield time_words(group.head, times, now), title(group), _cause_detail(group, group.head)
+    if group.size <= _MAX_LISTED and not group.dropped:
+        for entry in map(group.entry, range(group.head is not None, group.size)):
+            about, description = subject(entry), what_happened(entry)
+            yield time_words(entry, times, now), about or description, description if about else ""
         return
     first: dict[Kind, Entry] = {}
-    for part in story.parts[:LOOKED_AT]:
+    for part in group.parts[:LOOKED_AT]:
         if part.size:
             for kind in part.counts:
                 first.setdefault(kind, part.entry(0))
-    for kind, words in counted_changes(story.counts):
-        more = _new_leaders(story) if kind is Kind.LEADER_MOVED else ""
+    for kind, summary in counted_changes(group.counts):
+        detail = _describe_new_leaders(group) if kind is Kind.LEADER_MOVED else ""
         # Entries that were dropped to save memory are still counted, but have no time.
-        yield time_words(first[kind], times, now) if kind in first else "", words, more
+        yield time_words(first[kind], times, now) if kind in first else "", summary, detail
 
 
-def _more(story: Story, head: Entry) -> str:
+def _cause_detail(group: Story, head: Entry) -> str:
     """Return why a connector failed or how a broker went down, or an empty string if that is unknown.
 
     Only the metadata log shows how a broker went down, and a crash can be recognized only if the broker led
     partitions.
     """
     if head.kind is Kind.CONNECTOR_FAILED:
-        return consequences(story)
+        return consequences(group)
     if head.stamp.source is not SourceName.METADATA_LOG:
         return ""
     if head.kind is Kind.BROKER_SHUTTING_DOWN:
         return "controlled shutdown"
     # A broker that leads no partitions can shut down immediately, and is then fenced as if it had crashed.
-    if head.kind is Kind.BROKER_FENCED and not OF_LEADERS.isdisjoint(story.counts):
+    if head.kind is Kind.BROKER_FENCED and not OF_LEADERS.isdisjoint(group.counts):
         return "crashed or lost its connection"
     return ""
 
 
-def _new_leaders(story: Story) -> str:
+def _describe_new_leaders(group: Story) -> str:
     """Count the leader changes by new leader, as in `9 to broker 1, 3 to broker 2`.
 
     Return an empty string if the group has too many entries to examine, or if some were dropped.
     """
-    if story.size > LOOKED_AT or story.dropped:
+    if group.size > LOOKED_AT or group.dropped:
         return ""
     moved = Counter(
-        entry.after for entry in map(story.entry, range(story.size)) if entry.kind is Kind.LEADER_MOVED
+        entry.after for entry in map(group.entry, range(group.size)) if entry.kind is Kind.LEADER_MOVED
     )
-    return ", ".join(f"{count} to broker {broker}" for broker, count in moved.most_common(_FEW))
+    return ", ".join(f"{count} to broker {broker}" for broker, count in moved.most_common(_MAX_LISTED))
 
 
-def _drawn(steps: Iterator[Step]) -> Iterator[Line]:
+def _format_steps(steps: Iterator[Step]) -> Iterator[Line]:
     """Format the steps as lines with aligned time, title and detail columns."""
-    told = list(steps)
-    room = max([_WHAT, *(text_width(what) for _, what, more in told if more)])
-    time = max((text_width(when) for when, _, _ in told), default=0)
-    for when, what, more in told:
+    rows = list(steps)
+    title_width = max([_MIN_TITLE_WIDTH, *(text_width(label) for _, label, detail in rows if detail)])
+    time_width = max((text_width(timestamp) for timestamp, _, _ in rows), default=0)
+    for timestamp, label, detail in rows:
         yield (
-            Run(f"   {when:{time}}  ", Tone.MUTED),
-            Run(fit(what, room) if more else what),
-            Run(f"  {more}" if more else "", Tone.MUTED),
+            Run(f"   {timestamp:{time_width}}  ", Tone.MUTED),
+            Run(fit(label, title_width) if detail else label),
+            Run(f"  {detail}" if detail else "", Tone.MUTED),
         )

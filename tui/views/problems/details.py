@@ -29,9 +29,9 @@ def head_line(problem: Problem, snapshot: ClusterSnapshot, now: float, width: in
     """Format the heading of the details, such as `─ broker 3 is missing  for 9s   127.0.0.1:26796, rack r3 ───`."""
     since = "" if problem.since is None or problem.is_at_least else f"  for {age(now - problem.since)}"
     broker = None if problem.about.broker is None else snapshot.broker(problem.about.broker)
-    where = "" if broker is None else f"   {whereabouts(broker)}"
+    broker_info = "" if broker is None else f"   {whereabouts(broker)}"
     title = Run(f"{what(problem)}{since}", SEVERITY_TONE[problem.severity])
-    return heading((title, Run(where.rstrip(), Tone.MUTED)), width)
+    return heading((title, Run(broker_info.rstrip(), Tone.MUTED)), width)
 
 
 def detail_lines(
@@ -48,24 +48,24 @@ def detail_lines(
 
     `damage` is the impact on the partitions of the broker that the problem is about.
     """
-    room = width - len(_INDENT.text) - 1
-    told = list(consequences(problem, snapshot, times, room))
+    text_width = width - len(_INDENT.text) - 1
+    impact = list(consequences(problem, snapshot, times, text_width))
     if damage.of and problem.kind is not Kind.CLUSTER_UNREACHABLE:
-        told = [loss_line(damage, loss, room) for loss in Loss if loss in damage.of]
-    for line in (*told, *felt_lines(problem, damage, users)):
-        yield from _indented(line, room)
-    if follows := [other for other in problems.problems if other.explained_by == problem.key]:
+        impact = [loss_line(damage, level, text_width) for level in Loss if level in damage.of]
+    for line in (*impact, *felt_lines(problem, damage, users)):
+        yield from _wrap_and_indent(line, text_width)
+    if caused := [other for other in problems.problems if other.explained_by == problem.key]:
         yield ()
         yield (
             _INDENT,
-            Run(f"Causes {counted(len(follows), 'other problem')}", Tone.MUTED),
+            Run(f"Causes {counted(len(caused), 'other problem')}", Tone.MUTED),
         )
-        for line in short_lines(follows[:FOLLOW], room, key):
+        for line in short_lines(caused[:FOLLOW], text_width, key):
             yield (_INDENT, *line)
     yield ()
-    yield from _indented(next_line(problem, snapshot, key, room), room)
+    yield from _wrap_and_indent(next_line(problem, snapshot, key, text_width), text_width)
 
 
-def _indented(line: Line, room: int) -> Sequence[Line]:
+def _wrap_and_indent(line: Line, width: int) -> Sequence[Line]:
     """Wrap a line to `width` and indent each resulting line."""
-    return [(_INDENT, *piece) for piece in wrap_line(line, room)]
+    return [(_INDENT, *piece) for piece in wrap_line(line, width)]

@@ -26,7 +26,7 @@ NAME: Final = 40
 MOST_PARTS: Final = 3
 MOST_READ: Final = 100
 """The maximum number of topics whose consumers are looked up."""
-_OF_KAFKA: Final = {
+_INTERNAL_TOPIC_USES: Final = {
     CONSUMER_OFFSETS: "offset commits",
     TRANSACTION_STATE: "transactions",
     "__share_group_state": "share groups",
@@ -48,78 +48,80 @@ class Users:
 def felt_lines(problem: Problem, damage: Damage, users: Users) -> Iterator[Line]:
     """Yield lines that say which clients a problem affects, or would affect after one more failure."""
     about = problem.about
-    stopped, at_risk = _topics(problem, damage)
+    stopped, at_risk = _affected_topics(problem, damage)
     if about.group is not None:
-        yield from _places(users.groups.details.get(about.group))
+        yield from _problem_partition_lines(users.groups.details.get(about.group))
     elif about.connector is not None:
-        yield from _without(problem, users)
+        yield from _connector_impact_lines(problem, users)
     elif stopped:
-        yield _felt(_writers_and_readers(problem, stopped, users.readers))
+        yield _affects_line(_describe_clients(problem, stopped, users.readers))
     elif at_risk:
-        told = _writers_and_readers(problem, at_risk, users.readers)
-        yield _felt(f"no clients yet. One more failure would block {told}")
+        clients = _describe_clients(problem, at_risk, users.readers)
+        yield _affects_line(f"no clients yet. One more failure would block {clients}")
 
 
-def _felt(words: str) -> Line:
+def _affects_line(text: str) -> Line:
     """Return `text` as a line with the "Affects" label."""
-    return (Run(LABEL, Tone.TITLE), Run(words))
+    return (Run(LABEL, Tone.TITLE), Run(text))
 
 
-def _topics(problem: Problem, damage: Damage) -> tuple[Sequence[str], Sequence[str]]:
+def _affected_topics(problem: Problem, damage: Damage) -> tuple[Sequence[str], Sequence[str]]:
     """Return the topics that the problem blocks, and the topics that one more failure would block."""
     topic, effect = problem.about.topic, problem.effect
     if topic is None:
-        return _lost(damage, _STOPPED), _lost(damage, _AT_RISK)
+        return _topics_at_levels(damage, _STOPPED), _topics_at_levels(damage, _AT_RISK)
     is_stopped = bool(effect.offline or effect.refuse_writes)
     is_at_risk = bool(effect.one_from_offline or effect.one_from_refusing) or problem.kind is Kind.ONE_COPY
     return (topic,) * is_stopped, (topic,) * is_at_risk
 
 
-def _lost(damage: Damage, losses: Sequence[Loss]) -> Sequence[str]:
+def _topics_at_levels(impact: Damage, levels: Sequence[Loss]) -> Sequence[str]:
     """Return the distinct names of the topics that have any of the given impact levels."""
-    return list(dict.fromkeys(lost.topic.name for loss in losses for lost in damage.of.get(loss, ())))
+    return list(
+        dict.fromkeys(affected.topic.name for level in levels for affected in impact.of.get(level, ()))
+    )
 
 
-def _writers_and_readers(problem: Problem, topics: Sequence[str], readers: Readers) -> str:
+def _describe_clients(problem: Problem, topics: Sequence[str], readers: Readers) -> str:
     """Describe the clients of the topics, as in `offset commits, and producers to orders (consumed by billing)`."""
-    of_kafka = [_OF_KAFKA[name] for name in topics if name in _OF_KAFKA]
-    others = [name for name in topics if name not in _OF_KAFKA]
+    internal_uses = [_INTERNAL_TOPIC_USES[name] for name in topics if name in _INTERNAL_TOPIC_USES]
+    others = [name for name in topics if name not in _INTERNAL_TOPIC_USES]
     if not others:
-        return listing(of_kafka, "and")
+        return listing(internal_uses, "and")
     # The heading already names the problem's own topic.
-    writers = f"producers to {_some(others)}" if problem.about.topic is None else "its producers"
-    return f"{', '.join([*of_kafka, 'and ']) if of_kafka else ''}{writers} ({_readers(others, readers)})"
+    producers = f"producers to {_join_names(others)}" if problem.about.topic is None else "its producers"
+    return f"{', '.join([*internal_uses, 'and ']) if internal_uses else ''}{producers} ({_describe_consumers(others, readers)})"
 
 
-def _readers(topics: Sequence[str], readers: Readers) -> str:
+def _describe_consumers(topics: Sequence[str], readers: Readers) -> str:
     """Name the groups that consume the topics, or say that there are none or that they are unknown."""
     names = list(dict.fromkeys(reader.name for topic in topics[:MOST_READ] for reader in readers.of(topic)))
     if names:
-        return f"consumed by {_some(sorted(names))}"
+        return f"consumed by {_join_names(sorted(names))}"
     is_known = readers.is_complete and len(topics) <= MOST_READ
     return "no consumer groups" if is_known else "consumer groups unknown"
 
 
-def _some(names: Sequence[str]) -> str:
+def _join_names(names: Sequence[str]) -> str:
     """Join the first few names and count the rest, as in `billing, reports and 3 more`."""
-    most = MOST_NAMED if len(names) > MOST_NAMED + 1 else len(names)
-    told = [cut_start(safe(name), NAME) for name in names[:most]]
-    left = len(names) - len(told)
-    return listing([*told, f"{left:,} more"] if left else told, "and")
+    limit = MOST_NAMED if len(names) > MOST_NAMED + 1 else len(names)
+    shown = [cut_start(safe(name), NAME) for name in names[:limit]]
+    omitted = len(names) - len(shown)
+    return listing([*shown, f"{omitted:,} more"] if omitted else shown, "and")
 
 
-def _places(detail: GroupDetail | None) -> Iterator[Line]:
+def _problem_partition_lines(detail: GroupDetail | None) -> Iterator[Line]:
     """Yield a line for each of the worst partitions on which a group has a lag problem or lost records."""
     parts = () if detail is None else detail.parts or ()
-    wrong = [part for part in parts if part.status not in (None, LagStatus.OK) or part.lost]
-    wrong.sort(key=lambda part: (-(part.lost or 0), -(part.lag or 0)))
-    for part in wrong[:MOST_PARTS]:
-        yield (Run("At  ", Tone.TITLE), Run(", ".join(_standing(part))))
-    if len(wrong) > MOST_PARTS:
-        yield (Run(f"    and {counted(len(wrong) - MOST_PARTS, 'more partition')}", Tone.MUTED),)
+    unhealthy = [part for part in parts if part.status not in (None, LagStatus.OK) or part.lost]
+    unhealthy.sort(key=lambda part: (-(part.lost or 0), -(part.lag or 0)))
+    for part in unhealthy[:MOST_PARTS]:
+        yield (Run("At  ", Tone.TITLE), Run(", ".join(_partition_progress_phrases(part))))
+    if len(unhealthy) > MOST_PARTS:
+        yield (Run(f"    and {counted(len(unhealthy) - MOST_PARTS, 'more partition')}", Tone.MUTED),)
 
 
-def _standing(part: GroupPart) -> Iterator[str]:
+def _partition_progress_phrases(part: GroupPart) -> Iterator[str]:
     """Yield phrases with a group's offset, lost records, lag, stall time and assigned member on one partition."""
     offset = "" if part.committed is None else f" offset {number(part.committed)}"
     yield f"{safe(part.topic)}-{part.index}{offset}"
@@ -133,16 +135,16 @@ def _standing(part: GroupPart) -> Iterator[str]:
         yield f"assigned to {safe(part.member.client_id)} at {safe(part.member.host.removeprefix('/'))}"
 
 
-def _without(problem: Problem, users: Users) -> Iterator[Line]:
+def _connector_impact_lines(problem: Problem, clients: Users) -> Iterator[Line]:
     """Yield a line that says which topics a failed connector no longer fully delivers or produces."""
-    connector = users.connectors.by_name.get(problem.about.connector or "")
+    connector = clients.connectors.by_name.get(problem.about.connector or "")
     if connector is None or not connector.topics:
         return
-    what = "only some records" if problem.effect.tasks_running else "no records"
-    topics = _some(connector.topics)
+    amount = "only some records" if problem.effect.tasks_running else "no records"
+    topics = _join_names(connector.topics)
     if connector.kind == SINK:
-        yield _felt(f"{safe(connector.class_name)} is delivering {what} from {topics}")
+        yield _affects_line(f"{safe(connector.class_name)} is delivering {amount} from {topics}")
     else:
-        yield _felt(
-            f"{topics} ({_readers(connector.topics, users.readers)}): the connector is producing {what}"
+        yield _affects_line(
+            f"{topics} ({_describe_consumers(connector.topics, clients.readers)}): the connector is producing {amount}"
         )

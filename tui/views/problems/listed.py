@@ -25,10 +25,10 @@ BARS_FROM: Final = 140
 BAR: Final = 36
 _DAY_S: Final = 86_400.0
 SPANS_S: Final = (300.0, 900.0, 3_600.0, 6 * 3_600.0, _DAY_S, 7 * _DAY_S)
-_WHAT: Final = 27
-_SCROLLBAR: Final = 1
+_MIN_TITLE_WIDTH: Final = 27
+_SCROLLBAR_WIDTH: Final = 1
 _SINCE: Final = ColumnSpec("since", "SINCE", 8)
-_DOES: Final = ColumnSpec("does", "IMPACT", 26, min_width=16, grow=True, max_width=70, rank=1)
+_IMPACT: Final = ColumnSpec("does", "IMPACT", 26, min_width=16, grow=True, max_width=70, rank=1)
 """The impact column, which is dropped first when space is short.
 
 The impact is repeated below the table, whereas the next step appears nowhere else in the list.
@@ -49,15 +49,15 @@ def rows_of(problems: ProblemsView, name_filter: NameFilter) -> Sequence[Problem
 def span_of(problems: Sequence[Problem], now: float) -> float:
     """Return the shortest span in seconds for the time axis that includes the start of most problems."""
     ages = sorted(now - problem.since for problem in problems if problem.since is not None)
-    middle = ages[len(ages) // 2] if ages else 0.0
-    return next((span for span in SPANS_S if span > 1.2 * middle), SPANS_S[-1])
+    median_age = ages[len(ages) // 2] if ages else 0.0
+    return next((span for span in SPANS_S if span > 1.2 * median_age), SPANS_S[-1])
 
 
 def columns(room: int, axis: str = "") -> tuple[ColumnSpec, ...]:
     """Return the columns for a table that is `room` cells wide. `axis` is the heading of the duration bars."""
-    name = ColumnSpec("what", "PROBLEM", max(_WHAT, min(44, room // 4)))
+    name = ColumnSpec("what", "PROBLEM", max(_MIN_TITLE_WIDTH, min(44, room // 4)))
     bar = (ColumnSpec("bar", axis, BAR),) if room >= BARS_FROM else ()
-    return (_SINCE, name, _DOES, *bar, _NEXT)
+    return (_SINCE, name, _IMPACT, *bar, _NEXT)
 
 
 def axis_title(times: Times, now: float, span_s: float) -> str:
@@ -81,10 +81,10 @@ class ListedRows:
         put_off_until: Callable[[str], float],
     ) -> None:
         self.problems = problems
-        self._room, self._columns = room, columns(room)
-        placed = lay_out(self._columns, room - GUTTER - _SCROLLBAR)
-        self._impact_width = next((each.width for each in placed if each.spec is _DOES), None)
-        self._times, self._now, self._key, self._until = times, now, key, put_off_until
+        self._width, self._columns = room, columns(room)
+        placed = lay_out(self._columns, room - GUTTER - _SCROLLBAR_WIDTH)
+        self._impact_width = next((column.width for column in placed if column.spec is _IMPACT), None)
+        self._times, self._now, self._key_hint, self._snoozed_until = times, now, key, put_off_until
         self._span_s = span_of(problems, now)
         self._index = {problem.key: index for index, problem in enumerate(problems)}
 
@@ -101,31 +101,34 @@ class ListedRows:
         problem = self.problems[index]
         tone = Tone.MUTED if problem.is_put_off else SEVERITY_TONE[problem.severity]
         cells: dict[str, Run | Line] = {
-            "since": Run(_since(problem, self._times, self._now), Tone.MUTED),
+            "since": Run(_format_start_time(problem, self._times, self._now), Tone.MUTED),
             "what": Run(what_within(problem, self._columns[1].width), tone),
             "does": Run(
-                short_effect(problem.effect, self._impact_width) or safe(problem.reason or ""), _rest(problem)
+                short_effect(problem.effect, self._impact_width) or safe(problem.reason or ""),
+                _impact_tone(problem),
             ),
             "bar": Run(bar(problem, self._now, self._span_s), tone),
-            "next": self._put_off(problem) if problem.is_put_off else self._next(problem),
+            "next": self._snooze_cell(problem) if problem.is_put_off else self._next_step_cell(problem),
         }
-        sign = Run(SEVERITY_SIGN[problem.severity], tone)
-        return Row(problem.key, tuple(cells[column.key] for column in self._columns), sign=sign)
+        symbol = Run(SEVERITY_SIGN[problem.severity], tone)
+        return Row(problem.key, tuple(cells[column.key] for column in self._columns), sign=symbol)
 
-    def _put_off(self, problem: Problem) -> Run:
+    def _snooze_cell(self, problem: Problem) -> Run:
         """Format the remaining snooze time, or the key to unsnooze if the snooze has no end."""
-        until = self._until(problem.key)
-        words = f"{self._key('put-off')} unsnooze" if isinf(until) else f"snoozed {age(until - self._now)}"
-        return Run(words, Tone.MUTED)
+        until = self._snoozed_until(problem.key)
+        text = (
+            f"{self._key_hint('put-off')} unsnooze" if isinf(until) else f"snoozed {age(until - self._now)}"
+        )
+        return Run(text, Tone.MUTED)
 
-    def _next(self, problem: Problem) -> Line:
+    def _next_step_cell(self, problem: Problem) -> Line:
         """Format the suggested next step, shortened in a narrow table where the row already names the broker to
         start.
         """
-        told = next_runs(problem, self._key)
-        is_long = cell_width(told) > _NEXT.width and self._room < BARS_FROM
+        runs = next_runs(problem, self._key_hint)
+        is_long = cell_width(runs) > _NEXT.width and self._width < BARS_FROM
         if not is_long or problem.next not in (Act.START, Act.UNREGISTER):
-            return told
+            return runs
         if problem.start_first:
             return (Run(f"start {','.join(map(str, problem.start_first))} first"),)
         if problem.kind is Kind.NO_CONTROLLER:
@@ -136,12 +139,12 @@ class ListedRows:
         return self._index.get(key) if isinstance(key, str) else None
 
 
-def _rest(problem: Problem) -> Tone:
+def _impact_tone(problem: Problem) -> Tone:
     """Return the tone of the impact cell, which is muted for problems that are snoozed or only informational."""
     return Tone.MUTED if problem.is_put_off or not problem.counts else Tone.NORMAL
 
 
-def _since(problem: Problem, times: Times, now: float) -> str:
+def _format_start_time(problem: Problem, times: Times, now: float) -> str:
     """Format the time at which a problem began, or return `earlier` if it already existed at the first check."""
     if problem.since is None:
         return UNKNOWN

@@ -50,43 +50,43 @@ class ProblemSearch:
     """A search for unhealthy and reassigning partitions that reuses its results for unchanged chunks of topics."""
 
     def __init__(self) -> None:
-        self._of_class = {which: _search_for(which) for which in WORST_FIRST}
-        self._moving = PartitionsKept(_picked_moving, lambda chunk: chunk.health.moving > 0)
+        self._selectors = {health_class: _selector_for_class(health_class) for health_class in WORST_FIRST}
+        self._moving = PartitionsKept(_healthy_reassigning_partitions, lambda chunk: chunk.health.moving > 0)
 
     def find(self, topics: TopicMap, limit: int = LIMIT) -> Steps[ProblemList]:
         """Incrementally find up to `limit` unhealthy or reassigning partitions, worst first."""
         groups: list[tuple[PartitionClass | None, SomePartitions]] = []
-        left = limit
-        for which, search in (*self._of_class.items(), (None, self._moving)):
-            if left <= 0:
+        remaining = limit
+        for health_class, selector in (*self._selectors.items(), (None, self._moving)):
+            if remaining <= 0:
                 break
-            found = yield from search.select(topics, left)
+            found = yield from selector.select(topics, remaining)
             if found.count:
-                groups.append((which, found))
-            left -= found.count
+                groups.append((health_class, found))
+            remaining -= found.count
         return ProblemList(tuple(groups), limit)
 
 
-def _search_for(which: PartitionClass) -> PartitionsKept:
+def _selector_for_class(health_class: PartitionClass) -> PartitionsKept:
     """Create a selector for the partitions in one health class."""
 
     def pick(topic: Topic) -> Iterable[int]:
         """Return the indexes of the topic's partitions that are in the health class."""
-        if topic.health is ALL_WELL or not topic.health.of_class(which):
+        if topic.health is ALL_WELL or not topic.health.of_class(health_class):
             return ()
-        return of_class(topic, which)
+        return of_class(topic, health_class)
 
     return PartitionsKept(
-        pick, lambda chunk: chunk.health is not ALL_WELL and chunk.health.of_class(which) > 0
+        pick, lambda chunk: chunk.health is not ALL_WELL and chunk.health.of_class(health_class) > 0
     )
 
 
-def _picked_moving(topic: Topic) -> Iterable[int]:
+def _healthy_reassigning_partitions(topic: Topic) -> Iterable[int]:
     """Return the indexes of the topic's partitions that are being reassigned and are otherwise healthy."""
     if not topic.moving:
         return ()
-    well = ranks(topic)
-    return (index for index in sorted(topic.moving) if index < len(well) and well[index] == WELL)
+    severities = ranks(topic)
+    return (index for index in sorted(topic.moving) if index < len(severities) and severities[index] == WELL)
 
 
 @dataclass(frozen=True, eq=False)
@@ -100,32 +100,32 @@ class ProblemList:
     limit: int = LIMIT
 
     @cached_property
-    def _ends(self) -> tuple[int, ...]:
+    def _group_ends(self) -> tuple[int, ...]:
         """Return the cumulative row count at the end of each group."""
         return tuple(accumulate(found.count for _, found in self.groups))
 
     @property
     def is_full(self) -> bool:
         """Return whether the search stopped at the limit, so that there may be more partitions."""
-        return bool(self.groups) and self._ends[-1] >= self.limit
+        return bool(self.groups) and self._group_ends[-1] >= self.limit
 
     @property
     def count(self) -> int:
-        return min(self.limit, self._ends[-1]) if self.groups else 0
+        return min(self.limit, self._group_ends[-1]) if self.groups else 0
 
     def at(self, row: int) -> tuple[PartitionClass | None, Topic, int]:
         """Return the health class, the topic and the partition index at a row."""
-        position = bisect_right(self._ends, row)
-        which, found = self.groups[position]
-        topic, index = found.at(row - (self._ends[position - 1] if position else 0))
-        return which, topic, index
+        position = bisect_right(self._group_ends, row)
+        health_class, found = self.groups[position]
+        topic, index = found.at(row - (self._group_ends[position - 1] if position else 0))
+        return health_class, topic, index
 
     def row_of(self, key: TopicPartition) -> int | None:
         """Return the row of a partition, or None if it is not listed."""
         for position, (_, found) in enumerate(self.groups):
             row = found.row_of(key)
             if row is not None:
-                absolute = row + (self._ends[position - 1] if position else 0)
+                absolute = row + (self._group_ends[position - 1] if position else 0)
                 return absolute if absolute < self.count else None
         return None
 
@@ -144,31 +144,31 @@ class ProblemRows:
 
     def __init__(self, problems: ProblemList, look: ProblemLook) -> None:
         self.problems = problems
-        self._look = look
+        self._context = look
 
     @property
     def count(self) -> int:
         return self.problems.count
 
     def row(self, index: int) -> Row:
-        which, topic, number = self.problems.at(index)
+        health_class, topic, number = self.problems.at(index)
         partition = partition_at(topic.table, number)
         key = (topic.name, number)
-        since = self._look.since.get(key)
-        if which is None:
-            name, why = Run(MOVING_WORD, Tone.MUTED), "planned"
+        since = self._context.since.get(key)
+        if health_class is None:
+            name, cause = Run(MOVING_WORD, Tone.MUTED), "planned"
         else:
-            name = Run(CLASS_WORD[which], CLASS_TONE[which])
-            why = blame(partition, which, self._look.states, topic.name)
+            name = Run(CLASS_WORD[health_class], CLASS_TONE[health_class])
+            cause = blame(partition, health_class, self._context.states, topic.name)
         cells = (
             name,
             Run(safe(topic.name)),
             Run(str(number)),
-            replicas_cell(partition, self._look.states),
+            replicas_cell(partition, self._context.states),
             isr_cell(partition),
             min_isr_cell(topic),
-            Run(UNKNOWN if since is None else age(self._look.now - since), Tone.MUTED),
-            Run(why, Tone.MUTED if which is None else Tone.NORMAL),
+            Run(UNKNOWN if since is None else age(self._context.now - since), Tone.MUTED),
+            Run(cause, Tone.MUTED if health_class is None else Tone.NORMAL),
         )
         return Row(key, cells)
 

@@ -55,7 +55,7 @@ class Shown(Enum):
     PARTITIONS = "all problems"
 
 
-_ORDER: Final = tuple(Shown)
+_MODES: Final = tuple(Shown)
 MOST_DAYS_OFF: Final = 30
 
 
@@ -92,52 +92,52 @@ class ProblemsView(DetailedTableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._shown = Shown.ALL
+        self._mode = Shown.ALL
         self._search = problems.ProblemSearch()
-        self._troubled = topic_problems.troubled_topics()
-        self._damage: tuple[int | None, DamageSearch] = (None, DamageSearch())
-        self._names: TopicsKept | None = None
-        self._readers = ReaderBook()
+        self._unhealthy_selector = topic_problems.troubled_topics()
+        self._impact_scan: tuple[int | None, DamageSearch] = (None, DamageSearch())
+        self._name_selector: TopicsKept | None = None
+        self._consumers = ReaderBook()
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        if self._shown is Shown.ALL:
+        if self._mode is Shown.ALL:
             model = self.table.model
             return listed.columns(self.room, model.axis if isinstance(model, listed.ListedRows) else "")
-        return topic_problems.COLUMNS if self._shown is Shown.TOPICS else problems.COLUMNS
+        return topic_problems.COLUMNS if self._mode is Shown.TOPICS else problems.COLUMNS
 
     def set_filter(self, text: str) -> None:
-        self._names = None
+        self._name_selector = None
         self._search = problems.ProblemSearch()
-        self._troubled = topic_problems.troubled_topics()
+        self._unhealthy_selector = topic_problems.troubled_topics()
         super().set_filter(text)
 
     def build(self) -> Steps[RowModel]:
         """Incrementally build the table model for the current mode and filter."""
         state, snapshot = self.state, self.state.snapshot
-        if self._shown is Shown.ALL:
+        if self._mode is Shown.ALL:
             found = listed.rows_of(state.problems, self.name_filter)
             return listed.ListedRows(
                 found, self.room, state.times, state.now(), state.hint, state.put_off_until
             )
         topics = snapshot.topics
         if not self.name_filter.is_empty:
-            if self._names is None:
+            if self._name_selector is None:
                 matches = self.name_filter.matches
-                self._names = TopicsKept(lambda topic: matches(topic.name))
-            topics = yield from self._names.select(topics)
-        if self._shown is Shown.TOPICS:
-            troubled = yield from self._troubled.select(topics)
-            index = yield from topic_problems.by_topic(troubled)
-            readers = yield from self._readers.look(state.groups, state.problems, state.connectors)
-            look = topic_problems.TopicProblemLook(self._states, state.rates, readers)
-            return topic_problems.TopicProblemRows(index, look)
+                self._name_selector = TopicsKept(lambda topic: matches(topic.name))
+            topics = yield from self._name_selector.select(topics)
+        if self._mode is Shown.TOPICS:
+            unhealthy = yield from self._unhealthy_selector.select(topics)
+            index = yield from topic_problems.by_topic(unhealthy)
+            readers = yield from self._consumers.look(state.groups, state.problems, state.connectors)
+            context = topic_problems.TopicProblemLook(self._broker_states, state.rates, readers)
+            return topic_problems.TopicProblemRows(index, context)
         rows = yield from self._search.find(topics)
         return problems.ProblemRows(
-            rows, problems.ProblemLook(self._states, snapshot.problem_since, state.now())
+            rows, problems.ProblemLook(self._broker_states, snapshot.problem_since, state.now())
         )
 
     @property
-    def _states(self) -> BrokerStates:
+    def _broker_states(self) -> BrokerStates:
         snapshot = self.state.snapshot
         return BrokerStates.in_snapshot(snapshot)
 
@@ -150,31 +150,31 @@ class ProblemsView(DetailedTableView):
         """Return the detail lines: the selected problem's impact and events, or the selected topic's unhealthy
         partitions.
         """
-        problem, state, width = self._problem, self.state, self.size.width
+        problem, state, width = self._selected_problem, self.state, self.size.width
         if problem is not None:
-            damage = NO_DAMAGE
+            impact = NO_DAMAGE
             if (broker := problem.about.broker) is not None and problem.effect.partitions:
-                if self._damage[0] != broker:
-                    self._damage = (broker, DamageSearch(broker))
-                damage = yield from self._damage[1].find(state.snapshot.topics)
-            readers = yield from self._readers.look(state.groups, state.problems, state.connectors)
-            users = Users(readers, state.groups, state.connectors)
-            told = detail_lines(
-                problem, state.problems, state.snapshot, damage, users, state.hint, width, state.times
+                if self._impact_scan[0] != broker:
+                    self._impact_scan = (broker, DamageSearch(broker))
+                impact = yield from self._impact_scan[1].find(state.snapshot.topics)
+            readers = yield from self._consumers.look(state.groups, state.problems, state.connectors)
+            clients = Users(readers, state.groups, state.connectors)
+            body = detail_lines(
+                problem, state.problems, state.snapshot, impact, clients, state.hint, width, state.times
             )
-            course = course_lines(problem, state.timeline, state.times, state.now(), width)
+            events = course_lines(problem, state.timeline, state.times, state.now(), width)
             return (
                 head_line(problem, state.snapshot, state.now(), width),
-                *told,
-                *(((), *course) if course else ()),
+                *body,
+                *(((), *events) if events else ()),
             )
         topic = state.snapshot.topics.get(self.topic_here() or "")
         if topic is None:
             return ()
         found = [(topic, index) for index in not_well(topic)]
-        said = f"  {number(len(found))} of {counted(topic.partition_count, 'partition')}"
-        title = heading((Run(safe(topic.name), Tone.TITLE), Run(said, Tone.MUTED)), width)
-        return (title, *partition_lines(found, self._states, width, self.detail_height - 1))
+        count_text = f"  {number(len(found))} of {counted(topic.partition_count, 'partition')}"
+        title = heading((Run(safe(topic.name), Tone.TITLE), Run(count_text, Tone.MUTED)), width)
+        return (title, *partition_lines(found, self._broker_states, width, self.detail_height - 1))
 
     def title(self) -> Line:
         name = Run("Problems", Tone.TITLE)
@@ -182,39 +182,39 @@ class ProblemsView(DetailedTableView):
             return (name, Run("  loading…", Tone.MUTED))
         model = self.table.model
         if isinstance(model, listed.ListedRows):
-            return self._count()
+            return self._problem_count_title()
         if isinstance(model, problems.ProblemRows) and model.problems.is_full:
             return (name, Run(f"  showing only the worst {number(model.count)}", Tone.WARN))
         if isinstance(model, topic_problems.TopicProblemRows) and model.count:
-            words = counted(model.count, "topic")
+            text = counted(model.count, "topic")
             if self.name_filter.is_empty:
-                words = f"{counted(self.state.snapshot.topics.health.troubled, 'partition')} in {words}"
-            return (name, Run(f"  {words}, worst first", Tone.MUTED))
+                text = f"{counted(self.state.snapshot.topics.health.troubled, 'partition')} in {text}"
+            return (name, Run(f"  {text}, worst first", Tone.MUTED))
         count = f"{number(model.count)}, worst first" if model.count else "none"
         return (name, Run(f"  {count}", Tone.MUTED))
 
-    def _count(self) -> Line:
+    def _problem_count_title(self) -> Line:
         """Format the number of problems for the title, such as `5 problems, worst first`."""
         view = self.state.problems
-        wrong = len(view.wrong)
-        words = counted(wrong, "problem")
-        if not wrong:
-            nothing = "No active problems" if put_off(view) else "No problems found"
-            words = f"{nothing} so far" if view.not_known else nothing
-        order = ", worst first" if wrong > 1 else ""
+        count = len(view.wrong)
+        text = counted(count, "problem")
+        if not count:
+            all_clear = "No active problems" if put_off(view) else "No problems found"
+            text = f"{all_clear} so far" if view.not_known else all_clear
+        order = ", worst first" if count > 1 else ""
         missing = f"  unknown: {gaps(view)}" if view.not_known else ""
-        return (Run(words, Tone.TITLE), Run(order), Run(missing, Tone.MUTED))
+        return (Run(text, Tone.TITLE), Run(order), Run(missing, Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, including a hint about the table that `tab` shows next."""
-        to = (Run(f"{self.state.key('next-tab')}: {self._shown.value}", Tone.MUTED),)
-        return (*super().remarks(), to)
+        tab_hint = (Run(f"{self.state.key('next-tab')}: {self._mode.value}", Tone.MUTED),)
+        return (*super().remarks(), tab_hint)
 
     def empty_text(self, model: RowModel) -> str:
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         snapshot = self.state.snapshot
-        if self._shown is not Shown.ALL and self.state.problems.wrong and snapshot.knows_topics:
+        if self._mode is not Shown.ALL and self.state.problems.wrong and snapshot.knows_topics:
             return "No partitions have problems."
         return calm_sentence(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
@@ -223,20 +223,23 @@ class ProblemsView(DetailedTableView):
         offered = super().offers() | {"next-tab"}
         if self.table.cursor_key is None:
             return offered
-        problem = self._problem
+        problem = self._selected_problem
         if problem is None:
             return offered | {"open", "elect"}
-        helps = next_step(problem).command
-        put_off = {"put-off"} if self.state.player is None else set()
+        suggested = next_step(problem).command
+        snooze = {"put-off"} if self.state.player is None else set()
         return (
-            offered | {"open", "elect", *([helps] if helps else [])} | helps_at(self.chosen().thing) | put_off
+            offered
+            | {"open", "elect", *([suggested] if suggested else [])}
+            | helps_at(self.chosen().thing)
+            | snooze
         )
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
-            self._shown = _ORDER[(_ORDER.index(self._shown) + 1) % len(_ORDER)]
+            self._mode = _MODES[(_MODES.index(self._mode) + 1) % len(_MODES)]
             self.rebuild_from_start()
-        elif name == "put-off" and (problem := self._problem) is not None:
+        elif name == "put-off" and (problem := self._selected_problem) is not None:
             self.state.put_off(problem)
             if not problem.is_put_off and problem.kind is Kind.UNCLEAN_ELECTION:
                 self.post_message(Say("Dismissed until the next unclean election."))
@@ -251,24 +254,24 @@ class ProblemsView(DetailedTableView):
         """Snooze the selected problem for a typed duration and return a confirmation. Other commands go to the
         base class.
         """
-        problem = self._problem
+        problem = self._selected_problem
         if name != "put-off" or problem is None:
             return super().run_typed(name, argument)
-        self.state.put_off(problem, _seconds_off(argument))
+        self.state.put_off(problem, _parse_snooze_duration(argument))
         return f"Snoozed for {safe(argument)}, unless it gets worse."
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         """Open the resource that the selected problem is about, or the selected topic."""
         event.stop()
-        problem, topic = self._problem, self.topic_here()
+        problem, topic = self._selected_problem, self.topic_here()
         if problem is not None:
             self.post_message(Go(place_of(problem)))
         elif topic is not None:
             self.post_message(Go(Place(ScreenName.TOPIC, topic)))
 
     @property
-    def _problem(self) -> Problem | None:
+    def _selected_problem(self) -> Problem | None:
         """Return the problem under the cursor, or None if the table does not list problems.
 
         This checks the displayed rows instead of the mode, because the new rows may not be ready after `tab`.
@@ -279,16 +282,20 @@ class ProblemsView(DetailedTableView):
 
     def chosen(self) -> Selection:
         """Return the broker, group, connector or topic that the row under the cursor is about."""
-        problem = self._problem
-        place = None if problem is None else place_of(problem)
-        if place is not None and place.screen == ScreenName.BROKER and isinstance(place.subject, int):
-            return Selection(thing=BrokerHere(place.subject))
-        found = thing_at(place, self.picture)
-        return super().chosen() if found is None else Selection(thing=found)
+        problem = self._selected_problem
+        location = None if problem is None else place_of(problem)
+        if (
+            location is not None
+            and location.screen == ScreenName.BROKER
+            and isinstance(location.subject, int)
+        ):
+            return Selection(thing=BrokerHere(location.subject))
+        resource = thing_at(location, self.picture)
+        return super().chosen() if resource is None else Selection(thing=resource)
 
     def topic_here(self) -> str | None:
         """Return the topic of the row under the cursor, or None if the row is not about a topic."""
-        problem, key = self._problem, self.table.cursor_key
+        problem, key = self._selected_problem, self.table.cursor_key
         if isinstance(self.table.model, listed.ListedRows):
             return None if problem is None else problem.about.topic
         name = key[0] if isinstance(key, tuple) else key
@@ -296,15 +303,15 @@ class ProblemsView(DetailedTableView):
 
     def looked_at(self) -> Collection[str]:
         """Return the names of the topics in the visible topic or partition rows."""
-        model, seen = self.table.model, self.table.visible_rows
+        model, visible = self.table.model, self.table.visible_rows
         if isinstance(model, topic_problems.TopicProblemRows):
-            return {model.index.name_at(row) for row in seen}
+            return {model.index.name_at(row) for row in visible}
         if isinstance(model, problems.ProblemRows):
-            return {model.problems.at(row)[1].name for row in seen}
+            return {model.problems.at(row)[1].name for row in visible}
         return ()
 
 
-def _seconds_off(text: str) -> float:
+def _parse_snooze_duration(text: str) -> float:
     """Parse a snooze duration into seconds. Raises `NotUnderstood` if it is invalid or out of range."""
     try:
         seconds = duration_ms(text) / 1_000

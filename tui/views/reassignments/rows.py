@@ -38,18 +38,18 @@ class MovePace:
 
         `now` is the monotonic time in seconds. It is used for reassignments that have no `read_at`.
         """
-        kept: dict[MovedPartition, tuple[float, int]] = {}
+        samples: dict[MovedPartition, tuple[float, int]] = {}
         for move in seen:
             key = (move.topic, move.partition)
             if move.copied_bytes is None:
                 continue
             at = now if move.read_at is None else move.read_at
-            kept[key] = (at, move.copied_bytes)
+            samples[key] = (at, move.copied_bytes)
             before = self._before.get(key)
             if before is not None and at > before[0] and move.copied_bytes >= before[1]:
                 self._per_s[key] = (move.copied_bytes - before[1]) / (at - before[0])
-        self._before = kept
-        self._per_s = {key: per_s for key, per_s in self._per_s.items() if key in kept}
+        self._before = samples
+        self._per_s = {key: per_s for key, per_s in self._per_s.items() if key in samples}
 
     def of(self, move: Moving) -> float | None:
         """Return the copy rate of a reassignment in bytes per second, or None if it is unknown."""
@@ -63,10 +63,10 @@ class MovePace:
 
 def rows(seen: Sequence[Moving], pace: MovePace, marks: Collection[Hashable]) -> list[Row]:
     """Build a table row for each running reassignment."""
-    return [_row(move, pace.of(move), marks) for move in seen]
+    return [_reassignment_row(move, pace.of(move), marks) for move in seen]
 
 
-def _row(move: Moving, per_s: float | None, marks: Collection[Hashable]) -> Row:
+def _reassignment_row(move: Moving, per_s: float | None, marks: Collection[Hashable]) -> Row:
     key = (move.topic, move.partition)
     share = move.share
     cells = (
@@ -78,12 +78,12 @@ def _row(move: Moving, per_s: float | None, marks: Collection[Hashable]) -> Row:
         Run(UNKNOWN if move.copied_bytes is None else size(move.copied_bytes)),
         Run(UNKNOWN if move.total_bytes is None else size(move.total_bytes), Tone.MUTED),
         Run(rate(per_s)),
-        Run(_left(move, per_s), Tone.MUTED),
+        Run(_format_eta(move, per_s), Tone.MUTED),
     )
     return Row(key, cells, marked=key in marks)
 
 
-def _left(move: Moving, per_s: float | None) -> str:
+def _format_eta(move: Moving, per_s: float | None) -> str:
     """Format the estimated time until a reassignment has finished copying."""
     if move.copied_bytes is None or move.total_bytes is None or not per_s:
         return UNKNOWN
@@ -97,9 +97,9 @@ def summary(seen: Sequence[Moving], pace: MovePace) -> str:
     parts = [counted(len(seen), "partition")]
     copied = [move.copied_bytes for move in seen if move.copied_bytes is not None]
     total = [move.total_bytes for move in seen if move.total_bytes is not None]
-    whole = sum(total)
-    if len(copied) == len(total) == len(seen) and whole:
-        parts.append(f"{percent(min(sum(copied), whole), whole)} done")
+    total_bytes = sum(total)
+    if len(copied) == len(total) == len(seen) and total_bytes:
+        parts.append(f"{percent(min(sum(copied), total_bytes), total_bytes)} done")
     if pace.total is not None:
         parts.append(f"{rate(pace.total)} bytes/s")
     return ", ".join(parts)
@@ -109,6 +109,6 @@ def throttle_remark(throttled: Throttled) -> Line:
     """Format the lowest replication throttle, or return an empty line if no broker is throttled."""
     if not throttled.brokers:
         return ()
-    told = [per_s for per_s in throttled.brokers.values() if per_s is not None]
-    limit = f"to {rate(float(min(told)))} bytes/s" if told else "to an unknown rate"
+    known_rates = [per_s for per_s in throttled.brokers.values() if per_s is not None]
+    limit = f"to {rate(float(min(known_rates)))} bytes/s" if known_rates else "to an unknown rate"
     return (Run(f"throttled {limit}", Tone.WARN),)

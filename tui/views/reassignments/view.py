@@ -62,8 +62,10 @@ class MovesView(TableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._pace = moves.MovePace()
-        self._reader: FreshReader[Looked] = FreshReader(state, self, self._took, _look, period_s=PERIOD_S)
+        self._copy_rates = moves.MovePace()
+        self._reader: FreshReader[Looked] = FreshReader(
+            state, self, self._handle_poll_result, _fetch_status, period_s=PERIOD_S
+        )
 
     def show_place(self, place: Place) -> None:
         """Show the screen and refresh its data immediately."""
@@ -74,42 +76,44 @@ class MovesView(TableView):
         self._reader.keep_fresh()
         super().update_view()
 
-    def _took(self) -> None:
+    def _handle_poll_result(self) -> None:
         """Update the copy rates after a poll, and redraw if the screen is visible."""
-        if self._moves is not None and self._reader.error is None:
-            self._pace.take(self._moves, self.state.monotonic())
+        if self._reassignments is not None and self._reader.error is None:
+            self._copy_rates.take(self._reassignments, self.state.monotonic())
         if self.is_shown:
             super().update_view()
 
     @property
-    def _moves(self) -> tuple[Moving, ...] | None:
+    def _reassignments(self) -> tuple[Moving, ...] | None:
         """Return the running reassignments, or None if they have not been loaded."""
         return None if self._reader.value is None else self._reader.value[0]
 
     @property
-    def _throttled(self) -> Throttled | None:
+    def _throttles(self) -> Throttled | None:
         """Return the replication throttles, or None if they have not been loaded."""
         return None if self._reader.value is None else self._reader.value[1]
 
     def _is_there(self, marked: Hashable) -> bool:
         """Return whether a marked partition is still being reassigned."""
-        return self._moves is None or any((move.topic, move.partition) == marked for move in self._moves)
+        return self._reassignments is None or any(
+            (move.topic, move.partition) == marked for move in self._reassignments
+        )
 
     def build(self) -> Steps[RowModel]:
         yield from ()
         matches = self.name_filter.matches
-        shown = [move for move in self._moves or () if matches(move.topic)]
-        return TupleModel(moves.rows(shown, self._pace, self.marks))
+        shown = [move for move in self._reassignments or () if matches(move.topic)]
+        return TupleModel(moves.rows(shown, self._copy_rates, self.marks))
 
     def title(self) -> Line:
         name = Run("Reassignments", Tone.TITLE)
-        if self._moves is None:
+        if self._reassignments is None:
             return (name, Run("  not loaded", Tone.MUTED))
-        return (name, Run(f"  {moves.summary(self._moves, self._pace)}", Tone.MUTED))
+        return (name, Run(f"  {moves.summary(self._reassignments, self._copy_rates)}", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
         """Return the notes next to the title, including the replication throttle if there is one."""
-        throttled = () if self._throttled is None else moves.throttle_remark(self._throttled)
+        throttled = () if self._throttles is None else moves.throttle_remark(self._throttles)
         return tuple(remark for remark in (throttled, *super().remarks()) if remark)
 
     def faults(self) -> Sequence[Fault]:
@@ -117,7 +121,7 @@ class MovesView(TableView):
         return (*super().faults(), *self._reader.faults("reassignments"))
 
     def empty_text(self, model: RowModel) -> str:
-        if self._moves is None:
+        if self._reassignments is None:
             error = self._reader.error
             return "Loading…" if error is None else f"Cannot list reassignments: {safe(str(error))}."
         return "No reassignments are in progress." if self.name_filter.is_empty else super().empty_text(model)
@@ -127,7 +131,7 @@ class MovesView(TableView):
         offered = super().offers() | {"move"}
         if self.table.cursor_key is not None:
             offered |= {"open", "cancel-move"}
-        if self._throttled is not None and self._throttled.is_on:
+        if self._throttles is not None and self._throttles.is_on:
             offered |= {"clear-throttle"}
         return offered
 
@@ -152,8 +156,8 @@ class MovesView(TableView):
             self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
 
 
-async def _look(cluster: Cluster) -> Looked:
+async def _fetch_status(cluster: Cluster) -> Looked:
     """Fetch the running reassignments and the replication throttles."""
     admin = cluster.operator.admin
-    seen = await look_at_moves(admin, _TIMEOUT_S)
-    return seen, await look_at(admin, sorted({move.topic for move in seen}))
+    reassignments = await look_at_moves(admin, _TIMEOUT_S)
+    return reassignments, await look_at(admin, sorted({move.topic for move in reassignments}))

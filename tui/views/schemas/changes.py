@@ -22,21 +22,21 @@ NONE_HERE: Final = "No subject is selected."
 
 async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
     """Open the form that sets the compatibility level of the selected subject."""
-    registry, subject = _here(app, chosen)
-    rule = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
-    here = {"registry": registry, "subject": subject}
-    about = f"Set the compatibility level: {safe(subject)}"
-    await fill_in(app, SetCompatibilityOperation(), here, about, offered={"rule": rule})
+    registry, subject = _registry_and_subject(app, chosen)
+    level = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
+    fixed_values = {"registry": registry, "subject": subject}
+    title = f"Set the compatibility level: {safe(subject)}"
+    await fill_in(app, SetCompatibilityOperation(), fixed_values, title, offered={"rule": level})
 
 
 async def delete_schema(app: DialogHost, chosen: Selection) -> None:
     """Open the form that deletes the selected subject or one of its versions."""
-    registry, subject = _here(app, chosen)
-    here = {"registry": registry, "subject": subject}
-    await fill_in(app, DeleteSchemaOperation(), here, f"Delete {safe(subject)}")
+    registry, subject = _registry_and_subject(app, chosen)
+    fixed_values = {"registry": registry, "subject": subject}
+    await fill_in(app, DeleteSchemaOperation(), fixed_values, f"Delete {safe(subject)}")
 
 
-def _here(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
+def _registry_and_subject(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
     """Return a registry client and the selected subject's name. Raises `ConfigError` if either is missing."""
     settings, subject = app.state.settings, chosen.one(SubjectHere)
     if settings.schema_registry is None or subject is None:

@@ -56,14 +56,14 @@ class SubjectRows:
 
     def row(self, index: int) -> Row:
         name = self.names[index]
-        facts = _facts(self._known[name]) if name in self._known else (_WAITING,) * 3
+        facts = _subject_cells(self._known[name]) if name in self._known else (_WAITING,) * 3
         return Row(name, (Run(safe(name)), *facts, Run(", ".join(self._topics_of(name)))))
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(str(key))
 
 
-def _facts(subject: SchemaSubject | None) -> tuple[Run, Run, Run]:
+def _subject_cells(subject: SchemaSubject | None) -> tuple[Run, Run, Run]:
     """Return a subject's type, versions and compatibility cells, or question marks if it could not be loaded."""
     if subject is None:
         return (_UNKNOWN,) * 3
@@ -76,43 +76,43 @@ def _facts(subject: SchemaSubject | None) -> tuple[Run, Run, Run]:
 
 def waiting_lines(name: str, problem: str | None, width: int) -> Sequence[Line]:
     """Return the lines to show while a schema is loading, or after loading failed with `problem`."""
-    why = "Loading…" if problem is None else f"Cannot load the schema: {problem}"
-    return (heading((Run(safe(name), Tone.TITLE),), width), (_INDENT, Run(safe(why), Tone.MUTED)))
+    message = "Loading…" if problem is None else f"Cannot load the schema: {problem}"
+    return (heading((Run(safe(name), Tone.TITLE),), width), (_INDENT, Run(safe(message), Tone.MUTED)))
 
 
 def page_lines(page: SchemaPage, width: int) -> Sequence[Line]:
     """Return the lines that show a schema version: its changes, its references and its text."""
     version = page.version
-    told = f"  version {version.number}" + ("" if version.id is None else f", schema {version.id}")
+    version_text = f"  version {version.number}" + ("" if version.id is None else f", schema {version.id}")
     links = (
         *(f"references {use.name}: version {use.version} of {use.subject}" for use in version.uses),
         *(f"referenced by {user}" for user in page.users),
     )
     return (
-        heading((Run(safe(version.subject), Tone.TITLE), Run(told, Tone.MUTED)), width),
-        *_changes(page),
+        heading((Run(safe(version.subject), Tone.TITLE), Run(version_text, Tone.MUTED)), width),
+        *_field_change_lines(page),
         *((_INDENT, Run(safe(link), Tone.MUTED)) for link in links),
-        *_text(page.text, is_json=version.kind != PROTOBUF),
+        *_schema_text_lines(page.text, is_json=version.kind != PROTOBUF),
     )
 
 
-def _changes(page: SchemaPage) -> Iterator[Line]:
+def _field_change_lines(page: SchemaPage) -> Iterator[Line]:
     """Yield lines that list the field changes since the previous version, if they are known."""
     if page.changes is None:
         return
-    what = "Changes" if page.changes else "No field changes"
-    yield (_INDENT, Run(f"{what} since version {page.before}", Tone.MUTED))
-    yield from ((_INDENT, _change(change)) for change in page.changes)
+    label = "Changes" if page.changes else "No field changes"
+    yield (_INDENT, Run(f"{label} since version {page.before}", Tone.MUTED))
+    yield from ((_INDENT, _format_field_change(change)) for change in page.changes)
     yield ()
 
 
-def _change(change: FieldChange) -> Run:
+def _format_field_change(change: FieldChange) -> Run:
     """Format a field change, coloured by whether the field was added, removed or changed."""
     text = str(change)
     return Run(safe(text), _TONES[text[0]])
 
 
-def _text(text: str, *, is_json: bool) -> Iterator[Line]:
+def _schema_text_lines(text: str, *, is_json: bool) -> Iterator[Line]:
     """Yield the indented lines of a schema, truncated if it is long and highlighted if it is JSON."""
     lines = text.splitlines()
     for line in lines[:MOST_LINES]:

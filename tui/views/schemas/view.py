@@ -31,8 +31,8 @@ TIMEOUT_S: Final = 3.0
 NO_REGISTRY: Final = (
     "No Schema Registry is configured. Pass --schema-registry URL, or set schema_registry in the profile."
 )
-_SLICE: Final = 2_000
-_ON_EACH: Final = frozenset({"open", "edit-config", "set-compatibility", "delete", "delete-schema"})
+_BATCH_SIZE: Final = 2_000
+_SUBJECT_COMMANDS: Final = frozenset({"open", "edit-config", "set-compatibility", "delete", "delete-schema"})
 
 
 class SchemasView(DetailedTableView):
@@ -69,143 +69,153 @@ class SchemasView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         settings = state.settings
-        self._book: SubjectCache | None = None
+        self._cache: SubjectCache | None = None
         if settings.schema_registry:
             registry = SubjectRegistry(
                 settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust
             )
-            self._book = SubjectCache(registry, self._more_is_known, state.monotonic, state.now)
-        self._listed: tuple[object, tuple[str, ...], dict[str, int]] = (None, (), {})
+            self._cache = SubjectCache(registry, self._cache_updated, state.monotonic, state.now)
+        self._filtered: tuple[object, tuple[str, ...], dict[str, int]] = (None, (), {})
         """The cached filter result: its input (names and filter text), the matching names, and the row of each."""
         self._version: SubjectVersion | None = None
         """The displayed version, or None for the latest version of the subject under the cursor."""
-        self._sought: Met | None = None
+        self._pending_schema: Met | None = None
         """The schema of the record that the user navigated from, until its subject is found."""
         self._refreshes = state.refreshes
         self.detail_panel.can_focus = True
 
     def build(self) -> Steps[RowModel]:
         """Incrementally filter the subject names and return the table model."""
-        names = () if self._book is None else self._book.names or ()
-        wish = (names, self.name_filter.text)
-        if self._listed[0] != wish:
-            kept: list[str] = []
-            for start in range(0, len(names), _SLICE):
-                kept += filter(self.name_filter.matches, names[start : start + _SLICE])
+        names = () if self._cache is None else self._cache.names or ()
+        cache_key = (names, self.name_filter.text)
+        if self._filtered[0] != cache_key:
+            matching: list[str] = []
+            for start in range(0, len(names), _BATCH_SIZE):
+                matching += filter(self.name_filter.matches, names[start : start + _BATCH_SIZE])
                 yield
-            self._listed = (wish, tuple(kept), {name: place for place, name in enumerate(kept)})
-        return rows.SubjectRows(*self._listed[1:], self._known(), self._topics_of)
+            self._filtered = (
+                cache_key,
+                tuple(matching),
+                {name: index for index, name in enumerate(matching)},
+            )
+        return rows.SubjectRows(*self._filtered[1:], self._loaded_subjects(), self._topics_for_subject)
 
-    def _known(self) -> Mapping[str, SchemaSubject | None]:
+    def _loaded_subjects(self) -> Mapping[str, SchemaSubject | None]:
         """Return the loaded subjects by name, with None for those that failed to load."""
-        if self._book is None:
+        if self._cache is None:
             return {}
-        return {**{key: None for key in self._book.problems if isinstance(key, str)}, **self._book.subjects}
+        return {**{key: None for key in self._cache.problems if isinstance(key, str)}, **self._cache.subjects}
 
-    def _topics_of(self, subject: str) -> Sequence[str]:
+    def _topics_for_subject(self, subject: str) -> Sequence[str]:
         """Return the topics in this cluster that use a subject.
 
         The topic that the subject is named after comes first, then those whose records were seen using it.
         """
-        places = {} if self._book is None else self._book.places
-        met = (
-            topic for (_, topic), found in places.items() if any(each.subject == subject for each in found)
+        versions_by_schema = {} if self._cache is None else self._cache.places
+        seen_in = (
+            topic
+            for (_, topic), versions in versions_by_schema.items()
+            if any(version.subject == subject for version in versions)
         )
-        topics = dict.fromkeys((topic_of(subject) or "", *met))
+        topics = dict.fromkeys((topic_of(subject) or "", *seen_in))
         return [topic for topic in topics if self.state.snapshot.topics.get(topic) is not None]
 
     def show_model(self, model: RowModel) -> None:
         super().show_model(model)
-        self._go_to_sought()
-        self._ask_for_what_is_seen()
+        self._select_pending_schema()
+        self._load_visible_subjects()
 
     def update_view(self) -> None:
         super().update_view()
-        self._ask_for_what_is_seen()
+        self._load_visible_subjects()
 
     @on(BigTable.Highlighted)
-    def _looks_elsewhere(self) -> None:
+    def _cursor_moved(self) -> None:
         """Reset the displayed version and the scroll position, and load the details of the highlighted subject."""
-        if self._version is not None and self._version.subject != self._selected:
+        if self._version is not None and self._version.subject != self._selected_subject:
             self._version = None
         self.detail_panel.scroll_to(y=0, animate=False)
-        self._ask_for_what_is_seen()
+        self._load_visible_subjects()
 
-    def _ask_for_what_is_seen(self) -> None:
+    def _load_visible_subjects(self) -> None:
         """Request the details of the visible subjects and the selected version, unless the view is hidden or paused."""
-        if self._book is None or not self.is_shown or self.state.is_paused:
+        if self._cache is None or not self.is_shown or self.state.is_paused:
             return
         if self._refreshes != self.state.refreshes:
             self._refreshes = self.state.refreshes
-            self._book.make_stale()
+            self._cache.make_stale()
         model = self.table.model
         names = model.names if isinstance(model, rows.SubjectRows) else ()
-        seen = self.table.visible_rows
+        visible = self.table.visible_rows
         number = None if self._version is None else self._version.number
-        met = tuple(self.state.schemas_met)
-        self._book.look_at(ShownSubjects(names[seen.start : seen.stop], self._selected, number, met))
+        seen_schemas = tuple(self.state.schemas_met)
+        self._cache.look_at(
+            ShownSubjects(names[visible.start : visible.stop], self._selected_subject, number, seen_schemas)
+        )
 
-    def _more_is_known(self) -> None:
+    def _cache_updated(self) -> None:
         """Redraw the table and the details after the cache has loaded new data."""
         if self.is_shown:
             self.update_view()
             self._tell()
 
     @property
-    def _selected(self) -> str | None:
+    def _selected_subject(self) -> str | None:
         key = self.table.cursor_key
         return key if isinstance(key, str) else None
 
     def details(self) -> Steps[Sequence[Line]]:
         """Return the lines that show the selected schema version, or a placeholder until it has loaded."""
         yield from ()
-        book, selected = self._book, self._selected
-        if book is None or selected is None:
+        cache, selected = self._cache, self._selected_subject
+        if cache is None or selected is None:
             return ()
         width = self.size.width - 1  # Leave one column for the scrollbar.
-        wanted = book.page_wanted()
-        page = None if wanted is None else book.pages.get(wanted)
+        wanted = cache.page_wanted()
+        page = None if wanted is None else cache.pages.get(wanted)
         if page is not None:
             return rows.page_lines(page, width)
-        return rows.waiting_lines(selected, book.problems.get(wanted or selected), width)
+        return rows.waiting_lines(selected, cache.problems.get(wanted or selected), width)
 
     # Navigating from a record to its schema
 
     def show_place(self, place: Place) -> None:
         """Show the screen, and either jump to the schema ID in `place` or filter by its subject."""
-        self._sought = None if place.aspect is None else (read_schema_id(place.aspect), str(place.subject))
-        if self._sought is not None:
+        self._pending_schema = (
+            None if place.aspect is None else (read_schema_id(place.aspect), str(place.subject))
+        )
+        if self._pending_schema is not None:
             self.set_filter("")
-            self.state.schemas_met.add(self._sought)
+            self.state.schemas_met.add(self._pending_schema)
         elif place.subject is not None:
             self.set_filter(str(place.subject))
         super().show_place(place)
 
-    def _go_to_sought(self) -> None:
+    def _select_pending_schema(self) -> None:
         """Move the cursor to the requested schema once its subject is known, or report that it was not found.
 
         If several subjects contain the schema, prefer the one that is named after the record's topic.
         """
-        sought, book = self._sought, self._book
-        if sought is None or book is None or book.names is None:
+        pending, cache = self._pending_schema, self._cache
+        if pending is None or cache is None or cache.names is None:
             return
-        schema, topic = sought
-        places = book.places.get(sought)
-        if not places:
-            if places is not None or sought in book.problems:
-                self._sought = None
-                self.state.schemas_met.discard(sought)
-                why = book.problems.get(sought, "it no longer belongs to any subject")
-                self.post_message(Say(f"Schema {schema} was not found: {safe(why)}."))
+        schema, topic = pending
+        versions = cache.places.get(pending)
+        if not versions:
+            if versions is not None or pending in cache.problems:
+                self._pending_schema = None
+                self.state.schemas_met.discard(pending)
+                reason = cache.problems.get(pending, "it no longer belongs to any subject")
+                self.post_message(Say(f"Schema {schema} was not found: {safe(reason)}."))
             return
-        found = next((place for place in places if topic_of(place.subject) == topic), places[0])
+        found = next((version for version in versions if topic_of(version.subject) == topic), versions[0])
         if self.table.move_to_key(found.subject):
-            self._version, self._sought = found, None
+            self._version, self._pending_schema = found, None
 
     # Moving the focus to the schema for scrolling, and back to the table
 
     @on(BigTable.Selected)
-    def _read_schema(self, event: BigTable.Selected) -> None:
+    def _focus_schema(self, event: BigTable.Selected) -> None:
         """Focus the schema panel so that it can be scrolled."""
         event.stop()
         self.detail_panel.focus()
@@ -221,44 +231,48 @@ class SchemasView(DetailedTableView):
 
     def offers(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the selected subject."""
-        if self._selected is None:
+        if self._selected_subject is None:
             return super().offers()
-        return super().offers() | _ON_EACH | ({"next-tab"} if len(self._numbers()) > 1 else set())
+        return (
+            super().offers()
+            | _SUBJECT_COMMANDS
+            | ({"next-tab"} if len(self._version_numbers()) > 1 else set())
+        )
 
     def run_command(self, name: str) -> None:
         """Run a command. `next-tab` shows the next older version, and wraps around to the latest."""
-        if name == "next-tab" and self._selected is not None:
-            numbers = self._numbers()
-            here = numbers[-1] if self._version is None else self._version.number
-            before = max((number for number in numbers if number < here), default=numbers[-1])
-            self._version = SubjectVersion(self._selected, before)
-            self._ask_for_what_is_seen()
+        if name == "next-tab" and self._selected_subject is not None:
+            numbers = self._version_numbers()
+            current = numbers[-1] if self._version is None else self._version.number
+            previous = max((number for number in numbers if number < current), default=numbers[-1])
+            self._version = SubjectVersion(self._selected_subject, previous)
+            self._load_visible_subjects()
             self._tell()
         else:
             super().run_command(name)
 
-    def _numbers(self) -> Sequence[int]:
+    def _version_numbers(self) -> Sequence[int]:
         """Return the version numbers of the subject under the cursor."""
-        subject = None if self._book is None else self._book.subjects.get(self._selected or "")
+        subject = None if self._cache is None else self._cache.subjects.get(self._selected_subject or "")
         return () if subject is None else subject.versions
 
     def chosen(self) -> Selection:
         """Return the subject under the cursor and its topic."""
-        thing = None if self._selected is None else SubjectHere(self._selected)
-        return replace(super().chosen(), thing=thing)
+        resource = None if self._selected_subject is None else SubjectHere(self._selected_subject)
+        return replace(super().chosen(), thing=resource)
 
     def topic_here(self) -> str | None:
         """Return the first topic that uses the selected subject, or None if there is none."""
-        topics = () if self._selected is None else self._topics_of(self._selected)
+        topics = () if self._selected_subject is None else self._topics_for_subject(self._selected_subject)
         return topics[0] if topics else None
 
     def title(self) -> Line:
         name = Run("Schemas", Tone.TITLE)
-        if self._book is None or self._book.names is None:
+        if self._cache is None or self._cache.names is None:
             return (name,)
         return (
             name,
-            Run(f"  {number(self.table.model.count)} of {number(len(self._book.names))}", Tone.MUTED),
+            Run(f"  {number(self.table.model.count)} of {number(len(self._cache.names))}", Tone.MUTED),
         )
 
     def faults(self) -> Sequence[Fault]:
@@ -266,15 +280,15 @@ class SchemasView(DetailedTableView):
 
         If the list never loaded, the empty table shows the error instead.
         """
-        book = self._book
-        if book is None or book.error is None or book.names is None:
+        cache = self._cache
+        if cache is None or cache.error is None or cache.names is None:
             return super().faults()
-        return (*super().faults(), Fault("schemas", "registry", book.error, book.failing_since))
+        return (*super().faults(), Fault("schemas", "registry", cache.error, cache.failing_since))
 
     def empty_text(self, model: RowModel) -> str:
-        if self._book is None:
+        if self._cache is None:
             return NO_REGISTRY
-        if self._book.names is None:
-            why = self._book.error
-            return "Loading subjects…" if why is None else f"Schemas could not be read: {safe(why)}."
-        return super().empty_text(model) if self._book.names else "The registry has no subjects."
+        if self._cache.names is None:
+            reason = self._cache.error
+            return "Loading subjects…" if reason is None else f"Schemas could not be read: {safe(reason)}."
+        return super().empty_text(model) if self._cache.names else "The registry has no subjects."
