@@ -1,1 +1,5 @@
-"""The form in which a record is sent again: it holds the record, marks what differs, and says who sees it twice."""
+"""The form that resends a record, optionally after editing it.
+
+`opening.py` loads the record and opens the form in `form.py`. `fields.py` marks the edited fields, and
+`preview.py` describes the differences and the groups that will consume the record twice.
+"""

@@ -1,4 +1,4 @@
-"""The fields of the form: close together, so that the value has room, and with a mark at what was edited."""
+"""Compact form fields that leave space for the record's value and mark the user's edits."""
 
 from __future__ import annotations
 
@@ -17,13 +17,14 @@ from ktui.widgets.text.fitting import text_width
 _BRACKETS: Final = tuple("{}[]")
 _NEAR_ROWS: Final = 5
 _NEAR_COLUMNS: Final = 56
-"""What is in sight without scrolling, at 80 by 24."""
+"""The number of columns that are visible without scrolling in an 80x24 terminal."""
 
 
 class MarkedLines(LinesInput):
-    """Lines that the text did not have at first are bold, with `~` in place of the first blank of their margin.
+    """A multi-line input that shows edited lines in bold, with `~` in place of the first space of their indent.
 
-    In a JSON object the cursor begins at the end of the first short value, and keeps to the ends of lines.
+    In a JSON object, the cursor starts at the end of the first short value and stays at the ends of values as
+    it moves up and down.
     """
 
     def __init__(self, value: str) -> None:
@@ -35,6 +36,7 @@ class MarkedLines(LinesInput):
         self.go_to_first_value()
 
     def go_to_first_value(self) -> None:
+        """Move the cursor to the end of the first short scalar value, if the text is a multi-line JSON object."""
         if self.text.startswith("{\n"):
             rows = range(1, min(_NEAR_ROWS, self.document.line_count))
             plain = (row for row in rows if not _bare(self.document.get_line(row)).endswith(_BRACKETS))
@@ -48,16 +50,18 @@ class MarkedLines(LinesInput):
         return self._along_values(super().get_cursor_up_location())
 
     def _along_values(self, plain: Location) -> Location:
+        """Move a cursor target to the end of its line's JSON value, if the cursor is currently at the end of a value."""
         is_at_end = self.text.startswith("{\n") and self.cursor_location == self._value_end(
             self.cursor_location[0]
         )
         return self._value_end(plain[0]) if is_at_end else plain
 
     def _value_end(self, row: int) -> Location:
-        """Before the comma, and within quotes."""
+        """Return the location at the end of a line's value, before any closing quote and comma."""
         return row, len(_bare(self.document.get_line(row)).removesuffix('"'))
 
     def get_line(self, line_index: int) -> Text:
+        """Return a line for display, bold and marked with `~` if it was edited."""
         text = super().get_line(line_index)
         if line_index in self._edited():
             if text.plain.startswith("  "):
@@ -66,6 +70,7 @@ class MarkedLines(LinesInput):
         return text
 
     def _edited(self) -> frozenset[int]:
+        """Return the indexes of the lines that were not in the original text."""
         if (text := self.text) != self._marked[0]:
             left, edited = self._first.copy(), set()
             for index, bare in enumerate(map(_bare, text.split("\n"))):
@@ -77,12 +82,12 @@ class MarkedLines(LinesInput):
 
 
 def _bare(text: str) -> str:
-    """The line before one that is added gets a comma, and says the same."""
+    """Remove a trailing comma, so that a line does not count as edited just because a field was added after it."""
     return text.removesuffix(",")
 
 
 class TightRow(FieldRow):
-    """It has a line for a remark only while there is one."""
+    """A form row that takes up a line for its hint or error only while it has one."""
 
     DEFAULT_CSS = """
     TightRow #label { width: 11; }
@@ -97,12 +102,14 @@ class TightRow(FieldRow):
             self.field.placeholder = placeholder
 
     def show_error(self, sentence: str) -> None:
+        """Show or clear the validation error, and mark the label with `~` if the value was edited."""
         super().show_error(sentence)
         self._remark.display = bool(sentence or self.spec.hint)
         mark = Run(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
         self._label.show(line(self.spec.label, mark))
 
     def put_back(self) -> None:
+        """Restore the field's original value."""
         if isinstance(self.field, MarkedLines):
             self.field.load_text(self.spec.value)
             self.field.go_to_first_value()

@@ -1,4 +1,4 @@
-"""The form itself, and beside it in a wide terminal the record as it was."""
+"""The form that resends a record. A wide terminal also shows the original record next to it."""
 
 from __future__ import annotations
 
@@ -38,16 +38,18 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
 _BESIDE_FROM: Final = 140
-"""Columns of the terminal."""
+"""The terminal width from which the original record is shown next to the form."""
 _BESIDE: Final = 60
 _BESIDE_VALUE: Final = 13
-"""Rows of the form that are neither headers nor value, with those for what differs."""
+"""The number of form rows outside the headers and value fields, including the list of differences."""
 _LOOK_S: Final = 1.0
 AGAIN_S: Final = 3.0
-"""Between two looks for newer records."""
+"""The interval between checks for newer records with the same key."""
 
 
 class SendAgainForm(FormScreen):
+    """A form that edits a copy of an existing record and produces it."""
+
     DEFAULT_CSS = f"""
     SendAgainForm > #was {{
         width: {_BESIDE + 4}; height: auto; max-height: 100%; padding: 0 1;
@@ -70,12 +72,12 @@ class SendAgainForm(FormScreen):
         self._as_it_was = LinesPanel()
         self._beside = Vertical(self._as_it_was, id="was")
         self.sentence = ""
-        """Where it landed."""
+        """The confirmation message that says where the record was written."""
         self.wants_new = False
-        """Whether it was left for the empty form."""
+        """Whether the user left this form in order to produce a new record instead."""
         record, settings = draft.original, state.settings
         subject = f"{record.topic}-{record.partition} @ {record.offset:,}"
-        # In another topic, which no rule names, what is masked here could be read.
+        # Masking rules may not cover another topic, so sending the record there could reveal masked data.
         may_move = not any(decoder.is_masked(record.topic, part, record.headers) for part in RecordPart)
         super().__init__(
             "Resend a record",
@@ -111,6 +113,7 @@ class SendAgainForm(FormScreen):
         self._fit()
 
     def _fit(self) -> None:
+        """Show or hide the original record and size the multi-line fields to suit the terminal."""
         size = self.app.size
         self._beside.display = size.width >= _BESIDE_FROM
         self._as_it_was.show(tuple(self._original_lines()) if self._beside.display else ())
@@ -122,6 +125,7 @@ class SendAgainForm(FormScreen):
                 row.field.styles.height, room = height, room - height
 
     def _original_lines(self) -> Iterator[Line]:
+        """Yield the lines of the side panel: the original record, then any newer records with the same key."""
         look = RecordLook(self._decoder, self._state.times, width=_BESIDE)
         yield from lines_beside(self._draft.original, look, self._state.now())
         if self._newer is not None and self._newer.last:
@@ -132,7 +136,7 @@ class SendAgainForm(FormScreen):
                 yield (Run(f"{record.offset:,}  ", Tone.MUTED), Run(text))
 
     async def _look_for_newer(self) -> None:
-        """For as long as the form is open, each time from where the last look ended."""
+        """Check for newer records with the same key while the form is open, resuming where the last check ended."""
         known, behind = Newer(0, (), is_all=False), self._draft.original
         while True:
             try:
@@ -150,12 +154,13 @@ class SendAgainForm(FormScreen):
             await asyncio.sleep(AGAIN_S)
 
     def _edited(self, values: Mapping[str, str]) -> Edited:
-        """Once for what is typed: the form asks several times."""
+        """Apply the form values to the draft. The result is cached, because the form needs it several times per edit."""
         if self._last is None or self._last[0] != values:
             self._last = values, self._draft.edited(values)
         return self._last[1]
 
     def _faults(self, values: Mapping[str, str]) -> dict[str, str]:
+        """Return an error message for each invalid field, including a topic or partition that does not exist."""
         edited, cluster = self._edited(values), self._state.newest
         faults = {name: safe(sentence) for name, sentence in edited.faults.items()}
         topic = cluster.topics.get(edited.topic)
@@ -169,6 +174,9 @@ class SendAgainForm(FormScreen):
         return faults
 
     def _told(self, values: Mapping[str, str]) -> Sequence[Line]:
+        """Return lines that describe the edits, the consumers of the target topic, and newer records with the
+        same key.
+        """
         edited, state, old = self._edited(values), self._state, self._draft.original
         readers = at_once(self._book.look(state.picture.groups, state.problems))
         groups = [reader.name for reader in readers.of(edited.topic)]
@@ -187,16 +195,19 @@ class SendAgainForm(FormScreen):
         return lines
 
     def action_put_back(self) -> None:
+        """Revert all fields to the original record."""
         for row in self._rows:
             if isinstance(row, TightRow) and not self._sending:
                 row.put_back()
 
     def action_new(self) -> None:
+        """Close the form and ask for an empty one to produce a new record."""
         if not self._sending:
             self.wants_new = True
             self.dismiss(None)
 
     async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
+        """Produce the edited record, and return success or the error to show in the form."""
         edited, old = self._edited(values), self._draft.original
         assert edited.record is not None
         origin = f"the console, again from {old.topic}-{old.partition} at offset {old.offset}"
@@ -210,6 +221,10 @@ class SendAgainForm(FormScreen):
 
 
 def _fields(draft: Draft, *, may_move: bool) -> Iterator[FieldSpec]:
+    """Yield the form fields for a draft, omitting the parts that cannot be edited.
+
+    The topic field is included only if `may_move` is true.
+    """
     texts = draft.texts
     if may_move:
         yield FieldSpec("topic", "To", value=texts["topic"])

@@ -1,4 +1,4 @@
-"""Opens the form for the record under the cursor. Runs in a worker."""
+"""Opens the resend form for the record under the cursor. The command runs in a worker."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ NO_RECORD: Final = "No record is selected. To produce a new record, type :produc
 
 
 async def send_again(app: DialogHost, chosen: Selection) -> None:
-    """Show the form, then where the record landed."""
+    """Open the resend form for the selected record, and report where the new record was written."""
     here, settings = chosen.one(RecordHere), app.state.settings
     if here is None:
         app.refuse(NO_RECORD)

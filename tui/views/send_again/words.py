@@ -1,4 +1,4 @@
-"""What the form says before a record is sent again."""
+"""The preview and warnings that the resend form shows before the record is sent."""
 
 from __future__ import annotations
 
@@ -13,11 +13,12 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
 
 _TOLD: Final = 3
-"""Differences that have a line."""
+"""The maximum number of differences that are listed individually."""
 _NAMED: Final = 4
 
 
 def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
+    """Yield lines that describe how the edited record differs from the original, and warn of lossy re-encoding."""
     for name, part in (("key", draft.key), ("value", draft.value)):
         if part.form is Form.FIXED:
             yield (Run(safe(f"The {name} is sent unchanged: {part.note}."), Tone.MUTED),)
@@ -37,7 +38,10 @@ def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
 
 
 def readers(draft: Draft, edited: Edited, groups: Sequence[str], *, is_complete: bool) -> Iterator[Line]:
-    """`groups`: those that are known to read the topic that it goes to."""
+    """Yield a line that says which consumer groups will see the resent record.
+
+    `groups` are the groups that are known to consume the target topic.
+    """
     record, where = draft.original, safe(edited.topic)
     others = "" if is_complete else " Other groups may be affected too."
     if groups:
@@ -61,7 +65,7 @@ def readers(draft: Draft, edited: Edited, groups: Sequence[str], *, is_complete:
 
 
 def newer(found: Newer | None, *, is_compacted: bool) -> Line:
-    """None: it is being looked for."""
+    """Format the result of the check for newer records with the same key. `found` is None while the check runs."""
     if found is None:
         return (Run("Checking for newer records with this key…", Tone.MUTED),)
     if not found.found:

@@ -1,6 +1,7 @@
-"""The records of a topic, live, and one record whole.
+"""The Records screen, which tails and searches topics, and the page that shows one record in full.
 
-The tail runs on the cluster's thread and gives frozen views; the screen takes the newest (`run.py`). So
-counts are the tail's, and a slow screen loses none. It draws ten times a second at most, four where every
-line is new, and less when its timer comes late.
+Start with `view.py`. The tail runs on the cluster's thread and publishes immutable snapshots, and the screen
+takes the newest one (`run.py`). The tail keeps the counts, so they stay exact even if the screen is slow. The
+screen redraws at most ten times per second, four times if every line is new, and less often if its timer fires
+late.
 """

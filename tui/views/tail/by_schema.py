@@ -1,4 +1,4 @@
-"""From a record to the schema that it was written by."""
+"""Finds the schemas that a record was written with."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _BY_SCHEMA: Final = frozenset({TextForm.AVRO, TextForm.PROTOBUF, TextForm.JSON_S
 
 
 def schemas_met(record: Record, decoder: Decoder) -> Iterator[tuple[SchemaId, str]]:
-    """Those by which its value and its key could be decoded, with its topic."""
+    """Yield the ID of each schema that decoded the record's value or key, together with the record's topic."""
     for part in (RecordPart.VALUE, RecordPart.KEY):
         schema = decoder.schema_of(record, part)
         if schema is not None and decoder.part_of(record, part).form in _BY_SCHEMA:
@@ -23,7 +23,7 @@ def schemas_met(record: Record, decoder: Decoder) -> Iterator[tuple[SchemaId, st
 
 
 def schema_place(record: Record | None, decoder: Decoder) -> Place | None:
-    """The schema of the value, else that of the key."""
+    """Return the Schemas screen location for the record's value schema, or else its key schema, or None."""
     if record is None:
         return None
     schemas = (decoder.schema_of(record, part) for part in (RecordPart.VALUE, RecordPart.KEY))

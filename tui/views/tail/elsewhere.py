@@ -1,4 +1,4 @@
-"""From a record to the search for its key, or its trace, in other topics."""
+"""The form that searches other topics for a record's key or trace ID."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ from ktui.widgets.forms.form import FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 BEFORE_MS: Final = 3_600_000
-"""The search begins this long before the record, since its origin matters too."""
+"""How long before the record the search starts by default, so that it also finds the record's origin."""
 _WORD: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
 
 
 def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: Record) -> None:
-    """Open the form; its answer leads to the search."""
+    """Open the form that searches other topics for the record's key or trace ID, and start the search on submit."""
     filters = dict(ways_to_follow(record, decoder))
     if not filters:
         why = "has no key" if record.key is None else "has a masked key"
@@ -40,6 +40,7 @@ def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: 
         return
 
     def go(values: dict[str, str] | None) -> None:
+        """Navigate to the search, unless the form was cancelled."""
         if values is not None:
             topics, start = _topics(values), values["start"].strip()
             view.post_message(Go(Place(ScreenName.TAIL, topics, filters[values["what"]], start)))
@@ -48,13 +49,11 @@ def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: 
 
 
 def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
-    """What can be looked for, in words and as a filter."""
+    """Yield a label and a filter expression for the record's key, unless it is masked, and for each of its trace IDs."""
     if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
         reading = decoder.part_of(record, RecordPart.KEY)
         text = record.key.decode("utf-8", "surrogateescape")
-        if (
-            reading.is_by_schema
-        ):  # Its bytes begin with the id of a schema, which differs from topic to topic.
+        if reading.is_by_schema:  # The raw key starts with a schema ID, which differs between topics.
             text = key_text(reading)
         wanted = f"key={_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
         yield f"the key {safe(reading.text[:200])}", wanted
@@ -64,6 +63,8 @@ def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]
 
 
 class ElsewhereForm(FormScreen):
+    """A form that asks which key or trace ID to search for, in which topics, and from what time."""
+
     def __init__(self, state: ConsoleState, record: Record, ways: tuple[str, ...]) -> None:
         self._state = state
         self._extents: dict[str, str | ConfigError] = {}
@@ -87,6 +88,7 @@ class ElsewhereForm(FormScreen):
         )
 
     def _faults(self, values: Mapping[str, str]) -> dict[str, str]:
+        """Return an error message for invalid topic patterns and for an invalid start position."""
         extent = self._extent(_topics(values))
         faults = {"topics": safe(str(extent))} if isinstance(extent, ConfigError) else {}
         try:
@@ -96,11 +98,16 @@ class ElsewhereForm(FormScreen):
         return faults
 
     def _told(self, values: Mapping[str, str]) -> str:
+        """Return the number of topics and partitions to be searched, or an empty string if the topics are invalid."""
         extent = self._extent(_topics(values))
         return extent if isinstance(extent, str) else ""
 
     def _extent(self, text: str) -> str | ConfigError:
-        """Once for each text: there may be a hundred thousand topics."""
+        """Describe how many topics and partitions the patterns in `text` match, or return the error if they are
+        invalid.
+
+        The result is cached per text, because there may be 100,000 topics.
+        """
         if text not in self._extents and self._state.newest.knows_topics:
             sizes = {topic.name: topic.partition_count for topic in self._state.newest.topics}
             try:
@@ -113,10 +120,12 @@ class ElsewhereForm(FormScreen):
 
 
 def _topics(values: Mapping[str, str]) -> str:
+    """Return the form's topic names and patterns as a comma-separated string."""
     return ",".join(words_of(values["topics"].replace(" ", ",")))
 
 
 def _operand(text: str) -> str:
+    """Quote and escape `text` for use in a filter expression, unless it is a plain word."""
     if _WORD.fullmatch(text):
         return text
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'

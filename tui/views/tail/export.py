@@ -1,4 +1,4 @@
-"""Records written into a file of the current directory, as JSON lines."""
+"""Exports records to a JSON Lines file in the current directory."""
 
 from __future__ import annotations
 
@@ -16,11 +16,14 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 
 _STRETCH: Final = 100
-"""Records between two looks at what else there is to do."""
+"""The number of records to write before yielding to the event loop."""
 
 
 async def export(records: Iterable[Record], topic: str, decoder: Decoder, now: float) -> str:
-    """Says what became of it. A file that is there already is left alone."""
+    """Write records to a new JSON Lines file in the current directory, and return a success or error message.
+
+    An existing file is never overwritten.
+    """
     if terminal.is_served():
         return "Export is not available in the web view."
     path = Path(f"{file_stem(topic, now)}.jsonl")

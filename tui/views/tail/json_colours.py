@@ -1,4 +1,4 @@
-"""Lines of laid out JSON with names, texts and numbers in colours of their own."""
+"""Syntax highlighting for pretty-printed JSON."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _TONES: Final = {"name": Tone.ACCENT, "text": Tone.GOOD, "other": Tone.NUMBER}
 
 
 def coloured(text: str) -> Line:
-    """One line as `laid_out` gives it."""
+    """Colour the keys, strings and other values in one line of JSON, as formatted by `laid_out`."""
     runs: list[Run] = []
     end = 0
     for found in _PIECE.finditer(text):

@@ -1,4 +1,4 @@
-"""Fields that the JSON values of a topic share, as columns; what is left of a value is text."""
+"""Shows the fields that a topic's JSON values have in common as columns, and the rest of each value as text."""
 
 from __future__ import annotations
 
@@ -15,28 +15,28 @@ from ktui.widgets.text.fitting import fit, text_width
 Path = tuple[str, ...]
 
 LARGEST: Final = 8 << 10
-"""Bytes of a value that is looked into: there may be a screen full of them ten times a second."""
+"""The size of the largest value that is parsed. A whole screen of values may arrive ten times per second."""
 _DEEPEST: Final = 2
 _WIDEST: Final = 24
 _GAP: Final = 2
 _REST: Final = 12
-"""Cells that stay for what is in no column, where there are…"""
+"""The number of cells reserved for the fields that have no column."""
 _ROOMY: Final = 60
-"""…this many in all."""
+"""The total width from which cells are reserved for the fields that have no column."""
 _SHARED: Final = 0.8
-"""Part of the records that must have a field."""
+"""The fraction of the records that must have a field for it to get a column."""
 _ENOUGH: Final = 5
-"""Records by which it is known that a field has the same value in all of them."""
+"""The number of records needed to conclude that a field always has the same value."""
 
 
 class Digits(str):
-    """A number as it stands in the text."""
+    """A JSON number, kept as its original text."""
 
     __slots__ = ()
 
 
 def fields_of(text: str) -> Mapping[str, object] | None:
-    """Of a JSON object; None: it is none."""
+    """Parse a JSON object, keeping numbers as text. Return None if `text` is not a JSON object."""
     if text[:1] != "{":
         return None
     try:
@@ -48,36 +48,43 @@ def fields_of(text: str) -> Mapping[str, object] | None:
 
 @frozen
 class JsonColumn:
+    """A column that shows one field of the records' JSON values."""
+
     path: Path
     title: str
     width: int
     is_number: bool
 
     def cell(self, value: object) -> Run:
+        """Format a value to the column's width, right-aligned in a numeric column."""
         align = Align.RIGHT if self.is_number else Align.LEFT
         return Run(fit(safe(written(value)), self.width, align))
 
 
 @frozen
 class JsonColumns:
-    """`dropped`: fields that say nothing beside the key."""
+    """The set of columns that JSON values are displayed in.
+
+    `dropped` holds the fields that are hidden because they only repeat the record's key.
+    """
 
     columns: tuple[JsonColumn, ...] = ()
     dropped: frozenset[Path] = frozenset()
     room: int = 0
-    """Cells for the columns and what is left of a value."""
+    """The width available for the columns and the rest of a value, in cells."""
 
     def __bool__(self) -> bool:
         return bool(self.columns)
 
     def heading(self) -> str:
+        """Return the column titles as one aligned line."""
         titles = (
             fit(one.title, one.width, Align.RIGHT if one.is_number else Align.LEFT) for one in self.columns
         )
         return (" " * _GAP).join(titles)
 
     def cells(self, content: Mapping[str, object], key: str) -> Line:
-        """Each field in its column, and the others behind them."""
+        """Format a JSON object with each field in its column, followed by the remaining fields if they fit."""
         values = dict(_leaves(content))
         runs: list[Run] = []
         for column in self.columns:
@@ -91,10 +98,11 @@ class JsonColumns:
 
     @property
     def _width(self) -> int:
+        """Return the combined width of the columns, including the gap after each."""
         return sum(column.width + _GAP for column in self.columns)
 
     def widened(self, contents: Sequence[Mapping[str, object]], room: int) -> JsonColumns:
-        """Wide enough for these too; columns for which there is no room any more are left out."""
+        """Return the columns widened to fit `contents`, without the trailing columns that then exceed `room`."""
         leaves = [dict(_leaves(content)) for content in contents]
         columns = tuple(replace(one, width=max(one.width, _width(one.path, leaves))) for one in self.columns)
         wide = replace(self, columns=columns, room=room)
@@ -104,7 +112,10 @@ class JsonColumns:
 
 
 def chosen(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int) -> JsonColumns:
-    """The columns for records, each with its key and its content, in `room` cells."""
+    """Choose the columns that fit in `room` cells for the fields that most of the records share.
+
+    Each record is given as its key and its parsed JSON value.
+    """
     contents = [dict(_leaves(content)) for _, content in records if content is not None]
     if not contents or len(contents) < _SHARED * len(records):
         return JsonColumns()
@@ -134,7 +145,7 @@ def chosen(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int
 
 
 def written(value: object) -> str:
-    """As in the text that it was read from, without blanks."""
+    """Format a parsed JSON value on one line. Numbers keep their original text, and a top-level string is unquoted."""
     match value:
         case Digits():
             return str(value)
@@ -147,6 +158,7 @@ def written(value: object) -> str:
 
 
 def _compact(value: object) -> str:
+    """Format a JSON value on one line, with quoted strings and unquoted field names."""
     if isinstance(value, dict):
         return "{" + ", ".join(f"{name}: {_compact(inner)}" for name, inner in value.items()) + "}"
     if isinstance(value, list):
@@ -157,7 +169,7 @@ def _compact(value: object) -> str:
 
 
 def _leaves(content: Mapping[str, object], above: Path = ()) -> Iterator[tuple[Path, object]]:
-    """What is neither an object nor a list, as deep as columns reach."""
+    """Yield the path and value of each scalar field, down to the maximum column depth."""
     for name, value in content.items():
         path = (*above, name)
         if isinstance(value, dict) and len(path) < _DEEPEST:
@@ -167,27 +179,33 @@ def _leaves(content: Mapping[str, object], above: Path = ()) -> Iterator[tuple[P
 
 
 def _paths(contents: Sequence[Mapping[Path, object]]) -> list[Path]:
+    """Return the field paths of all the objects, in order of first appearance."""
     return list(dict.fromkeys(path for content in contents for path in content))
 
 
 def _is_shared(path: Path, contents: Sequence[Mapping[Path, object]]) -> bool:
+    """Return whether enough of the objects have the field for it to get a column."""
     return sum(path in content for content in contents) >= _SHARED * len(contents)
 
 
 def _is_constant(path: Path, contents: Sequence[Mapping[Path, object]]) -> bool:
+    """Return whether the field has the same value in all the objects, given enough of them to judge."""
     return len(contents) >= _ENOUGH and len({written(content.get(path)) for content in contents}) == 1
 
 
 def _is(value: object, key: str) -> bool:
+    """Return whether a field's value is a string that equals the record's key."""
     return isinstance(value, str) and value == key
 
 
 def _width(path: Path, contents: Sequence[Mapping[Path, object]]) -> int:
+    """Return the display width of the field's widest value."""
     found = (text_width(safe(written(content[path]))) for content in contents if path in content)
     return max(found, default=0)
 
 
 def _without(content: Mapping[str, object], hidden: set[Path], above: Path = ()) -> dict[str, object]:
+    """Return a copy of a JSON object without the `hidden` paths, and without nested objects that end up empty."""
     left: dict[str, object] = {}
     for name, value in content.items():
         path = (*above, name)

@@ -1,4 +1,4 @@
-"""The lines of a tail: one a record, the line above them and the counts below."""
+"""Formats the text of the Records screen: one line per record, the title above and the counts below."""
 
 from __future__ import annotations
 
@@ -31,20 +31,20 @@ TIME_WIDTH: Final = 12
 _GAP: Final = "  "
 _HEADS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
 _SETTLED: Final = 20
-"""Records by which the columns are chosen for good: they shall not change under a reader's eyes."""
+"""The number of records after which the choice of columns is final, so that they do not change while being read."""
 _LEAST_KEY: Final = 6
 _BREAKS: Final = re.compile(r"\s*[\r\n]\s*")
 _MARK: Final = Run("▲ ", Tone.WARN)
-"""Before a value that is not read as well as it could be: the record says why."""
+"""The symbol in front of a value that was not fully decoded. The record's page gives the reason."""
 _TYPE: Final = "record"
-"""Heads the column that names the type of each."""
+"""The title of the column that shows the type of each record."""
 _SHORT_FROM: Final = 10_000
 _KEPT_LINES: Final = 400
 _NUMBER_BYTES: Final = 8
-"""A value as short as this may be a number."""
+"""The size up to which a value may be a binary number."""
 _SHOWN_FOLLOWING: Final = "following"
 _WORTH_TELLING: Final = 50_000
-"""Bytes a second."""
+"""The read rate from which the status line shows the rate, in bytes per second."""
 
 ABOUT: Final = HelpPage(
     "Tail and search the records of a topic.",
@@ -65,7 +65,10 @@ ABOUT: Final = HelpPage(
 
 @dataclass
 class TailLook:
-    """How records are written; `key_width` and the others grow with what was seen, and never shrink."""
+    """A formatter that turns records into the aligned lines of the record list.
+
+    `key_width` and the other column widths grow to fit the records seen so far, and never shrink.
+    """
 
     decoder: Decoder
     times: Times
@@ -76,16 +79,19 @@ class TailLook:
     partition_width: int = 1
     columns: JsonColumns = field(default_factory=JsonColumns)
     _judged: int = 0
-    """Records by which the columns were chosen."""
+    """The number of records that the columns were chosen from."""
 
     def suits(self, times: Times, width: int, now: float) -> bool:
-        """Whether lines that were made by it are right still; those of today are written without the day."""
+        """Return whether the lines formatted so far are still correct for these time settings, width and time.
+
+        The date matters because today's records are shown without one.
+        """
         is_same_day = times.moment(self.now).date() == times.moment(now).date()
         return is_same_day and (self.times, self.width) == (times, width)
 
     @property
     def layout(self) -> tuple[object, ...]:
-        """Lines that were made with another one are to be made again."""
+        """Return the current column layout. Lines must be formatted again when it changes."""
         return self.key_width, self.offset_width, self.partition_width, self.columns
 
     @property
@@ -93,7 +99,7 @@ class TailLook:
         return max(_LEAST_KEY, min(36, self.width // 5))
 
     def widen(self, records: Sequence[Record]) -> None:
-        """Make room for these."""
+        """Widen the columns to fit the given records."""
         for record in records:
             self.offset_width = max(self.offset_width, len(f"{record.offset:,}"))
             self.partition_width = max(self.partition_width, len(str(record.partition)))
@@ -103,6 +109,7 @@ class TailLook:
         self._fit_columns(records)
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
+        """Choose the JSON columns from the records, or only widen them once the choice is final."""
         contents, room = [self.fields_of(record) for record in records], self.width - self._value_at
         if self.columns and self._judged >= _SETTLED:
             self.columns = self.columns.widened([one for one in contents if one is not None], room)
@@ -113,12 +120,12 @@ class TailLook:
 
     @property
     def _value_at(self) -> int:
-        """Cells before the value."""
+        """Return the number of cells to the left of the value column."""
         widths = (TIME_WIDTH, self.partition_width, self.offset_width, self.key_width)
         return sum(widths) + len(widths) * len(_GAP)
 
     def fields_of(self, record: Record) -> Mapping[str, object] | None:
-        """Of a value that is a JSON object and not long: what is masked is masked in it."""
+        """Return the fields of the record's value with masking applied, or None if it is not a small JSON object."""
         value = record.value
         if value is None or record.cut or len(value) > LARGEST:
             return None
@@ -129,6 +136,7 @@ class TailLook:
         return {_TYPE: reading.short_type, **found} if found is not None and reading.type_name else found
 
     def heading(self) -> Line:
+        """Return the line of column headings."""
         time, partition, offset, key, value = _HEADS
         words = (
             f"{time:<{TIME_WIDTH}}", f"{partition:<{self.partition_width}}", f"{offset:>{self.offset_width}}",
@@ -137,14 +145,17 @@ class TailLook:
         return (Run(_GAP.join(words), Tone.MUTED),)
 
     def key_of(self, record: Record) -> Reading:
-        """Of a record that Kafka wrote for itself the contents of the fields: there is no room for their names."""
+        """Decode the record's key. Keys of Kafka's internal records show only their field values, to save space."""
         reading = self.decoder.part_of(record, RecordPart.KEY)
         if reading.form is not TextForm.KAFKA:
             return reading
         return replace(reading, text=" ".join(map(str, json.loads(reading.text).values())))
 
     def line(self, record: Record, before: Record | None = None) -> Line:
-        """`14:02:11.481  4  182,711  c42  {"id": 91422, …`, or fields in columns."""
+        """Format a record as one line, such as `14:02:11.481  4  182,711  c42  {"id": 91422, …`.
+
+        JSON fields are shown in columns if any were chosen.
+        """
         return (
             Run(
                 f"{self.time_of(record):<{TIME_WIDTH}}  {record.partition:<{self.partition_width}}"
@@ -157,7 +168,9 @@ class TailLook:
         )
 
     def time_of(self, record: Record) -> str:
-        """Of today to the millisecond, else the day: always as wide."""
+        """Format the record's timestamp for the time column: to the millisecond if it is from today, otherwise
+        with the date.
+        """
         if record.timestamp < 0:
             return UNKNOWN
         at = record.timestamp / 1000
@@ -170,12 +183,16 @@ class TailLook:
         return f"{moment:%b %d %H:%M}" if moment.year == today.year else f"{moment:%Y-%m-%d}"
 
     def _key_cell(self, record: Record) -> Run:
+        """Format the record's key to the width of the key column."""
         reading = self.key_of(record)
         if reading.form is TextForm.NULL:
             return Run(fit(ABSENT, self.key_width), Tone.MUTED)
         return Run(fit(one_line(reading.text, self.most_key), self.key_width), Tone.ACCENT)
 
     def _value_cell(self, record: Record) -> Line:
+        """Format the record's value as JSON columns or as one line of text, or as a placeholder if it is null
+        or empty.
+        """
         if record.value is None:
             return (Run(ABSENT, Tone.MUTED),)
         if not record.value and not record.cut:
@@ -191,13 +208,16 @@ class TailLook:
 
 
 def one_line(text: str, most: int) -> str:
-    """At most `most` characters, with blanks for line breaks and without control codes."""
+    """Return the start of `text` as a single line without control characters.
+
+    The result is cut to twice `most` characters, which is enough to fill `most` cells.
+    """
     return safe(_BREAKS.sub(" ", text[: 2 * most]).strip())[: 2 * most]
 
 
 @dataclass
 class RecordLines:
-    """The source of the lines on the screen; lines are made once while they stay in sight."""
+    """The line source of the record list, which formats a window of records on demand and caches the lines."""
 
     window: Window
     look: TailLook
@@ -205,13 +225,16 @@ class RecordLines:
 
     @property
     def first(self) -> int:
+        """Return the number of the first line in the window."""
         return self.window.first
 
     @property
     def end(self) -> int:
+        """Return the number after the last line in the window."""
         return self.window.end
 
     def line(self, number: int) -> Line:
+        """Return the line with the given number, or an empty line if it is outside the window."""
         made = self._made.get(number)
         if made is None:
             record = self.window.get(number)
@@ -223,12 +246,12 @@ class RecordLines:
         return made
 
     def then(self, window: Window) -> RecordLines:
-        """With the next window of the same list: lines that were made are kept."""
+        """Return a source for a later window of the same list that shares the cached lines."""
         return RecordLines(window, self.look, self._made)
 
 
 def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked: bool) -> Line:
-    """`orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)`."""
+    """Format the screen title, such as `orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)`."""
     runs = [Run(safe(topic), Tone.TITLE)]
     if filter_text:
         runs += [Run("  "), Run(safe(_filter_words(view, filter_text)), Tone.ACCENT)]
@@ -240,7 +263,7 @@ def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked:
 
 
 def _filter_words(view: TailSnapshot | None, text: str) -> str:
-    """An exact key alone is written as people say it."""
+    """Format the filter for the title, writing a lone exact-key condition as `key = value`."""
     word = text.removeprefix("key=")
     alone = (
         view is not None and view.spec.filter.exact_key is not None and len(view.spec.filter.conditions) == 1
@@ -249,6 +272,7 @@ def _filter_words(view: TailSnapshot | None, text: str) -> str:
 
 
 def _partition_words(view: TailSnapshot) -> Sequence[Run]:
+    """Describe which of the topic's partitions are being read, and why."""
     total, read = len(view.places), view.partitions_read
     evidence = view.evidence
     if not total:
@@ -266,7 +290,10 @@ def _partition_words(view: TailSnapshot) -> Sequence[Run]:
 
 
 def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, key: str) -> Line:
-    """What it does now, at the right of the title. `key`: the one that follows."""
+    """Format the tail's current state, which is shown to the right of the title.
+
+    `key` is the keyboard key that resumes following.
+    """
     if view is None:
         return (Run("starting", Tone.MUTED),)
     if view.state is TailState.ENDED:
@@ -288,18 +315,25 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, k
 
 
 def counts_line(view: TailSnapshot, *, width: int, key: str) -> tuple[StatusSegment, ...]:
-    """Exact numbers where they fit, else in thousands; the last go first when it is narrow. `key` looks back."""
+    """Return the status line segments with exact counts if they fit in `width`, and abbreviated counts otherwise.
+
+    In a narrow terminal the last segments are dropped first. `key` is the keyboard key that searches further
+    back.
+    """
     exact = _count_segments(view, number, key)
     needed = sum(sum(text_width(run.text) for run in part.runs) + 2 for part in exact)
     return exact if needed <= width else _count_segments(view, _shortly, key)
 
 
 def _shortly(value: int) -> str:
+    """Format a count exactly if it is small, and with a suffix such as `k` otherwise."""
     return number(value) if value < _SHORT_FROM else rate(float(value))
 
 
 def _count_segments(view: TailSnapshot, written: Callable[[int], str], key: str) -> tuple[StatusSegment, ...]:
-    """`97 records: the last 20 of each partition, then live`, and what else there is to say."""
+    """Build the status line segments: a summary such as `97 records: last 20 per partition, then live`, and any
+    warnings.
+    """
     counts, is_filtered = view.counts, not view.spec.filter.takes_all
     found = f"{written(counts.seen)} record{'s' * (counts.seen != 1)}"
     if is_filtered:
@@ -325,7 +359,7 @@ def _count_segments(view: TailSnapshot, written: Callable[[int], str], key: str)
 
 
 def start_words(start: Start) -> str:
-    """Where it begins, in words."""
+    """Describe a start position, as in `from the beginning`."""
     match start:
         case Latest():
             return "from now on"
@@ -344,21 +378,23 @@ def start_words(start: Start) -> str:
 
 
 def pace(counts: Counts, budget: int | None) -> str:
-    """`2.1 MB/s (limit 10)`."""
+    """Format the read rate and its limit, as in `2.1 MB/s (limit 10)`."""
     now = f"{counts.bytes_per_s / 1e6:.1f} MB/s"
     return f"{now}, no limit" if budget is None else f"{now} (limit {megabytes(budget)})"
 
 
 def megabytes(value: int) -> str:
+    """Format a number of bytes as megabytes, with three significant digits and no unit."""
     return f"{value / 1e6:.3g}"
 
 
 def budget_sentence(budget: int | None) -> str:
+    """Return the message that confirms a new rate limit, given in bytes per second or as None for no limit."""
     return "Rate limit removed." if budget is None else f"Rate limit: {megabytes(budget)} MB/s."
 
 
 def end_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...]:
-    """Why it ended, and what happened to the reading, newest first: at most two lines."""
+    """Return up to two lines for below the list: why the tail ended, then warnings, then its newest notes."""
     lines: list[Line] = []
     if failure is not None:
         lines.append((Run(f"▲ {safe(failure)}", Tone.WARN),))
@@ -379,7 +415,7 @@ def end_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...
 
 
 def nothing_yet(view: TailSnapshot, key: str) -> str:
-    """What stands where no line does. `key` looks further back."""
+    """Return the text to show while the list has no records. `key` is the keyboard key that searches further back."""
     if view.state is TailState.ENDED:
         return ""
     if view.state is not TailState.WAITING or view.counts.behind:

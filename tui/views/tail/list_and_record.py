@@ -1,4 +1,4 @@
-"""The list of records, and the selected one beside it or below it, as the terminal has room."""
+"""The widget that shows the record list with the selected record next to it or below it."""
 
 from __future__ import annotations
 
@@ -18,15 +18,17 @@ from ktui.widgets.lines.tail_lines import GUTTER, TailLines
 from ktui.widgets.text.cells import Line
 
 _BESIDE_FROM = 130
-"""Columns of the terminal; of a narrower one the list needs all."""
+"""The terminal width from which the record is shown next to the list. Below it, the list needs the full width."""
 _BELOW_FROM = 24
-"""Rows."""
+"""The terminal height from which the record is shown below the list."""
 _LEAST_BELOW = 6
 _MARGINS = 4
-"""The box around the record, and a blank on either side."""
+"""The width taken by the border around the record and one space on each side."""
 
 
 class ListAndRecord(Container):
+    """A container with the record list and a pane for the selected record, arranged to suit the terminal size."""
+
     DEFAULT_CSS = """
     ListAndRecord { height: 1fr; layout: vertical; }
     ListAndRecord.-beside { layout: horizontal; }
@@ -46,7 +48,7 @@ class ListAndRecord(Container):
         super().__init__(Vertical(self._heading, self.lines, id="list"), self._record)
 
     def fit(self, room: Size) -> None:
-        """The terminal has this size."""
+        """Place the record pane beside or below the list, or hide it, for a terminal of size `room`."""
         self._room = room
         is_beside = room.width >= _BESIDE_FROM
         self.set_class(is_beside, "-beside")
@@ -57,6 +59,7 @@ class ListAndRecord(Container):
 
     @property
     def _height_below(self) -> int:
+        """Return the height of the record pane when it is below the list."""
         return max(_LEAST_BELOW, self._room.height // 4)
 
     @property
@@ -66,17 +69,23 @@ class ListAndRecord(Container):
 
     @property
     def line_width(self) -> int:
+        """Return the width available for a line of the list, excluding the gutter."""
         return self.list_width - GUTTER
 
     @property
     def shows_record(self) -> bool:
+        """Return whether the record pane is visible."""
         return self._record.display
 
     def show_heading(self, heading: Line) -> None:
+        """Show the column headings above the list."""
         self._heading.show(heading)
 
     def show_record(self, record: Record | None, place: str, look: RecordLook, now: float) -> None:
-        """`place`: which one of how many it is."""
+        """Show a record in the record pane, or clear the pane if `record` is None.
+
+        `place` is the record's position for the title, such as `3 of 28 records`.
+        """
         if not self.shows_record:
             return
         if record is None:
@@ -97,5 +106,5 @@ class ListAndRecord(Container):
 
 
 def place_of(number: int, count: int) -> str:
-    """`3 of 28`."""
+    """Format a record's position in the list, as in `3 of 28 records`."""
     return f"{number:,} of {counted(count, 'record')}"

@@ -1,4 +1,4 @@
-"""How much a tail on the screen reads: where it begins, and how many bytes a second."""
+"""The read options of the Records screen: the decoder, the default start position and the rate limit."""
 
 from __future__ import annotations
 
@@ -18,15 +18,21 @@ from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.console.settings import ConsoleSettings
 
 FIRST_BACK: Final = 20
-"""Offsets a partition that are shown at the start, so that the screen says what is there."""
+"""The number of recent offsets per partition that are read at first, to show what the topic contains."""
 SEARCH_BACK: Final = 10_000
-"""The same for one key, which is rarely among the last few: some seconds of reading, mostly of one partition."""
+"""The number of recent offsets per partition that are searched for an exact key.
+
+A given key is rarely among the last few records. This takes a few seconds, and usually reads one partition.
+"""
 LEAST_BUDGET: Final = 100_000
 MOST_BUDGET: Final = 1_000_000_000
 
 
 def decoder_of(settings: ConsoleSettings, schema_came: Callable[[], None]) -> Decoder:
-    """`schema_came`: another text can be made of what was read."""
+    """Create a record decoder with the schema sources and masking rules in the settings.
+
+    `schema_came` is called when a schema has loaded, so that records can be decoded again.
+    """
     registry = schemas_of(
         settings.schema_registry, settings.via, settings.registry_trust, settings.schema_files
     )
@@ -34,26 +40,32 @@ def decoder_of(settings: ConsoleSettings, schema_came: Callable[[], None]) -> De
 
 
 def paced_budget(now: int, factor: float) -> int:
-    """Less for a factor above 1, within what makes sense."""
+    """Divide the current rate limit (`now`) by `factor`, and clamp the result to the allowed range."""
     return min(MOST_BUDGET, max(LEAST_BUDGET, round(now / factor)))
 
 
 def first_start(wanted: Filter, topic: str = "") -> Start:
-    """Where a tail begins of which nobody said where. A search reads all: else it would name gaps that are none."""
+    """Return the start position to use for a filter if the user gave none.
+
+    A search of several topics starts at the beginning, because it would otherwise report false gaps.
+    """
     if is_several(topic) and not wanted.takes_all:
         return EARLIEST
     return Back(FIRST_BACK if wanted.exact_key is None else SEARCH_BACK)
 
 
 def filtered_anew(spec: TailSpec, wanted: Filter) -> TailSpec:
-    """With another filter, and from where that begins unless somebody said where."""
+    """Return the spec with a new filter, and with that filter's default start unless the user chose a start."""
     usual = first_start(spec.filter, spec.topic) if is_several(spec.topic) else Back(FIRST_BACK)
     anew, start = replace(spec, filter=wanted), first_start(wanted, spec.topic)
     return anew.beginning_at(start) if spec.start == usual != start else anew
 
 
 def budget_of(text: str) -> int | None:
-    """`20`, `20M`, `500k`: bytes a second, megabytes without a unit; `none`: no limit. NotUnderstood."""
+    """Parse a rate limit such as `20`, `20M` or `500k` into bytes per second, or return None for `none`.
+
+    A number without a unit means megabytes. Raises `NotUnderstood` if the rate is invalid or out of range.
+    """
     bare = text.strip().lower()
     if bare in ("none", "off", "unlimited"):
         return None

@@ -1,4 +1,4 @@
-"""Puts the records of a tail into its list, and keeps the reader's place while the list becomes another one."""
+"""Fills the record list from tail snapshots, and keeps the cursor's position when the list is replaced."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ from ktui.tui.views.tail.search_lines import SearchLook
 
 
 class RecordList:
+    """A controller that shows tail snapshots in the record list and keeps the record pane in step with the cursor."""
+
     def __init__(self, halves: ListAndRecord, decoder: Decoder, state: ConsoleState) -> None:
         self._halves = halves
         self._lines = halves.lines
@@ -22,19 +24,20 @@ class RecordList:
         self._state = state
         self._kind: type[TailLook] = TailLook
         self.look: TailLook | None = None
-        """None: the lines are to be made anew."""
+        """The current line formatter, or None if the lines must be formatted again."""
         self.revision: int | None = None
-        """Of the filter by which those were found that are shown."""
+        """The revision of the filter that produced the displayed records."""
         self.in_full: Record | None = None
-        """The one that is shown below or beside the list; None: it is to be shown anew."""
+        """The record in the record pane, or None if the pane must be redrawn."""
 
     def begin(self, *, is_search: bool) -> None:
-        """Empty, for other topics."""
+        """Clear the list for a new topic or for a search of several topics."""
         self._kind = SearchLook if is_search else TailLook
         self._lines.show_anew(RecordLines(EMPTY_WINDOW, self._new_look()))
 
     @property
     def record_here(self) -> Record | None:
+        """Return the record under the cursor, or None if there is none."""
         shown, number = self._lines.shown, self._lines.cursor
         if number is None or not isinstance(shown, RecordLines):
             return None
@@ -42,27 +45,31 @@ class RecordList:
 
     @property
     def record_meant(self) -> Record | None:
-        """While lines are followed, keys are about the record that is shown in full, and not about a newer one."""
+        """Return the record that commands act on.
+
+        While following, this is the record in the record pane, even if newer ones have arrived.
+        """
         is_held = self._lines.is_following and self._halves.shows_record
         return (self.in_full if is_held else None) or self.record_here
 
     @property
     def has_newer(self) -> bool:
-        """Whether the lines that are followed have gone past the record that is shown in full."""
+        """Return whether the list is following and has moved past the record in the record pane."""
         here, shown = self.record_here if self._lines.is_following else None, self.in_full
         return here is not None and (shown is None or identity(here) != identity(shown))
 
     def show_in_full(self) -> None:
-        """The one under the cursor; of those that are followed the newest."""
+        """Show the record under the cursor in the record pane. While following, that is the newest record."""
         record, window = self.record_here, getattr(self._lines.shown, "window", EMPTY_WINDOW)
         self.in_full, state = record, self._state
         place = place_of((self._lines.cursor or 0) - window.first + 1, len(window))
-        place = "" if self._lines.is_following else place  # The list grows faster than this is written.
+        # The list grows faster than the position is redrawn.
+        place = "" if self._lines.is_following else place
         self._halves.show_record(record, place, RecordLook(self._decoder, state.times), state.now())
         state.schemas_met.update(schemas_met(record, self._decoder) if record is not None else ())
 
     def stand_still(self, view: TailSnapshot | None) -> None:
-        """On the record that keys were about."""
+        """Stop following new records, and put the cursor on the selected record."""
         record = self.record_meant if self._lines.is_following else None
         number = None if view is None or record is None else number_of(view, record)
         self._lines.follow(False)
@@ -71,10 +78,12 @@ class RecordList:
 
     @property
     def is_outdated(self) -> bool:
+        """Return whether the lines must be formatted again because the width, time settings or date changed."""
         look, state = self.look, self._state
         return look is not None and not look.suits(state.times, self._halves.line_width, state.now())
 
     def show(self, view: TailSnapshot) -> None:
+        """Display the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
         window, lines = view.window, self._lines
         look = self.look or self._new_look()
         layout = look.layout
@@ -93,7 +102,7 @@ class RecordList:
         self.revision = view.filter_revision
 
     def _show_another(self, view: TailSnapshot, look: TailLook) -> None:
-        """The place is kept: the cursor stays on its record where that is still in the list."""
+        """Show the results of a new filter, keeping the cursor on its record if that record is still listed."""
         source = RecordLines(view.window, look)
         if self._lines.is_following:
             self._lines.show_anew(source)
@@ -103,6 +112,7 @@ class RecordList:
         self._lines.show(source, cursor=view.window.end if number is None else number)
 
     def _new_look(self) -> TailLook:
+        """Create, store and return a line formatter for the current width and time."""
         state = self._state
         self.look = self._kind(self._decoder, state.times, self._halves.line_width, state.now())
         return self.look

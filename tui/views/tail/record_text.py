@@ -1,4 +1,4 @@
-"""One record, whole: its key, its value in one of three ways, its headers, and what is known beside them."""
+"""Formats one record in full: its metadata, key, headers and value. The value can be pretty-printed, text or hex."""
 
 from __future__ import annotations
 
@@ -22,34 +22,34 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, head, text_width, wrap_line
 
 MOST_COPIED: Final = 64 << 10
-"""Bytes of a value; terminals take no more than about that by OSC 52."""
+"""The size of the largest value that can be copied. Terminals accept about this much through OSC 52."""
 FIRST_BYTES: Final = 16 << 10
-"""Of a value that are shown at once."""
+"""The number of bytes of a value that are shown at first."""
 MOST_BYTES: Final = 1 << 20
-"""Of a value that are shown at all; an export has all of it."""
+"""The maximum number of bytes of a value that are ever shown. An export contains the whole value."""
 _HEADERS: Final = 1_000
 _HEADER_BYTES: Final = 4_096
 _LABEL: Final = 11
 _NAMED: Final = frozenset({TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64, TextForm.UUID})
 _FEW: Final = 4
-"""Headers that stand beside the list."""
+"""The maximum number of headers in the pane next to the list."""
 _SHOWN_BELOW: Final = 2_000
-"""Characters of a value."""
+"""The maximum number of characters of a value in the pane below the list."""
 _FRESH_S: Final = 60.0
-"""Younger records are not said to be old: that would be another text every second."""
+"""The age from which a record's age is shown. For a younger record, the text would change every second."""
 _SHORT: Final = 16
-"""Bytes that may be a number or an identity."""
+"""The size up to which data may be a binary number or a UUID."""
 _NUMBER_BYTES: Final = {
     convention.origin[0].removesuffix("topic") + name: size
     for convention in CONVENTIONS
     if convention.has_binary_numbers
     for name, size in (("partition", 4), ("offset", 8), ("timestamp", 8))
 }
-"""The headers of dead letters that Spring writes as big-endian integers."""
+"""The sizes of the dead-letter headers that Spring writes as big-endian integers, by header name."""
 
 
 class ValueMode(StrEnum):
-    """How the value is written."""
+    """The format in which a record's value is displayed."""
 
     PRETTY = "pretty"
     TEXT = "text"
@@ -58,7 +58,7 @@ class ValueMode(StrEnum):
 
 @frozen
 class RecordLook:
-    """How one record is written."""
+    """The decoder and options for displaying one record. `most_bytes` limits how much of the value is shown."""
 
     decoder: Decoder
     times: Times
@@ -67,11 +67,11 @@ class RecordLook:
     width: int = 80
 
     def value_of(self, record: Record) -> Reading:
-        """Whole."""
+        """Decode the record's whole value."""
         return self.decoder.part_of(record, RecordPart.VALUE)
 
     def beginning_of(self, record: Record) -> Reading:
-        """As much of the value as is shown at most, which of a large one is read quickly."""
+        """Decode only as much of the value as is displayed, which is fast even for a large value."""
         return self.decoder.part_of(record, RecordPart.VALUE, self.most_bytes)
 
     def key_of(self, record: Record) -> Reading:
@@ -79,6 +79,7 @@ class RecordLook:
 
 
 def record_title(record: Record) -> Line:
+    """Format the record's topic, partition and offset as a title."""
     return (
         Run(safe(record.topic), Tone.TITLE),
         Run(f"  partition {record.partition}  offset {record.offset:,}"),
@@ -86,12 +87,15 @@ def record_title(record: Record) -> Line:
 
 
 def record_lines(record: Record, look: RecordLook, why: str) -> tuple[Line, ...]:
-    """All of it, already cut and wrapped to the width."""
+    """Return all the lines of a record's page, truncated and wrapped to the width.
+
+    `why` explains why the record is in its partition.
+    """
     return tuple(piece for whole in _sections(record, look, why) for piece in _wrapped(whole, look.width))
 
 
 def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ...]:
-    """What stands beside the list: all but what only a closer look needs."""
+    """Return the lines for the pane next to the list: time, partition, offset, size, the first headers and the value."""
     headers = look.decoder.headers_of(record)[:_FEW]
     wholes = [
         (_label("time"), *_when(record, look, now)),
@@ -104,7 +108,10 @@ def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ..
 
 
 def lines_below(record: Record, look: RecordLook, now: float, height: int) -> tuple[Line, ...]:
-    """The same in few lines: the value first, its JSON with a line for each field only where that fits."""
+    """Return the lines for the short pane below the list: the value, then one line of metadata.
+
+    JSON gets one line per field only if that fits in `height`.
+    """
     text = _cut_text(look.beginning_of(record).text, _SHOWN_BELOW)
     parts = laid_out(text) if is_json(text) else [" ".join(text.split())]
     if len(parts) >= height:
@@ -116,10 +123,12 @@ def lines_below(record: Record, look: RecordLook, now: float, height: int) -> tu
 
 
 def _label(text: str) -> Run:
+    """Format `text` as a muted label, padded to the width of the label column."""
     return Run(f"{safe(text):<{_LABEL - 1}} ", Tone.MUTED)
 
 
 def _place(record: Record) -> Line:
+    """Format the record's offset and size with their labels."""
     return (
         Run("   offset ", Tone.MUTED), Run(f"{record.offset:,}"),
         Run("   size ", Tone.MUTED), Run(size_in_words(record.size)),
@@ -127,15 +136,18 @@ def _place(record: Record) -> Line:
 
 
 def _when(record: Record, look: RecordLook, now: float) -> Line:
+    """Format the record's timestamp, followed by its age."""
     return Run(safe(_moment(record, look.times))), Run(_ago(record, now), Tone.MUTED)
 
 
 def _ago(record: Record, now: float) -> str:
+    """Format the record's age, or return an empty string if it is under a minute old or has no timestamp."""
     seconds = now - record.timestamp / 1000
     return f"  {age(seconds)} ago" if record.timestamp >= 0 and seconds >= _FRESH_S else ""
 
 
 def _sections(record: Record, look: RecordLook, why: str) -> Iterator[Line]:
+    """Yield the unwrapped lines of a record's page: metadata, key, headers and value."""
     yield _labelled("time", time_words(record, look.times))
     yield _labelled("size", f"{size_in_words(record.size)} (key, value and headers)")
     yield _labelled("partition", why)
@@ -152,6 +164,7 @@ def _sections(record: Record, look: RecordLook, why: str) -> Iterator[Line]:
 
 
 def _value_lines(record: Record, value: Reading, look: RecordLook) -> Iterator[Line]:
+    """Yield the record's value in the selected display mode, with a note if part of it is not shown."""
     size = len(record.value or b"") + record.cut
     if look.mode is ValueMode.HEX and value.shows_bytes and record.value is not None:
         shown = record.value[: look.most_bytes]
@@ -173,7 +186,7 @@ def _value_lines(record: Record, value: Reading, look: RecordLook) -> Iterator[L
 
 
 def _left(record: Record, value: Reading, text: str) -> int:
-    """Characters that are not shown, or bytes where not all of them were read."""
+    """Return how much of the value is not shown: in characters, or in bytes for the part that was not read."""
     size = len(record.value or b"")
     if value.is_by_schema or value.is_masked or len(value.text) > len(text):
         return max(0, len(value.text) - len(text)) + record.cut
@@ -183,13 +196,14 @@ def _left(record: Record, value: Reading, text: str) -> int:
 
 
 def time_words(record: Record, times: Times) -> str:
-    """`2026-11-23 14:02:11.481 UTC, CreateTime (1763906531481)`."""
+    """Describe the record's timestamp, as in `2026-11-23 14:02:11.481 UTC, CreateTime (1763906531481)`."""
     if record.timestamp < 0:
         return "none"
     return f"{_moment(record, times)}, {record.timestamp_type} ({record.timestamp})"
 
 
 def _moment(record: Record, times: Times) -> str:
+    """Format the record's timestamp with its date, milliseconds and time zone, or return `none` if it has none."""
     if record.timestamp < 0:
         return "none"
     try:
@@ -200,7 +214,7 @@ def _moment(record: Record, times: Times) -> str:
 
 
 def why_partition(record: Record, view: TailSnapshot | None) -> str:
-    """Why the record is in this partition, as far as the evidence says."""
+    """Explain why the record is in its partition, based on the partitioner that was detected from samples."""
     if record.key is None:
         return f"{record.partition}: chosen by the producer (the record has no key)"
     if view is not None:
@@ -220,6 +234,7 @@ def why_partition(record: Record, view: TailSnapshot | None) -> str:
 
 
 def _heading(word: str, reading: Reading, data: bytes | None) -> Line:
+    """Format the heading of the key or value section, with its format, its schema and any decoding warning."""
     form = "null" if data is None else "empty" if not data else str(reading.form)
     runs = [Run(f"{word:<{_LABEL}}", Tone.TITLE), Run("masked" if reading.is_masked else form, Tone.MUTED)]
     runs += [Run(f"  {safe(text)}", Tone.MUTED) for text in (reading.schema, reading.type_name) if text]
@@ -229,6 +244,7 @@ def _heading(word: str, reading: Reading, data: bytes | None) -> Line:
 
 
 def _modes(look: RecordLook, value: Reading) -> Line:
+    """Format the display modes that are available for a value, with the active one in brackets."""
     runs = [Run("   ")]
     for mode in ValueMode:
         if mode is ValueMode.HEX and not value.shows_bytes:
@@ -239,6 +255,7 @@ def _modes(look: RecordLook, value: Reading) -> Line:
 
 
 def _headers(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]:
+    """Yield the headers section, with one aligned line per header, or nothing if there are no headers."""
     if not headers:
         return
     yield (Run(f"{'headers':<{_LABEL}}", Tone.TITLE), Run(f"{len(headers):,}", Tone.MUTED))
@@ -253,6 +270,7 @@ def _headers(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]:
 
 
 def _header_text(name: str, value: bytes) -> str:
+    """Format a header value as truncated text, or as an integer for a known binary dead-letter header."""
     if _NUMBER_BYTES.get(name) == len(value) and not value.isdigit():
         return f"{int.from_bytes(value, signed=True)} (int{8 * len(value)})"
     text = safe(value[:_HEADER_BYTES].decode("utf-8", "backslashreplace"))
@@ -261,7 +279,7 @@ def _header_text(name: str, value: bytes) -> str:
 
 
 def _alternatives(data: bytes | None, shown: Reading) -> Iterator[Line]:
-    """What short bytes that are not text may be besides."""
+    """Yield a line with other interpretations of short binary data, such as an integer, a UUID or hex."""
     if data is None or len(data) > _SHORT or not shown.shows_bytes or shown.is_json:
         return
     if shown.form is TextForm.TEXT and shown.text.isprintable() and "\\x" not in shown.text:
@@ -274,6 +292,7 @@ def _alternatives(data: bytes | None, shown: Reading) -> Iterator[Line]:
 
 
 def _lines(text: str, reading: Reading) -> Iterator[Line]:
+    """Yield each line of `text`, sanitised for the terminal, or nothing if the data is null or empty."""
     if reading.form is TextForm.NULL or not text:
         return
     for part in text.split("\n"):
@@ -281,6 +300,7 @@ def _lines(text: str, reading: Reading) -> Iterator[Line]:
 
 
 def _labelled(word: str, text: str) -> Line:
+    """Format `text` as a line with a muted label in front."""
     return (Run(f"{word:<{_LABEL}}", Tone.MUTED), Run(safe(text)))
 
 
@@ -289,7 +309,7 @@ def _cut_text(text: str, most: int) -> str:
 
 
 def _wrapped(whole: Line, width: int) -> Sequence[Line]:
-    """Broken at the width, not at words: what is copied from the screen is what is there."""
+    """Split a line at exactly `width` cells instead of between words, so that text copied from the screen is intact."""
     if cell_width(whole) <= width or width < 1:
         return (whole,)
     if len(whole) > 1:
@@ -306,6 +326,7 @@ def _wrapped(whole: Line, width: int) -> Sequence[Line]:
 
 
 def _wrapped_runs(whole: Line, width: int) -> Sequence[Line]:
+    """Split a line of several runs at exactly `width` cells, keeping the tone of each run."""
     pieces: list[list[Run]] = [[]]
     left = width
     for run in whole:
@@ -321,7 +342,7 @@ def _wrapped_runs(whole: Line, width: int) -> Sequence[Line]:
 
 
 def copied_value(record: Record, look: RecordLook) -> str:
-    """The value as it stands in the mode that is shown, whole."""
+    """Return the record's whole value as text in the current display mode."""
     value = look.value_of(record)
     if look.mode is ValueMode.HEX and value.shows_bytes:
         return (record.value or b"").hex(" ")
@@ -331,5 +352,5 @@ def copied_value(record: Record, look: RecordLook) -> str:
 
 
 def for_clipboard(text: str) -> str:
-    """Line breaks and tabs stay."""
+    """Replace the control characters in `text`, except for line breaks and tabs."""
     return "\n".join("\t".join(map(safe, line.split("\t"))) for line in text.split("\n"))
