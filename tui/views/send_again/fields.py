@@ -15,8 +15,8 @@ from ktui.widgets.text.cells import Run, Tone, line
 from ktui.widgets.text.fitting import text_width
 
 _BRACKETS: Final = tuple("{}[]")
-_NEAR_ROWS: Final = 5
-_NEAR_COLUMNS: Final = 56
+_VISIBLE_ROWS: Final = 5
+_VISIBLE_COLUMNS: Final = 56
 """The number of columns that are visible without scrolling in an 80x24 terminal."""
 
 
@@ -28,8 +28,8 @@ class MarkedLines(LinesInput):
     """
 
     def __init__(self, value: str) -> None:
-        self._first = Counter(map(_bare, value.split("\n")))
-        self._marked: tuple[str, frozenset[int]] = (value, frozenset())
+        self._original_lines = Counter(map(_strip_trailing_comma, value.split("\n")))
+        self._edited_cache: tuple[str, frozenset[int]] = (value, frozenset())
         super().__init__(value)
 
     def on_mount(self) -> None:
@@ -38,50 +38,54 @@ class MarkedLines(LinesInput):
     def go_to_first_value(self) -> None:
         """Move the cursor to the end of the first short scalar value, if the text is a multi-line JSON object."""
         if self.text.startswith("{\n"):
-            rows = range(1, min(_NEAR_ROWS, self.document.line_count))
-            plain = (row for row in rows if not _bare(self.document.get_line(row)).endswith(_BRACKETS))
-            short = (row for row in plain if text_width(self.document.get_line(row)) <= _NEAR_COLUMNS)
+            rows = range(1, min(_VISIBLE_ROWS, self.document.line_count))
+            plain = (
+                row
+                for row in rows
+                if not _strip_trailing_comma(self.document.get_line(row)).endswith(_BRACKETS)
+            )
+            short = (row for row in plain if text_width(self.document.get_line(row)) <= _VISIBLE_COLUMNS)
             self.move_cursor(self._value_end(next(short, 0)))
 
     def get_cursor_down_location(self) -> Location:
-        return self._along_values(super().get_cursor_down_location())
+        return self._snap_to_value_end(super().get_cursor_down_location())
 
     def get_cursor_up_location(self) -> Location:
-        return self._along_values(super().get_cursor_up_location())
+        return self._snap_to_value_end(super().get_cursor_up_location())
 
-    def _along_values(self, plain: Location) -> Location:
+    def _snap_to_value_end(self, target: Location) -> Location:
         """Move a cursor target to the end of its line's JSON value, if the cursor is currently at the end of a value."""
         is_at_end = self.text.startswith("{\n") and self.cursor_location == self._value_end(
             self.cursor_location[0]
         )
-        return self._value_end(plain[0]) if is_at_end else plain
+        return self._value_end(target[0]) if is_at_end else target
 
     def _value_end(self, row: int) -> Location:
         """Return the location at the end of a line's value, before any closing quote and comma."""
-        return row, len(_bare(self.document.get_line(row)).removesuffix('"'))
+        return row, len(_strip_trailing_comma(self.document.get_line(row)).removesuffix('"'))
 
     def get_line(self, line_index: int) -> Text:
         """Return a line for display, bold and marked with `~` if it was edited."""
         text = super().get_line(line_index)
-        if line_index in self._edited():
+        if line_index in self._edited_line_indexes():
             if text.plain.startswith("  "):
                 text.plain = f"~{text.plain[1:]}"
             text.stylize("bold")
         return text
 
-    def _edited(self) -> frozenset[int]:
+    def _edited_line_indexes(self) -> frozenset[int]:
         """Return the indexes of the lines that were not in the original text."""
-        if (text := self.text) != self._marked[0]:
-            left, edited = self._first.copy(), set()
-            for index, bare in enumerate(map(_bare, text.split("\n"))):
-                left[bare] -= 1
-                if left[bare] < 0:
+        if (text := self.text) != self._edited_cache[0]:
+            unmatched, edited = self._original_lines.copy(), set()
+            for index, content in enumerate(map(_strip_trailing_comma, text.split("\n"))):
+                unmatched[content] -= 1
+                if unmatched[content] < 0:
                     edited.add(index)
-            self._marked = text, frozenset(edited)
-        return self._marked[1]
+            self._edited_cache = text, frozenset(edited)
+        return self._edited_cache[1]
 
 
-def _bare(text: str) -> str:
+def _strip_trailing_comma(text: str) -> str:
     """Remove a trailing comma, so that a line does not count as edited just because a field was added after it."""
     return text.removesuffix(",")
 

@@ -37,12 +37,12 @@ from ktui.widgets.lines.line_widget import Note
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
-_BESIDE_FROM: Final = 140
+_SIDE_PANEL_MIN_WIDTH: Final = 140
 """The terminal width from which the original record is shown next to the form."""
-_BESIDE: Final = 60
-_BESIDE_VALUE: Final = 13
+_SIDE_PANEL_WIDTH: Final = 60
+_FIXED_ROWS: Final = 13
 """The number of form rows outside the headers and value fields, including the list of differences."""
-_LOOK_S: Final = 1.0
+_PREVIEW_INTERVAL_S: Final = 1.0
 AGAIN_S: Final = 3.0
 """The interval between checks for newer records with the same key."""
 
@@ -52,7 +52,7 @@ class SendAgainForm(FormScreen):
 
     DEFAULT_CSS = f"""
     SendAgainForm > #was {{
-        width: {_BESIDE + 4}; height: auto; max-height: 100%; padding: 0 1;
+        width: {_SIDE_PANEL_WIDTH + 4}; height: auto; max-height: 100%; padding: 0 1;
         border: round $border-blurred; border-title-color: $foreground; background: $background;
     }}
     SendAgainForm #keys {{ width: 1fr; }}
@@ -66,11 +66,11 @@ class SendAgainForm(FormScreen):
         self._state = state
         self._draft = draft
         self._decoder = decoder
-        self._book = ReaderBook()
+        self._consumers = ReaderBook()
         self._newer: Newer | None = None
-        self._last: tuple[Mapping[str, str], Edited] | None = None
-        self._as_it_was = LinesPanel()
-        self._beside = Vertical(self._as_it_was, id="was")
+        self._edit_cache: tuple[Mapping[str, str], Edited] | None = None
+        self._original_panel = LinesPanel()
+        self._side_panel = Vertical(self._original_panel, id="was")
         self.sentence = ""
         """The confirmation message that says where the record was written."""
         self.wants_new = False
@@ -82,9 +82,9 @@ class SendAgainForm(FormScreen):
         super().__init__(
             "Resend a record",
             tuple(_fields(draft, may_move=may_move)),
-            check=self._faults,
-            submit=self._send_off,
-            preview=self._told,
+            check=self._validation_errors,
+            submit=self._produce_record,
+            preview=self._preview_lines,
             action="Send",
             intro=(where_line(subject, settings.name, settings.environment),),
         )
@@ -97,99 +97,102 @@ class SendAgainForm(FormScreen):
         self._fields = VerticalScroll(*self._rows, id="fields", can_focus=False)
         keys = Note(line(Run(" ^t", Tone.KEY), " revert  ", Run("^n", Tone.KEY), " new record"), id="keys")
         buttons = Horizontal(self._send, self._cancel, keys, id="buttons")
-        self._beside.border_title = Content("Original")
-        yield self._beside
+        self._side_panel.border_title = Content("Original")
+        yield self._side_panel
         yield self.make_box(self._title, self._intro, self._fields, self._preview, self._sentence, buttons)
 
     def on_mount(self) -> None:
         self.styles.layout = "horizontal"
-        self._fit()
+        self._fit_to_terminal()
         self.call_after_refresh(self._focus_first, ("value",))
-        self.set_interval(_LOOK_S, self._follow_values)
+        self.set_interval(_PREVIEW_INTERVAL_S, self._follow_values)
         if self._draft.original.key is not None:
-            self.run_worker(self._look_for_newer(), group="newer", exit_on_error=False)
+            self.run_worker(self._poll_newer_records(), group="newer", exit_on_error=False)
 
     def on_resize(self) -> None:
-        self._fit()
+        self._fit_to_terminal()
 
-    def _fit(self) -> None:
+    def _fit_to_terminal(self) -> None:
         """Show or hide the original record and size the multi-line fields to suit the terminal."""
         size = self.app.size
-        self._beside.display = size.width >= _BESIDE_FROM
-        self._as_it_was.show(tuple(self._original_lines()) if self._beside.display else ())
-        room = size.height - _BESIDE_VALUE
+        self._side_panel.display = size.width >= _SIDE_PANEL_MIN_WIDTH
+        self._original_panel.show(tuple(self._original_lines()) if self._side_panel.display else ())
+        available = size.height - _FIXED_ROWS
         for row in self._rows:
             if row.spec.kind is FieldKind.LINES:
-                most = max(2, room // 5 if row.spec.key == "headers" else room)
-                height = min(row.spec.value.count("\n") + 2, most)
-                row.field.styles.height, room = height, room - height
+                max_height = max(2, available // 5 if row.spec.key == "headers" else available)
+                height = min(row.spec.value.count("\n") + 2, max_height)
+                row.field.styles.height, available = height, available - height
 
     def _original_lines(self) -> Iterator[Line]:
         """Yield the lines of the side panel: the original record, then any newer records with the same key."""
-        look = RecordLook(self._decoder, self._state.times, width=_BESIDE)
-        yield from lines_beside(self._draft.original, look, self._state.now())
+        options = RecordLook(self._decoder, self._state.times, width=_SIDE_PANEL_WIDTH)
+        yield from lines_beside(self._draft.original, options, self._state.now())
         if self._newer is not None and self._newer.last:
             yield ()
             yield (Run("Newer records with this key", Tone.TITLE),)
             for record in self._newer.last:
-                text = one_line(look.beginning_of(record).text, _BESIDE)
+                text = one_line(options.beginning_of(record).text, _SIDE_PANEL_WIDTH)
                 yield (Run(f"{record.offset:,}  ", Tone.MUTED), Run(text))
 
-    async def _look_for_newer(self) -> None:
+    async def _poll_newer_records(self) -> None:
         """Check for newer records with the same key while the form is open, resuming where the last check ended."""
-        known, behind = Newer(0, (), is_all=False), self._draft.original
+        known, last_checked = Newer(0, (), is_all=False), self._draft.original
         while True:
             try:
-                known = known.then(await on_feed(self._state.feed, partial(newer_of, record=behind)))
+                known = known.then(await on_feed(self._state.feed, partial(newer_of, record=last_checked)))
                 await self._decoder.prepare(known.last)
             except AdapterError:
                 known = known._replace(is_all=False, end=None)
             finally:
                 self._newer = known
-            self._fit()
+            self._fit_to_terminal()
             self._follow_values()
             if known.end is None:
                 return
-            behind = behind._replace(offset=known.end - 1)
+            last_checked = last_checked._replace(offset=known.end - 1)
             await asyncio.sleep(AGAIN_S)
 
-    def _edited(self, values: Mapping[str, str]) -> Edited:
+    def _apply_edits(self, values: Mapping[str, str]) -> Edited:
         """Apply the form values to the draft. The result is cached, because the form needs it several times per edit."""
-        if self._last is None or self._last[0] != values:
-            self._last = values, self._draft.edited(values)
-        return self._last[1]
+        if self._edit_cache is None or self._edit_cache[0] != values:
+            self._edit_cache = values, self._draft.edited(values)
+        return self._edit_cache[1]
 
-    def _faults(self, values: Mapping[str, str]) -> dict[str, str]:
+    def _validation_errors(self, values: Mapping[str, str]) -> dict[str, str]:
         """Return an error message for each invalid field, including a topic or partition that does not exist."""
-        edited, cluster = self._edited(values), self._state.newest
-        faults = {name: safe(sentence) for name, sentence in edited.faults.items()}
-        topic = cluster.topics.get(edited.topic)
+        edited, snapshot = self._apply_edits(values), self._state.newest
+        errors = {name: safe(message) for name, message in edited.faults.items()}
+        topic = snapshot.topics.get(edited.topic)
         partition = None if edited.record is None else edited.record.partition
-        if topic is None and (cluster.knows_topics or not edited.topic):
-            faults["topic"] = "this topic does not exist"
+        if topic is None and (snapshot.knows_topics or not edited.topic):
+            errors["topic"] = "this topic does not exist"
         elif topic is not None and partition is not None and partition >= topic.partition_count:
-            faults["partition"] = (
+            errors["partition"] = (
                 f"the topic has {topic.partition_count} partitions, 0 to {topic.partition_count - 1}"
             )
-        return faults
+        return errors
 
-    def _told(self, values: Mapping[str, str]) -> Sequence[Line]:
+    def _preview_lines(self, values: Mapping[str, str]) -> Sequence[Line]:
         """Return lines that describe the edits, the consumers of the target topic, and newer records with the
         same key.
         """
-        edited, state, old = self._edited(values), self._state, self._draft.original
-        readers = at_once(self._book.look(state.picture.groups, state.problems))
+        edited, state, original = self._apply_edits(values), self._state, self._draft.original
+        readers = at_once(self._consumers.look(state.picture.groups, state.problems))
         groups = [reader.name for reader in readers.of(edited.topic)]
         lines = [
             *words.differences(self._draft, edited),
             *words.readers(self._draft, edited, groups, is_complete=readers.is_complete),
         ]
-        stays = edited.record is None or (edited.record.key, edited.record.partition) == (
-            old.key,
-            old.partition,
+        has_same_key_and_partition = edited.record is None or (
+            edited.record.key,
+            edited.record.partition,
+        ) == (
+            original.key,
+            original.partition,
         )
-        if old.key is not None and stays and edited.topic == old.topic:
-            topic = state.newest.topics.get(old.topic)
+        if original.key is not None and has_same_key_and_partition and edited.topic == original.topic:
+            topic = state.newest.topics.get(original.topic)
             policy = None if topic is None else topic.settings.cleanup_policy
             lines.append(words.newer(self._newer, is_compacted="compact" in (policy or "")))
         return lines
@@ -206,11 +209,11 @@ class SendAgainForm(FormScreen):
             self.wants_new = True
             self.dismiss(None)
 
-    async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
+    async def _produce_record(self, values: Mapping[str, str]) -> FormOutcome:
         """Produce the edited record, and return success or the error to show in the form."""
-        edited, old = self._edited(values), self._draft.original
+        edited, original = self._apply_edits(values), self._draft.original
         assert edited.record is not None
-        origin = f"the console, again from {old.topic}-{old.partition} at offset {old.offset}"
+        origin = f"the console, again from {original.topic}-{original.partition} at offset {original.offset}"
         change = Produce(edited.topic, SingleRecord(edited.record), origin=origin)
         try:
             await on_feed(self._state.feed, lambda cluster: write(cluster, change))

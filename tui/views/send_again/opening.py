@@ -21,14 +21,14 @@ NO_RECORD: Final = "No record is selected. To produce a new record, type :produc
 
 async def send_again(app: DialogHost, chosen: Selection) -> None:
     """Open the resend form for the selected record, and report where the new record was written."""
-    here, settings = chosen.one(RecordHere), app.state.settings
-    if here is None:
+    selected, settings = chosen.one(RecordHere), app.state.settings
+    if selected is None:
         app.refuse(NO_RECORD)
         return
     try:
-        record = here.record
+        record = selected.record
         if record.cut:
-            record = await on_feed(app.state.feed, lambda cluster: whole(cluster, here.record))
+            record = await on_feed(app.state.feed, lambda cluster: whole(cluster, selected.record))
     except AdapterError as error:
         app.refuse(str(error))
         return

@@ -12,9 +12,9 @@ from ktui.tui.text.formats import counted, first_few
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
 
-_TOLD: Final = 3
+_MAX_DIFFERENCES: Final = 3
 """The maximum number of differences that are listed individually."""
-_NAMED: Final = 4
+_MAX_GROUP_NAMES: Final = 4
 
 
 def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
@@ -24,13 +24,13 @@ def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
             yield (Run(safe(f"The {name} is sent unchanged: {part.note}."), Tone.MUTED),)
     if edited.record is None:
         return
-    told, old, new = edited.differences, draft.original, edited.record
-    if not told:
+    changes, old, new = edited.differences, draft.original, edited.record
+    if not changes:
         yield (Run("The same key, value and headers, with a new timestamp.", Tone.MUTED),)
-    for words in told[:_TOLD]:
-        yield (Run(f"~ {safe(words)}", Tone.ACCENT),)
-    if len(told) > _TOLD:
-        yield (Run(f"~ and {len(told) - _TOLD:,} more", Tone.ACCENT),)
+    for change in changes[:_MAX_DIFFERENCES]:
+        yield (Run(f"~ {safe(change)}", Tone.ACCENT),)
+    if len(changes) > _MAX_DIFFERENCES:
+        yield (Run(f"~ and {len(changes) - _MAX_DIFFERENCES:,} more", Tone.ACCENT),)
     if (new.value != old.value and not draft.value.is_exact) or (
         new.key != old.key and not draft.key.is_exact
     ):
@@ -42,26 +42,26 @@ def readers(draft: Draft, edited: Edited, groups: Sequence[str], *, is_complete:
 
     `groups` are the groups that are known to consume the target topic.
     """
-    record, where = draft.original, safe(edited.topic)
+    record, topic = draft.original, safe(edited.topic)
     others = "" if is_complete else " Other groups may be affected too."
     if groups:
-        names = safe(first_few(groups, _NAMED))
-        who = (
-            f"Group {names} consumes {where} and"
+        names = safe(first_few(groups, _MAX_GROUP_NAMES))
+        subject = (
+            f"Group {names} consumes {topic} and"
             if len(groups) == 1
-            else f"Groups {names} consume {where} and"
+            else f"Groups {names} consume {topic} and"
         )
         twice = " as well as the original" if edited.differences else " twice"
         yield (
             Run(
-                f"▲ {who} will see this record{twice if edited.topic == record.topic else ''}.{others}",
+                f"▲ {subject} will see this record{twice if edited.topic == record.topic else ''}.{others}",
                 Tone.WARN,
             ),
         )
     elif is_complete:
-        yield (Run(f"No group consumes {where}. Consumers without a group cannot be detected.", Tone.MUTED),)
+        yield (Run(f"No group consumes {topic}. Consumers without a group cannot be detected.", Tone.MUTED),)
     else:
-        yield (Run(f"▲ The consumers of {where} are unknown.", Tone.WARN),)
+        yield (Run(f"▲ The consumers of {topic} are unknown.", Tone.WARN),)
 
 
 def newer(found: Newer | None, *, is_compacted: bool) -> Line:
@@ -72,6 +72,8 @@ def newer(found: Newer | None, *, is_compacted: bool) -> Line:
         if found.is_all:
             return (Run("The partition has no newer record with this key.", Tone.MUTED),)
         return (Run("▲ Could not check for newer records with this key.", Tone.WARN),)
-    many = f"{'' if found.is_all else 'at least '}{counted(found.found, 'newer record')}"
-    then = "compaction will keep this one instead" if is_compacted else "this one will become the latest"
-    return (Run(f"▲ This key has {many}: {then}.", Tone.BAD if is_compacted else Tone.WARN),)
+    count = f"{'' if found.is_all else 'at least '}{counted(found.found, 'newer record')}"
+    consequence = (
+        "compaction will keep this one instead" if is_compacted else "this one will become the latest"
+    )
+    return (Run(f"▲ This key has {count}: {consequence}.", Tone.BAD if is_compacted else Tone.WARN),)

@@ -11,14 +11,14 @@ from ktui.adapters.records.decoding.schemas import SchemaId
 from ktui.adapters.records.record import Record
 from ktui.tui.actions.page_stack import Place, ScreenName
 
-_BY_SCHEMA: Final = frozenset({TextForm.AVRO, TextForm.PROTOBUF, TextForm.JSON_SCHEMA})
+_SCHEMA_FORMS: Final = frozenset({TextForm.AVRO, TextForm.PROTOBUF, TextForm.JSON_SCHEMA})
 
 
 def schemas_met(record: Record, decoder: Decoder) -> Iterator[tuple[SchemaId, str]]:
     """Yield the ID of each schema that decoded the record's value or key, together with the record's topic."""
     for part in (RecordPart.VALUE, RecordPart.KEY):
         schema = decoder.schema_of(record, part)
-        if schema is not None and decoder.part_of(record, part).form in _BY_SCHEMA:
+        if schema is not None and decoder.part_of(record, part).form in _SCHEMA_FORMS:
             yield schema, record.topic
 
 

@@ -28,38 +28,38 @@ from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 BEFORE_MS: Final = 3_600_000
 """How long before the record the search starts by default, so that it also finds the record's origin."""
-_WORD: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
+_UNQUOTED_OPERAND: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
 
 
 def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: Record) -> None:
     """Open the form that searches other topics for the record's key or trace ID, and start the search on submit."""
     filters = dict(ways_to_follow(record, decoder))
     if not filters:
-        why = "has no key" if record.key is None else "has a masked key"
-        view.post_message(Say(f"Nothing to search for: this record {why} and no trace or correlation ID."))
+        reason = "has no key" if record.key is None else "has a masked key"
+        view.post_message(Say(f"Nothing to search for: this record {reason} and no trace or correlation ID."))
         return
 
-    def go(values: dict[str, str] | None) -> None:
+    def start_search(values: dict[str, str] | None) -> None:
         """Navigate to the search, unless the form was cancelled."""
         if values is not None:
-            topics, start = _topics(values), values["start"].strip()
+            topics, start = _topic_patterns(values), values["start"].strip()
             view.post_message(Go(Place(ScreenName.TAIL, topics, filters[values["what"]], start)))
 
-    view.app.push_screen(ElsewhereForm(state, record, tuple(filters)), go)
+    view.app.push_screen(ElsewhereForm(state, record, tuple(filters)), start_search)
 
 
 def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
     """Yield a label and a filter expression for the record's key, unless it is masked, and for each of its trace IDs."""
     if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
-        reading = decoder.part_of(record, RecordPart.KEY)
+        decoded = decoder.part_of(record, RecordPart.KEY)
         text = record.key.decode("utf-8", "surrogateescape")
-        if reading.is_by_schema:  # The raw key starts with a schema ID, which differs between topics.
-            text = key_text(reading)
-        wanted = f"key={_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
-        yield f"the key {safe(reading.text[:200])}", wanted
+        if decoded.is_by_schema:  # The raw key starts with a schema ID, which differs between topics.
+            text = key_text(decoded)
+        expression = f"key={_quote_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
+        yield f"the key {safe(decoded.text[:200])}", expression
     for trace in traces_of(record.headers):
         if trace.id.strip("0 "):
-            yield f"{safe(trace.header)} {trace.id[:200]}", f"trace:id={_operand(trace.id)}"
+            yield f"{safe(trace.header)} {trace.id[:200]}", f"trace:id={_quote_operand(trace.id)}"
 
 
 class ElsewhereForm(FormScreen):
@@ -67,65 +67,69 @@ class ElsewhereForm(FormScreen):
 
     def __init__(self, state: ConsoleState, record: Record, ways: tuple[str, ...]) -> None:
         self._state = state
-        self._extents: dict[str, str | ConfigError] = {}
+        self._scope_cache: dict[str, str | ConfigError] = {}
         has_time = BEFORE_MS <= record.timestamp <= LATEST_S * 1000
         start = (
             written((record.timestamp - BEFORE_MS) // 1000 * 1000, state.times.shown_zone)
             if has_time
             else str(EARLIEST)
         )
-        places = "earliest, -2d or a time"
+        start_hint = "earliest, -2d or a time"
         fields = (
             FieldSpec("what", "Search for", kind=FieldKind.CHOICE, choices=ways, value=ways[0]),
             FieldSpec("topics", "In topics", value="*", hint="names or patterns: order*, payments"),
             FieldSpec(
-                "start", "From", value=start, hint=places,
-                origin=f"1h before the record; also accepts {places}" if has_time else "",
+                "start", "From", value=start, hint=start_hint,
+                origin=f"1h before the record; also accepts {start_hint}" if has_time else "",
             ),
         )  # fmt: skip
         super().__init__(
-            "Search other topics", fields, check=self._faults, preview=self._told, action="Search"
+            "Search other topics",
+            fields,
+            check=self._validation_errors,
+            preview=self._preview_text,
+            action="Search",
         )
 
-    def _faults(self, values: Mapping[str, str]) -> dict[str, str]:
+    def _validation_errors(self, values: Mapping[str, str]) -> dict[str, str]:
         """Return an error message for invalid topic patterns and for an invalid start position."""
-        extent = self._extent(_topics(values))
-        faults = {"topics": safe(str(extent))} if isinstance(extent, ConfigError) else {}
+        scope = self._describe_scope(_topic_patterns(values))
+        errors = {"topics": safe(str(scope))} if isinstance(scope, ConfigError) else {}
         try:
             parse_start(values["start"], self._state.clock_ms(), self._state.times.shown_zone)
         except ValueError as error:
-            faults["start"] = safe(str(error))
-        return faults
+            errors["start"] = safe(str(error))
+        return errors
 
-    def _told(self, values: Mapping[str, str]) -> str:
+    def _preview_text(self, values: Mapping[str, str]) -> str:
         """Return the number of topics and partitions to be searched, or an empty string if the topics are invalid."""
-        extent = self._extent(_topics(values))
-        return extent if isinstance(extent, str) else ""
+        scope = self._describe_scope(_topic_patterns(values))
+        return scope if isinstance(scope, str) else ""
 
-    def _extent(self, text: str) -> str | ConfigError:
+    def _describe_scope(self, text: str) -> str | ConfigError:
         """Describe how many topics and partitions the patterns in `text` match, or return the error if they are
         invalid.
 
         The result is cached per text, because there may be 100,000 topics.
         """
-        if text not in self._extents and self._state.newest.knows_topics:
+        if text not in self._scope_cache and self._state.newest.knows_topics:
             sizes = {topic.name: topic.partition_count for topic in self._state.newest.topics}
             try:
                 names = topics_of(text, sizes)
                 partitions = counted(sum(sizes[name] for name in names), "partition")
-                self._extents[text] = f"{counted(len(names), 'topic')} with {partitions}."
+                self._scope_cache[text] = f"{counted(len(names), 'topic')} with {partitions}."
             except ConfigError as error:
-                self._extents[text] = error
-        return self._extents.get(text, "")
+                self._scope_cache[text] = error
+        return self._scope_cache.get(text, "")
 
 
-def _topics(values: Mapping[str, str]) -> str:
+def _topic_patterns(values: Mapping[str, str]) -> str:
     """Return the form's topic names and patterns as a comma-separated string."""
     return ",".join(words_of(values["topics"].replace(" ", ",")))
 
 
-def _operand(text: str) -> str:
+def _quote_operand(text: str) -> str:
     """Quote and escape `text` for use in a filter expression, unless it is a plain word."""
-    if _WORD.fullmatch(text):
+    if _UNQUOTED_OPERAND.fullmatch(text):
         return text
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'

@@ -15,7 +15,7 @@ from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 
-_STRETCH: Final = 100
+_BATCH_SIZE: Final = 100
 """The number of records to write before yielding to the event loop."""
 
 
@@ -34,13 +34,13 @@ async def export(records: Iterable[Record], topic: str, decoder: Decoder, now: f
                 await decoder.prepare([record])
                 file.write(record_line(record, decoder))
                 count += 1
-                if count % _STRETCH == 0:
+                if count % _BATCH_SIZE == 0:
                     await asyncio.sleep(0)
     except OSError as error:
         return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."
-    cut = (
+    truncation_note = (
         ""
         if not any(record.cut for record in records)
         else " Long values are truncated. Open a record to export it in full."
     )
-    return f"Written to {safe(str(Path.cwd()))}: {counted(count, 'record')} in {path.name}.{cut}"
+    return f"Written to {safe(str(Path.cwd()))}: {counted(count, 'record')} in {path.name}.{truncation_note}"

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
 
-_PIECE: Final = re.compile(
+_TOKEN: Final = re.compile(
     r'(?P<name>"(?:[^"\\]|\\.)*")(?=: )|(?P<text>"(?:[^"\\]|\\.)*")|(?P<other>[^\s{}\[\],:"]+)'
 )
 _TONES: Final = {"name": Tone.ACCENT, "text": Tone.GOOD, "other": Tone.NUMBER}
@@ -18,11 +18,11 @@ def coloured(text: str) -> Line:
     """Colour the keys, strings and other values in one line of JSON, as formatted by `laid_out`."""
     runs: list[Run] = []
     end = 0
-    for found in _PIECE.finditer(text):
-        if found.start() > end:
-            runs.append(Run(text[end : found.start()]))
-        runs.append(Run(safe(found[0]), _TONES[found.lastgroup or "other"]))
-        end = found.end()
+    for token in _TOKEN.finditer(text):
+        if token.start() > end:
+            runs.append(Run(text[end : token.start()]))
+        runs.append(Run(safe(token[0]), _TONES[token.lastgroup or "other"]))
+        end = token.end()
     if end < len(text):
         runs.append(Run(safe(text[end:])))
     return tuple(runs)

@@ -29,21 +29,21 @@ from ktui.widgets.text.fitting import fit, text_width
 TOO_LARGE: Final = "The value is too large to copy. Open the record and press ctrl+e to export it."
 TIME_WIDTH: Final = 12
 _GAP: Final = "  "
-_HEADS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
-_SETTLED: Final = 20
+_HEADINGS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
+_SETTLED_SAMPLE_SIZE: Final = 20
 """The number of records after which the choice of columns is final, so that they do not change while being read."""
-_LEAST_KEY: Final = 6
-_BREAKS: Final = re.compile(r"\s*[\r\n]\s*")
-_MARK: Final = Run("▲ ", Tone.WARN)
+_MIN_KEY_WIDTH: Final = 6
+_LINE_BREAKS: Final = re.compile(r"\s*[\r\n]\s*")
+_DECODE_WARNING: Final = Run("▲ ", Tone.WARN)
 """The symbol in front of a value that was not fully decoded. The record's page gives the reason."""
-_TYPE: Final = "record"
+_TYPE_COLUMN: Final = "record"
 """The title of the column that shows the type of each record."""
-_SHORT_FROM: Final = 10_000
-_KEPT_LINES: Final = 400
-_NUMBER_BYTES: Final = 8
+_ABBREVIATE_FROM: Final = 10_000
+_MAX_CACHED_LINES: Final = 400
+_MAX_NUMBER_BYTES: Final = 8
 """The size up to which a value may be a binary number."""
-_SHOWN_FOLLOWING: Final = "following"
-_WORTH_TELLING: Final = 50_000
+_FOLLOWING_LABEL: Final = "following"
+_MIN_SHOWN_RATE: Final = 50_000
 """The read rate from which the status line shows the rate, in bytes per second."""
 
 ABOUT: Final = HelpPage(
@@ -74,8 +74,8 @@ class TailLook:
     times: Times
     width: int
     now: float
-    key_width: int = _LEAST_KEY
-    offset_width: int = len(_HEADS[2])
+    key_width: int = _MIN_KEY_WIDTH
+    offset_width: int = len(_HEADINGS[2])
     partition_width: int = 1
     columns: JsonColumns = field(default_factory=JsonColumns)
     _judged: int = 0
@@ -96,7 +96,7 @@ class TailLook:
 
     @property
     def most_key(self) -> int:
-        return max(_LEAST_KEY, min(36, self.width // 5))
+        return max(_MIN_KEY_WIDTH, min(36, self.width // 5))
 
     def widen(self, records: Sequence[Record]) -> None:
         """Widen the columns to fit the given records."""
@@ -110,16 +110,21 @@ class TailLook:
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
         """Choose the JSON columns from the records, or only widen them once the choice is final."""
-        contents, room = [self.fields_of(record) for record in records], self.width - self._value_at
-        if self.columns and self._judged >= _SETTLED:
-            self.columns = self.columns.widened([one for one in contents if one is not None], room)
+        contents, available = (
+            [self.fields_of(record) for record in records],
+            self.width - self._value_column_start,
+        )
+        if self.columns and self._judged >= _SETTLED_SAMPLE_SIZE:
+            self.columns = self.columns.widened(
+                [content for content in contents if content is not None], available
+            )
         elif not self.columns or len(records) > self._judged:
             self._judged = len(records)
             keys = [self.key_of(record).text for record in records]
-            self.columns = chosen(list(zip(keys, contents, strict=True)), room)
+            self.columns = chosen(list(zip(keys, contents, strict=True)), available)
 
     @property
-    def _value_at(self) -> int:
+    def _value_column_start(self) -> int:
         """Return the number of cells to the left of the value column."""
         widths = (TIME_WIDTH, self.partition_width, self.offset_width, self.key_width)
         return sum(widths) + len(widths) * len(_GAP)
@@ -131,25 +136,29 @@ class TailLook:
             return None
         if self.decoder.is_plain(record.topic, record.headers):
             return fields_of(text_of(value)) if value[:1] == b"{" else None
-        reading = self.decoder.part_of(record, RecordPart.VALUE)
-        found = fields_of(reading.text) if reading.is_json else None
-        return {_TYPE: reading.short_type, **found} if found is not None and reading.type_name else found
+        decoded = self.decoder.part_of(record, RecordPart.VALUE)
+        fields = fields_of(decoded.text) if decoded.is_json else None
+        return (
+            {_TYPE_COLUMN: decoded.short_type, **fields}
+            if fields is not None and decoded.type_name
+            else fields
+        )
 
     def heading(self) -> Line:
         """Return the line of column headings."""
-        time, partition, offset, key, value = _HEADS
-        words = (
+        time, partition, offset, key, value = _HEADINGS
+        titles = (
             f"{time:<{TIME_WIDTH}}", f"{partition:<{self.partition_width}}", f"{offset:>{self.offset_width}}",
             f"{key:<{self.key_width}}", self.columns.heading() or value,
         )  # fmt: skip
-        return (Run(_GAP.join(words), Tone.MUTED),)
+        return (Run(_GAP.join(titles), Tone.MUTED),)
 
     def key_of(self, record: Record) -> Reading:
         """Decode the record's key. Keys of Kafka's internal records show only their field values, to save space."""
-        reading = self.decoder.part_of(record, RecordPart.KEY)
-        if reading.form is not TextForm.KAFKA:
-            return reading
-        return replace(reading, text=" ".join(map(str, json.loads(reading.text).values())))
+        decoded = self.decoder.part_of(record, RecordPart.KEY)
+        if decoded.form is not TextForm.KAFKA:
+            return decoded
+        return replace(decoded, text=" ".join(map(str, json.loads(decoded.text).values())))
 
     def line(self, record: Record, before: Record | None = None) -> Line:
         """Format a record as one line, such as `14:02:11.481  4  182,711  c42  {"id": 91422, …`.
@@ -173,21 +182,21 @@ class TailLook:
         """
         if record.timestamp < 0:
             return UNKNOWN
-        at = record.timestamp / 1000
+        seconds = record.timestamp / 1000
         try:
-            moment, today = self.times.moment(at), self.times.moment(self.now)
+            record_time, today = self.times.moment(seconds), self.times.moment(self.now)
         except (ValueError, OverflowError, OSError):
             return UNKNOWN
-        if moment.date() == today.date():
-            return f"{moment:%H:%M:%S}.{record.timestamp % 1000:03d}"
-        return f"{moment:%b %d %H:%M}" if moment.year == today.year else f"{moment:%Y-%m-%d}"
+        if record_time.date() == today.date():
+            return f"{record_time:%H:%M:%S}.{record.timestamp % 1000:03d}"
+        return f"{record_time:%b %d %H:%M}" if record_time.year == today.year else f"{record_time:%Y-%m-%d}"
 
     def _key_cell(self, record: Record) -> Run:
         """Format the record's key to the width of the key column."""
-        reading = self.key_of(record)
-        if reading.form is TextForm.NULL:
+        decoded = self.key_of(record)
+        if decoded.form is TextForm.NULL:
             return Run(fit(ABSENT, self.key_width), Tone.MUTED)
-        return Run(fit(one_line(reading.text, self.most_key), self.key_width), Tone.ACCENT)
+        return Run(fit(one_line(decoded.text, self.most_key), self.key_width), Tone.ACCENT)
 
     def _value_cell(self, record: Record) -> Line:
         """Format the record's value as JSON columns or as one line of text, or as a placeholder if it is null
@@ -199,12 +208,12 @@ class TailLook:
             return (Run(EMPTY, Tone.MUTED),)
         if self.columns and (content := self.fields_of(record)) is not None:
             return self.columns.cells(content, self.key_of(record).text)
-        if self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _NUMBER_BYTES:
+        if self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _MAX_NUMBER_BYTES:
             return (Run(one_line(start_of(record.value, self.width), self.width)),)
-        reading = self.decoder.part_of(record, RecordPart.VALUE)
-        mark = (_MARK,) if reading.note and not reading.is_json else ()
-        kind = (Run(f"{safe(reading.short_type)} ", Tone.MUTED),) if reading.type_name else ()
-        return (*mark, *kind, Run(one_line(reading.text, self.width)))
+        decoded = self.decoder.part_of(record, RecordPart.VALUE)
+        mark = (_DECODE_WARNING,) if decoded.note and not decoded.is_json else ()
+        type_label = (Run(f"{safe(decoded.short_type)} ", Tone.MUTED),) if decoded.type_name else ()
+        return (*mark, *type_label, Run(one_line(decoded.text, self.width)))
 
 
 def one_line(text: str, most: int) -> str:
@@ -212,7 +221,7 @@ def one_line(text: str, most: int) -> str:
 
     The result is cut to twice `most` characters, which is enough to fill `most` cells.
     """
-    return safe(_BREAKS.sub(" ", text[: 2 * most]).strip())[: 2 * most]
+    return safe(_LINE_BREAKS.sub(" ", text[: 2 * most]).strip())[: 2 * most]
 
 
 @dataclass
@@ -235,15 +244,15 @@ class RecordLines:
 
     def line(self, number: int) -> Line:
         """Return the line with the given number, or an empty line if it is outside the window."""
-        made = self._made.get(number)
-        if made is None:
+        formatted = self._made.get(number)
+        if formatted is None:
             record = self.window.get(number)
             if record is None:
                 return ()
-            if len(self._made) >= _KEPT_LINES:
+            if len(self._made) >= _MAX_CACHED_LINES:
                 self._made.clear()
-            made = self._made[number] = self.look.line(record, self.window.get(number - 1))
-        return made
+            formatted = self._made[number] = self.look.line(record, self.window.get(number - 1))
+        return formatted
 
     def then(self, window: Window) -> RecordLines:
         """Return a source for a later window of the same list that shares the cached lines."""
@@ -254,39 +263,41 @@ def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked:
     """Format the screen title, such as `orders  key = c42   1 of 6 partitions: 4 (murmur2, 600 samples)`."""
     runs = [Run(safe(topic), Tone.TITLE)]
     if filter_text:
-        runs += [Run("  "), Run(safe(_filter_words(view, filter_text)), Tone.ACCENT)]
+        runs += [Run("  "), Run(safe(_format_filter(view, filter_text)), Tone.ACCENT)]
     if view is not None:
-        runs += [Run("   "), *_partition_words(view)]
+        runs += [Run("   "), *_describe_partitions(view)]
     if is_masked:
         runs += [Run("  masked", Tone.MUTED)]
     return tuple(runs)
 
 
-def _filter_words(view: TailSnapshot | None, text: str) -> str:
+def _format_filter(snapshot: TailSnapshot | None, text: str) -> str:
     """Format the filter for the title, writing a lone exact-key condition as `key = value`."""
-    word = text.removeprefix("key=")
-    alone = (
-        view is not None and view.spec.filter.exact_key is not None and len(view.spec.filter.conditions) == 1
+    key = text.removeprefix("key=")
+    is_key_only = (
+        snapshot is not None
+        and snapshot.spec.filter.exact_key is not None
+        and len(snapshot.spec.filter.conditions) == 1
     )
-    return f"key = {word}" if alone and word != text else text
+    return f"key = {key}" if is_key_only and key != text else text
 
 
-def _partition_words(view: TailSnapshot) -> Sequence[Run]:
+def _describe_partitions(snapshot: TailSnapshot) -> Sequence[Run]:
     """Describe which of the topic's partitions are being read, and why."""
-    total, read = len(view.places), view.partitions_read
-    evidence = view.evidence
+    total, read = len(snapshot.places), snapshot.partitions_read
+    evidence = snapshot.evidence
     if not total:
         return ()
     if evidence.partition is not None:
-        known = f"({evidence.partitioner}, {counted(evidence.samples, 'sample')})"
-        return (Run(f"1 of {total} partitions: {evidence.partition} {known}", Tone.NORMAL),)
+        basis = f"({evidence.partitioner}, {counted(evidence.samples, 'sample')})"
+        return (Run(f"1 of {total} partitions: {evidence.partition} {basis}", Tone.NORMAL),)
     if len(read) < total:
         listed = ",".join(map(str, read[:6])) + ("…" if len(read) > 6 else "")
         return (Run(f"{len(read)} of {total} partitions: {listed}"),)
-    words = counted(total, "partition")
+    count = counted(total, "partition")
     if evidence.why_all:
-        return (Run(f"all {words}"), Run(f": {safe(evidence.why_all)}", Tone.MUTED, is_spare=True))
-    return (Run(words, Tone.MUTED),)
+        return (Run(f"all {count}"), Run(f": {safe(evidence.why_all)}", Tone.MUTED, is_spare=True))
+    return (Run(count, Tone.MUTED),)
 
 
 def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, key: str) -> Line:
@@ -309,9 +320,9 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, k
         return (Run("detecting the partitioner", Tone.MUTED),)
     if view.state is TailState.STARTING:
         return (Run("starting", Tone.MUTED),)
-    if (far := how_far(view)) is not None:
-        return (Run(far, Tone.ACCENT),)
-    return (Run(_SHOWN_FOLLOWING, Tone.GOOD),)
+    if (progress := how_far(view)) is not None:
+        return (Run(progress, Tone.ACCENT),)
+    return (Run(_FOLLOWING_LABEL, Tone.GOOD),)
 
 
 def counts_line(view: TailSnapshot, *, width: int, key: str) -> tuple[StatusSegment, ...]:
@@ -322,39 +333,49 @@ def counts_line(view: TailSnapshot, *, width: int, key: str) -> tuple[StatusSegm
     """
     exact = _count_segments(view, number, key)
     needed = sum(sum(text_width(run.text) for run in part.runs) + 2 for part in exact)
-    return exact if needed <= width else _count_segments(view, _shortly, key)
+    return exact if needed <= width else _count_segments(view, _abbreviate_count, key)
 
 
-def _shortly(value: int) -> str:
+def _abbreviate_count(value: int) -> str:
     """Format a count exactly if it is small, and with a suffix such as `k` otherwise."""
-    return number(value) if value < _SHORT_FROM else rate(float(value))
+    return number(value) if value < _ABBREVIATE_FROM else rate(float(value))
 
 
-def _count_segments(view: TailSnapshot, written: Callable[[int], str], key: str) -> tuple[StatusSegment, ...]:
+def _count_segments(
+    snapshot: TailSnapshot, format_count: Callable[[int], str], key: str
+) -> tuple[StatusSegment, ...]:
     """Build the status line segments: a summary such as `97 records: last 20 per partition, then live`, and any
     warnings.
     """
-    counts, is_filtered = view.counts, not view.spec.filter.takes_all
-    found = f"{written(counts.seen)} record{'s' * (counts.seen != 1)}"
+    counts, is_filtered = snapshot.counts, not snapshot.spec.filter.takes_all
+    summary = f"{format_count(counts.seen)} record{'s' * (counts.seen != 1)}"
     if is_filtered:
-        found = f"{written(counts.matched)} of {found}"
-    then = ", then live" if view.spec.follows and view.state is not TailState.ENDED else ""
-    parts = [StatusSegment((Run(found), Run(f": {safe(start_words(view.spec.start))}{then}", Tone.MUTED)))]
-    if is_filtered and counts.matched and isinstance(view.spec.start, Back):
+        summary = f"{format_count(counts.matched)} of {summary}"
+    live_suffix = ", then live" if snapshot.spec.follows and snapshot.state is not TailState.ENDED else ""
+    parts = [
+        StatusSegment(
+            (Run(summary), Run(f": {safe(start_words(snapshot.spec.start))}{live_suffix}", Tone.MUTED))
+        )
+    ]
+    if is_filtered and counts.matched and isinstance(snapshot.spec.start, Back):
         parts.append(StatusSegment((Run(f"{key} to search further back", Tone.WARN),), rank=4))
     if counts.dropped:
-        parts.append(StatusSegment((Run(f"showing the newest {written(counts.shown)}", Tone.MUTED),), rank=1))
+        parts.append(
+            StatusSegment((Run(f"showing the newest {format_count(counts.shown)}", Tone.MUTED),), rank=1)
+        )
     if counts.behind:
-        parts.append(StatusSegment((Run(f"{written(counts.behind)} to read", Tone.ACCENT),)))
+        parts.append(StatusSegment((Run(f"{format_count(counts.behind)} to read", Tone.ACCENT),)))
     if counts.lost:
-        parts.append(StatusSegment((Run(f"{written(counts.lost)} deleted before being read", Tone.BAD),)))
+        parts.append(
+            StatusSegment((Run(f"{format_count(counts.lost)} deleted before being read", Tone.BAD),))
+        )
     if counts.damaged:
-        parts.append(StatusSegment((Run(f"{written(counts.damaged)} unreadable batches", Tone.BAD),)))
+        parts.append(StatusSegment((Run(f"{format_count(counts.damaged)} unreadable batches", Tone.BAD),)))
     if counts.held_back:
-        words = f"{written(counts.held_back)} blocked by an open transaction"
-        parts.append(StatusSegment((Run(words, Tone.WARN),), rank=2))
-    if counts.bytes_per_s >= _WORTH_TELLING:
-        parts.append(StatusSegment((Run(pace(counts, view.spec.bytes_per_s), Tone.MUTED),), rank=3))
+        text = f"{format_count(counts.held_back)} blocked by an open transaction"
+        parts.append(StatusSegment((Run(text, Tone.WARN),), rank=2))
+    if counts.bytes_per_s >= _MIN_SHOWN_RATE:
+        parts.append(StatusSegment((Run(pace(counts, snapshot.spec.bytes_per_s), Tone.MUTED),), rank=3))
     return tuple(parts)
 
 
@@ -379,8 +400,8 @@ def start_words(start: Start) -> str:
 
 def pace(counts: Counts, budget: int | None) -> str:
     """Format the read rate and its limit, as in `2.1 MB/s (limit 10)`."""
-    now = f"{counts.bytes_per_s / 1e6:.1f} MB/s"
-    return f"{now}, no limit" if budget is None else f"{now} (limit {megabytes(budget)})"
+    current = f"{counts.bytes_per_s / 1e6:.1f} MB/s"
+    return f"{current}, no limit" if budget is None else f"{current} (limit {megabytes(budget)})"
 
 
 def megabytes(value: int) -> str:
@@ -403,12 +424,14 @@ def end_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...
     if view.state is TailState.ENDED and view.sentence and failure is None:
         lines.append((Run(f"▲ {safe(view.sentence)}", Tone.WARN),))
     is_idle = view.state in (TailState.ENDED, TailState.WAITING) and not view.counts.behind
-    is_without = is_idle and view.counts.seen and not view.counts.matched
-    doubt = doubt_of(view.spec.filter) if is_without else None
-    if doubt is not None:
-        lines.append((Run(safe(doubt), Tone.WARN),))
+    has_no_matches = is_idle and view.counts.seen and not view.counts.matched
+    filter_hint = doubt_of(view.spec.filter) if has_no_matches else None
+    if filter_hint is not None:
+        lines.append((Run(safe(filter_hint), Tone.WARN),))
     lines += [
-        (Run(safe(place.trouble), Tone.WARN),) for place in view.places if place.is_read and place.trouble
+        (Run(safe(partition.trouble), Tone.WARN),)
+        for partition in view.places
+        if partition.is_read and partition.trouble
     ][:1]
     lines += [(Run(safe(note), Tone.MUTED),) for note in reversed(view.notes)]
     return tuple(lines[:2])
@@ -424,9 +447,7 @@ def nothing_yet(view: TailSnapshot, key: str) -> str:
     if view.spec.filter.takes_all:
         is_empty = isinstance(start, Back | Earliest) and not view.counts.lost
         return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
-    found = f"No matches in {counted(view.counts.seen, 'record')}"
+    no_matches = f"No matches in {counted(view.counts.seen, 'record')}"
     if isinstance(start, Earliest):
-        return f"{found} (searched from the beginning). Waiting for new records."
-    return (
-        f"{found} ({safe(start_words(start))}). Press {key} to search further back, or wait for new records."
-    )
+        return f"{no_matches} (searched from the beginning). Waiting for new records."
+    return f"{no_matches} ({safe(start_words(start))}). Press {key} to search further back, or wait for new records."

@@ -17,11 +17,11 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.tail_lines import GUTTER, TailLines
 from ktui.widgets.text.cells import Line
 
-_BESIDE_FROM = 130
+_BESIDE_MIN_WIDTH = 130
 """The terminal width from which the record is shown next to the list. Below it, the list needs the full width."""
-_BELOW_FROM = 24
+_BELOW_MIN_HEIGHT = 24
 """The terminal height from which the record is shown below the list."""
-_LEAST_BELOW = 6
+_MIN_RECORD_HEIGHT = 6
 _MARGINS = 4
 """The width taken by the border around the record and one space on each side."""
 
@@ -44,28 +44,28 @@ class ListAndRecord(Container):
         self._heading = Note()
         self._text = LinesPanel()
         self._record = Vertical(self._text, id="record")
-        self._room = Size(80, 24)
+        self._terminal_size = Size(80, 24)
         super().__init__(Vertical(self._heading, self.lines, id="list"), self._record)
 
     def fit(self, room: Size) -> None:
         """Place the record pane beside or below the list, or hide it, for a terminal of size `room`."""
-        self._room = room
-        is_beside = room.width >= _BESIDE_FROM
+        self._terminal_size = room
+        is_beside = room.width >= _BESIDE_MIN_WIDTH
         self.set_class(is_beside, "-beside")
         self.set_class(not is_beside, "-below")
-        self._record.display = is_beside or room.height >= _BELOW_FROM
+        self._record.display = is_beside or room.height >= _BELOW_MIN_HEIGHT
         self._record.styles.width = room.width - self.list_width if is_beside else "100%"
         self._record.styles.height = "100%" if is_beside else self._height_below
 
     @property
     def _height_below(self) -> int:
         """Return the height of the record pane when it is below the list."""
-        return max(_LEAST_BELOW, self._room.height // 4)
+        return max(_MIN_RECORD_HEIGHT, self._terminal_size.height // 4)
 
     @property
     def list_width(self) -> int:
-        width = self._room.width
-        return width - max(50, 3 * width // 8) if width >= _BESIDE_FROM else width
+        width = self._terminal_size.width
+        return width - max(50, 3 * width // 8) if width >= _BESIDE_MIN_WIDTH else width
 
     @property
     def line_width(self) -> int:
@@ -91,10 +91,10 @@ class ListAndRecord(Container):
         if record is None:
             self._text.show(())
         elif self.has_class("-beside"):
-            look = replace(look, width=self._room.width - self.list_width - _MARGINS)
+            look = replace(look, width=self._terminal_size.width - self.list_width - _MARGINS)
             self._text.show(lines_beside(record, look, now))
         else:
-            look = replace(look, width=self._room.width - _MARGINS)
+            look = replace(look, width=self._terminal_size.width - _MARGINS)
             self._text.show(lines_below(record, look, now, self._height_below - 1))
         title = (
             ""

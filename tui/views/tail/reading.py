@@ -56,9 +56,9 @@ def first_start(wanted: Filter, topic: str = "") -> Start:
 
 def filtered_anew(spec: TailSpec, wanted: Filter) -> TailSpec:
     """Return the spec with a new filter, and with that filter's default start unless the user chose a start."""
-    usual = first_start(spec.filter, spec.topic) if is_several(spec.topic) else Back(FIRST_BACK)
-    anew, start = replace(spec, filter=wanted), first_start(wanted, spec.topic)
-    return anew.beginning_at(start) if spec.start == usual != start else anew
+    default = first_start(spec.filter, spec.topic) if is_several(spec.topic) else Back(FIRST_BACK)
+    updated, start = replace(spec, filter=wanted), first_start(wanted, spec.topic)
+    return updated.beginning_at(start) if spec.start == default != start else updated
 
 
 def budget_of(text: str) -> int | None:
@@ -66,13 +66,13 @@ def budget_of(text: str) -> int | None:
 
     A number without a unit means megabytes. Raises `NotUnderstood` if the rate is invalid or out of range.
     """
-    bare = text.strip().lower()
-    if bare in ("none", "off", "unlimited"):
+    normalized = text.strip().lower()
+    if normalized in ("none", "off", "unlimited"):
         return None
     try:
-        budget = size_bytes(bare if bare[-1:].isalpha() else f"{bare}M")
+        limit = size_bytes(normalized if normalized[-1:].isalpha() else f"{normalized}M")
     except ValueError:
-        budget = 0
-    if not LEAST_BUDGET <= budget <= MOST_BUDGET:
+        limit = 0
+    if not LEAST_BUDGET <= limit <= MOST_BUDGET:
         raise NotUnderstood(":rate-limit accepts a rate from 0.1 to 1000 MB/s, or none.")
-    return budget
+    return limit

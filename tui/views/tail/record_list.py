@@ -18,11 +18,11 @@ class RecordList:
     """A controller that shows tail snapshots in the record list and keeps the record pane in step with the cursor."""
 
     def __init__(self, halves: ListAndRecord, decoder: Decoder, state: ConsoleState) -> None:
-        self._halves = halves
+        self._panes = halves
         self._lines = halves.lines
         self._decoder = decoder
         self._state = state
-        self._kind: type[TailLook] = TailLook
+        self._formatter_class: type[TailLook] = TailLook
         self.look: TailLook | None = None
         """The current line formatter, or None if the lines must be formatted again."""
         self.revision: int | None = None
@@ -32,8 +32,8 @@ class RecordList:
 
     def begin(self, *, is_search: bool) -> None:
         """Clear the list for a new topic or for a search of several topics."""
-        self._kind = SearchLook if is_search else TailLook
-        self._lines.show_anew(RecordLines(EMPTY_WINDOW, self._new_look()))
+        self._formatter_class = SearchLook if is_search else TailLook
+        self._lines.show_anew(RecordLines(EMPTY_WINDOW, self._reset_formatter()))
 
     @property
     def record_here(self) -> Record | None:
@@ -49,23 +49,23 @@ class RecordList:
 
         While following, this is the record in the record pane, even if newer ones have arrived.
         """
-        is_held = self._lines.is_following and self._halves.shows_record
+        is_held = self._lines.is_following and self._panes.shows_record
         return (self.in_full if is_held else None) or self.record_here
 
     @property
     def has_newer(self) -> bool:
         """Return whether the list is following and has moved past the record in the record pane."""
-        here, shown = self.record_here if self._lines.is_following else None, self.in_full
-        return here is not None and (shown is None or identity(here) != identity(shown))
+        current, shown = self.record_here if self._lines.is_following else None, self.in_full
+        return current is not None and (shown is None or identity(current) != identity(shown))
 
     def show_in_full(self) -> None:
         """Show the record under the cursor in the record pane. While following, that is the newest record."""
         record, window = self.record_here, getattr(self._lines.shown, "window", EMPTY_WINDOW)
         self.in_full, state = record, self._state
-        place = place_of((self._lines.cursor or 0) - window.first + 1, len(window))
+        position = place_of((self._lines.cursor or 0) - window.first + 1, len(window))
         # The list grows faster than the position is redrawn.
-        place = "" if self._lines.is_following else place
-        self._halves.show_record(record, place, RecordLook(self._decoder, state.times), state.now())
+        position = "" if self._lines.is_following else position
+        self._panes.show_record(record, position, RecordLook(self._decoder, state.times), state.now())
         state.schemas_met.update(schemas_met(record, self._decoder) if record is not None else ())
 
     def stand_still(self, view: TailSnapshot | None) -> None:
@@ -80,39 +80,39 @@ class RecordList:
     def is_outdated(self) -> bool:
         """Return whether the lines must be formatted again because the width, time settings or date changed."""
         look, state = self.look, self._state
-        return look is not None and not look.suits(state.times, self._halves.line_width, state.now())
+        return look is not None and not look.suits(state.times, self._panes.line_width, state.now())
 
     def show(self, view: TailSnapshot) -> None:
         """Display the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
         window, lines = view.window, self._lines
-        look = self.look or self._new_look()
-        layout = look.layout
-        look.widen(window.between(window.end - max(1, lines.size.height), window.end))
-        if isinstance(look, SearchLook):
-            look.make_room_for(view)
-        self._halves.show_heading(look.heading() if len(window) else ())
+        formatter = self.look or self._reset_formatter()
+        layout = formatter.layout
+        formatter.widen(window.between(window.end - max(1, lines.size.height), window.end))
+        if isinstance(formatter, SearchLook):
+            formatter.make_room_for(view)
+        self._panes.show_heading(formatter.heading() if len(window) else ())
         lines.empty_text = nothing_yet(view, self._state.key("from"))
         shown = lines.shown
         if self.revision != view.filter_revision:
-            self._show_another(view, look)
-        elif isinstance(shown, RecordLines) and shown.look is look and layout == look.layout:
+            self._replace_list(view, formatter)
+        elif isinstance(shown, RecordLines) and shown.look is formatter and layout == formatter.layout:
             lines.show(shown.then(window))
         else:
-            lines.show(RecordLines(window, look))
+            lines.show(RecordLines(window, formatter))
         self.revision = view.filter_revision
 
-    def _show_another(self, view: TailSnapshot, look: TailLook) -> None:
+    def _replace_list(self, snapshot: TailSnapshot, formatter: TailLook) -> None:
         """Show the results of a new filter, keeping the cursor on its record if that record is still listed."""
-        source = RecordLines(view.window, look)
+        source = RecordLines(snapshot.window, formatter)
         if self._lines.is_following:
             self._lines.show_anew(source)
             return
-        here = self.record_here
-        number = None if here is None else number_of(view, here)
-        self._lines.show(source, cursor=view.window.end if number is None else number)
+        current = self.record_here
+        number = None if current is None else number_of(snapshot, current)
+        self._lines.show(source, cursor=snapshot.window.end if number is None else number)
 
-    def _new_look(self) -> TailLook:
+    def _reset_formatter(self) -> TailLook:
         """Create, store and return a line formatter for the current width and time."""
         state = self._state
-        self.look = self._kind(self._decoder, state.times, self._halves.line_width, state.now())
+        self.look = self._formatter_class(self._decoder, state.times, self._panes.line_width, state.now())
         return self.look

@@ -27,19 +27,21 @@ FIRST_BYTES: Final = 16 << 10
 """The number of bytes of a value that are shown at first."""
 MOST_BYTES: Final = 1 << 20
 """The maximum number of bytes of a value that are ever shown. An export contains the whole value."""
-_HEADERS: Final = 1_000
-_HEADER_BYTES: Final = 4_096
-_LABEL: Final = 11
-_NAMED: Final = frozenset({TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64, TextForm.UUID})
-_FEW: Final = 4
+_MAX_HEADERS: Final = 1_000
+_MAX_HEADER_BYTES: Final = 4_096
+_LABEL_WIDTH: Final = 11
+_SCALAR_FORMS: Final = frozenset(
+    {TextForm.INT32, TextForm.INT64, TextForm.FLOAT32, TextForm.FLOAT64, TextForm.UUID}
+)
+_MAX_PANE_HEADERS: Final = 4
 """The maximum number of headers in the pane next to the list."""
-_SHOWN_BELOW: Final = 2_000
+_MAX_BELOW_CHARS: Final = 2_000
 """The maximum number of characters of a value in the pane below the list."""
-_FRESH_S: Final = 60.0
+_MIN_SHOWN_AGE_S: Final = 60.0
 """The age from which a record's age is shown. For a younger record, the text would change every second."""
-_SHORT: Final = 16
+_MAX_SCALAR_BYTES: Final = 16
 """The size up to which data may be a binary number or a UUID."""
-_NUMBER_BYTES: Final = {
+_INTEGER_HEADER_SIZES: Final = {
     convention.origin[0].removesuffix("topic") + name: size
     for convention in CONVENTIONS
     if convention.has_binary_numbers
@@ -91,20 +93,20 @@ def record_lines(record: Record, look: RecordLook, why: str) -> tuple[Line, ...]
 
     `why` explains why the record is in its partition.
     """
-    return tuple(piece for whole in _sections(record, look, why) for piece in _wrapped(whole, look.width))
+    return tuple(piece for line in _page_lines(record, look, why) for piece in _hard_wrap(line, look.width))
 
 
 def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ...]:
     """Return the lines for the pane next to the list: time, partition, offset, size, the first headers and the value."""
-    headers = look.decoder.headers_of(record)[:_FEW]
-    wholes = [
-        (_label("time"), *_when(record, look, now)),
-        (_label("partition"), Run(str(record.partition)), *_place(record)),
+    headers = look.decoder.headers_of(record)[:_MAX_PANE_HEADERS]
+    lines = [
+        (_label("time"), *_timestamp_and_age(record, look, now)),
+        (_label("partition"), Run(str(record.partition)), *_offset_and_size(record)),
         *((_label(name), Run(_header_text(name, content or b""))) for name, content in headers),
         (),
         *_value_lines(record, look.beginning_of(record), look),
     ]
-    return tuple(piece for whole in wholes for piece in _wrapped(whole, look.width))
+    return tuple(piece for line in lines for piece in _hard_wrap(line, look.width))
 
 
 def lines_below(record: Record, look: RecordLook, now: float, height: int) -> tuple[Line, ...]:
@@ -112,22 +114,27 @@ def lines_below(record: Record, look: RecordLook, now: float, height: int) -> tu
 
     JSON gets one line per field only if that fits in `height`.
     """
-    text = _cut_text(look.beginning_of(record).text, _SHOWN_BELOW)
+    text = _truncate(look.beginning_of(record).text, _MAX_BELOW_CHARS)
     parts = laid_out(text) if is_json(text) else [" ".join(text.split())]
     if len(parts) >= height:
         parts = [" ".join(part.strip() for part in parts)]
     values = [coloured(part) for part in parts] if is_json(text) else [(Run(safe(parts[0])),)]
-    facts = (Run("partition ", Tone.MUTED), Run(str(record.partition)), *_place(record), Run("   "))
+    metadata = (
+        Run("partition ", Tone.MUTED),
+        Run(str(record.partition)),
+        *_offset_and_size(record),
+        Run("   "),
+    )
     shown = (piece for value in values for piece in wrap_line(value, look.width))
-    return (*shown, (*facts, *_when(record, look, now)))
+    return (*shown, (*metadata, *_timestamp_and_age(record, look, now)))
 
 
 def _label(text: str) -> Run:
     """Format `text` as a muted label, padded to the width of the label column."""
-    return Run(f"{safe(text):<{_LABEL - 1}} ", Tone.MUTED)
+    return Run(f"{safe(text):<{_LABEL_WIDTH - 1}} ", Tone.MUTED)
 
 
-def _place(record: Record) -> Line:
+def _offset_and_size(record: Record) -> Line:
     """Format the record's offset and size with their labels."""
     return (
         Run("   offset ", Tone.MUTED), Run(f"{record.offset:,}"),
@@ -135,57 +142,59 @@ def _place(record: Record) -> Line:
     )  # fmt: skip
 
 
-def _when(record: Record, look: RecordLook, now: float) -> Line:
+def _timestamp_and_age(record: Record, options: RecordLook, now: float) -> Line:
     """Format the record's timestamp, followed by its age."""
-    return Run(safe(_moment(record, look.times))), Run(_ago(record, now), Tone.MUTED)
+    return Run(safe(_format_timestamp(record, options.times))), Run(_format_age(record, now), Tone.MUTED)
 
 
-def _ago(record: Record, now: float) -> str:
+def _format_age(record: Record, now: float) -> str:
     """Format the record's age, or return an empty string if it is under a minute old or has no timestamp."""
     seconds = now - record.timestamp / 1000
-    return f"  {age(seconds)} ago" if record.timestamp >= 0 and seconds >= _FRESH_S else ""
+    return f"  {age(seconds)} ago" if record.timestamp >= 0 and seconds >= _MIN_SHOWN_AGE_S else ""
 
 
-def _sections(record: Record, look: RecordLook, why: str) -> Iterator[Line]:
+def _page_lines(record: Record, options: RecordLook, partition_reason: str) -> Iterator[Line]:
     """Yield the unwrapped lines of a record's page: metadata, key, headers and value."""
-    yield _labelled("time", time_words(record, look.times))
-    yield _labelled("size", f"{size_in_words(record.size)} (key, value and headers)")
-    yield _labelled("partition", why)
+    yield _labelled_line("time", time_words(record, options.times))
+    yield _labelled_line("size", f"{size_in_words(record.size)} (key, value and headers)")
+    yield _labelled_line("partition", partition_reason)
     yield ()
-    key = look.key_of(record)
-    yield _heading("key", key, record.key)
-    yield from _lines(_cut_text(key.text, look.most_bytes), key)
-    yield from _alternatives(record.key, key)
+    key = options.key_of(record)
+    yield _section_heading("key", key, record.key)
+    yield from _plain_text_lines(_truncate(key.text, options.most_bytes), key)
+    yield from _alternative_decodings(record.key, key)
     yield ()
-    yield from _headers(look.decoder.headers_of(record))
-    value = look.beginning_of(record)
-    yield (*_heading("value", value, record.value), *_modes(look, value))
-    yield from _value_lines(record, value, look)
+    yield from _header_lines(options.decoder.headers_of(record))
+    value = options.beginning_of(record)
+    yield (*_section_heading("value", value, record.value), *_mode_selector(options, value))
+    yield from _value_lines(record, value, options)
 
 
-def _value_lines(record: Record, value: Reading, look: RecordLook) -> Iterator[Line]:
+def _value_lines(record: Record, value: Reading, options: RecordLook) -> Iterator[Line]:
     """Yield the record's value in the selected display mode, with a note if part of it is not shown."""
     size = len(record.value or b"") + record.cut
-    if look.mode is ValueMode.HEX and value.shows_bytes and record.value is not None:
-        shown = record.value[: look.most_bytes]
+    if options.mode is ValueMode.HEX and value.shows_bytes and record.value is not None:
+        shown = record.value[: options.most_bytes]
         yield from ((Run(text),) for text in hex_lines(shown))
-        left = size - len(shown)
+        omitted = size - len(shown)
     else:
-        text = _cut_text(value.text, look.most_bytes)
-        left = _left(record, value, text)
-        whole = left == 0 and look.mode is ValueMode.PRETTY and (value.is_json or is_json(text))
-        yield from map(coloured, laid_out(text)) if whole else _lines(text, value)
-    yield from _alternatives(record.value, value)
-    if left > 0:
+        text = _truncate(value.text, options.most_bytes)
+        omitted = _omitted_length(record, value, text)
+        is_pretty_json = (
+            omitted == 0 and options.mode is ValueMode.PRETTY and (value.is_json or is_json(text))
+        )
+        yield from map(coloured, laid_out(text)) if is_pretty_json else _plain_text_lines(text, value)
+    yield from _alternative_decodings(record.value, value)
+    if omitted > 0:
         more = (
-            f"… {left:,} more (press a to show all)"
-            if look.most_bytes < MOST_BYTES
-            else f"… {left:,} more (press ^e to export all)"
+            f"… {omitted:,} more (press a to show all)"
+            if options.most_bytes < MOST_BYTES
+            else f"… {omitted:,} more (press ^e to export all)"
         )
         yield (Run(more, Tone.WARN),)
 
 
-def _left(record: Record, value: Reading, text: str) -> int:
+def _omitted_length(record: Record, value: Reading, text: str) -> int:
     """Return how much of the value is not shown: in characters, or in bytes for the part that was not read."""
     size = len(record.value or b"")
     if value.is_by_schema or value.is_masked or len(value.text) > len(text):
@@ -199,18 +208,18 @@ def time_words(record: Record, times: Times) -> str:
     """Describe the record's timestamp, as in `2026-11-23 14:02:11.481 UTC, CreateTime (1763906531481)`."""
     if record.timestamp < 0:
         return "none"
-    return f"{_moment(record, times)}, {record.timestamp_type} ({record.timestamp})"
+    return f"{_format_timestamp(record, times)}, {record.timestamp_type} ({record.timestamp})"
 
 
-def _moment(record: Record, times: Times) -> str:
+def _format_timestamp(record: Record, times: Times) -> str:
     """Format the record's timestamp with its date, milliseconds and time zone, or return `none` if it has none."""
     if record.timestamp < 0:
         return "none"
     try:
-        moment = times.moment(record.timestamp // 1000)
+        record_time = times.moment(record.timestamp // 1000)
     except (ValueError, OverflowError, OSError):
         return f"{record.timestamp:,} ms since 1970"
-    return f"{moment:%Y-%m-%d %H:%M:%S}.{record.timestamp % 1000:03d} {moment:%Z}"
+    return f"{record_time:%Y-%m-%d %H:%M:%S}.{record.timestamp % 1000:03d} {record_time:%Z}"
 
 
 def why_partition(record: Record, view: TailSnapshot | None) -> str:
@@ -218,106 +227,111 @@ def why_partition(record: Record, view: TailSnapshot | None) -> str:
     if record.key is None:
         return f"{record.partition}: chosen by the producer (the record has no key)"
     if view is not None:
-        view = next((one for one in view.topics if one.spec.topic == record.topic), view)
+        view = next((topic_tail for topic_tail in view.topics if topic_tail.spec.topic == record.topic), view)
     evidence = view.evidence if view is not None else None
     if evidence is None or evidence.partitioner is None:
-        seen = (
+        sample_note = (
             f" (no known partitioner matches the {counted(evidence.samples, 'sample')})"
             if evidence and evidence.samples
             else ""
         )
-        return f"{record.partition}: chosen by the producer{seen}"
+        return f"{record.partition}: chosen by the producer{sample_note}"
     return (
         f"{record.partition}: probably the {evidence.partitioner} hash of the key "
         f"(based on {counted(evidence.samples, 'sample')})"
     )
 
 
-def _heading(word: str, reading: Reading, data: bytes | None) -> Line:
+def _section_heading(label: str, decoded: Reading, data: bytes | None) -> Line:
     """Format the heading of the key or value section, with its format, its schema and any decoding warning."""
-    form = "null" if data is None else "empty" if not data else str(reading.form)
-    runs = [Run(f"{word:<{_LABEL}}", Tone.TITLE), Run("masked" if reading.is_masked else form, Tone.MUTED)]
-    runs += [Run(f"  {safe(text)}", Tone.MUTED) for text in (reading.schema, reading.type_name) if text]
-    if reading.note:
-        runs.append(Run(f"  {safe(reading.note)}", Tone.WARN))
+    form = "null" if data is None else "empty" if not data else str(decoded.form)
+    runs = [
+        Run(f"{label:<{_LABEL_WIDTH}}", Tone.TITLE),
+        Run("masked" if decoded.is_masked else form, Tone.MUTED),
+    ]
+    runs += [Run(f"  {safe(text)}", Tone.MUTED) for text in (decoded.schema, decoded.type_name) if text]
+    if decoded.note:
+        runs.append(Run(f"  {safe(decoded.note)}", Tone.WARN))
     return tuple(runs)
 
 
-def _modes(look: RecordLook, value: Reading) -> Line:
+def _mode_selector(options: RecordLook, value: Reading) -> Line:
     """Format the display modes that are available for a value, with the active one in brackets."""
     runs = [Run("   ")]
     for mode in ValueMode:
         if mode is ValueMode.HEX and not value.shows_bytes:
             continue
-        is_here = mode is look.mode
-        runs.append(Run(f"[{mode}]" if is_here else f" {mode} ", Tone.ACCENT if is_here else Tone.MUTED))
+        is_active = mode is options.mode
+        runs.append(Run(f"[{mode}]" if is_active else f" {mode} ", Tone.ACCENT if is_active else Tone.MUTED))
     return tuple(runs)
 
 
-def _headers(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]:
+def _header_lines(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]:
     """Yield the headers section, with one aligned line per header, or nothing if there are no headers."""
     if not headers:
         return
-    yield (Run(f"{'headers':<{_LABEL}}", Tone.TITLE), Run(f"{len(headers):,}", Tone.MUTED))
-    names = [safe(name) for name, _ in headers[:_HEADERS]]
-    wide = min(24, max(map(text_width, names)))
+    yield (Run(f"{'headers':<{_LABEL_WIDTH}}", Tone.TITLE), Run(f"{len(headers):,}", Tone.MUTED))
+    names = [safe(name) for name, _ in headers[:_MAX_HEADERS]]
+    name_width = min(24, max(map(text_width, names)))
     for name, (_, value) in zip(names, headers, strict=False):
         shown = Run("null", Tone.MUTED) if value is None else Run(_header_text(name, value))
-        yield (Run(f"  {name}{' ' * max(0, wide - text_width(name))}  ", Tone.ACCENT), shown)
-    if len(headers) > _HEADERS:
-        yield (Run(f"  … {len(headers) - _HEADERS:,} more", Tone.WARN),)
+        yield (Run(f"  {name}{' ' * max(0, name_width - text_width(name))}  ", Tone.ACCENT), shown)
+    if len(headers) > _MAX_HEADERS:
+        yield (Run(f"  … {len(headers) - _MAX_HEADERS:,} more", Tone.WARN),)
     yield ()
 
 
 def _header_text(name: str, value: bytes) -> str:
     """Format a header value as truncated text, or as an integer for a known binary dead-letter header."""
-    if _NUMBER_BYTES.get(name) == len(value) and not value.isdigit():
+    if _INTEGER_HEADER_SIZES.get(name) == len(value) and not value.isdigit():
         return f"{int.from_bytes(value, signed=True)} (int{8 * len(value)})"
-    text = safe(value[:_HEADER_BYTES].decode("utf-8", "backslashreplace"))
-    left = len(value) - _HEADER_BYTES
-    return f"{text}… {left:,} more bytes" if left > 0 else text
+    text = safe(value[:_MAX_HEADER_BYTES].decode("utf-8", "backslashreplace"))
+    omitted = len(value) - _MAX_HEADER_BYTES
+    return f"{text}… {omitted:,} more bytes" if omitted > 0 else text
 
 
-def _alternatives(data: bytes | None, shown: Reading) -> Iterator[Line]:
+def _alternative_decodings(data: bytes | None, shown: Reading) -> Iterator[Line]:
     """Yield a line with other interpretations of short binary data, such as an integer, a UUID or hex."""
-    if data is None or len(data) > _SHORT or not shown.shows_bytes or shown.is_json:
+    if data is None or len(data) > _MAX_SCALAR_BYTES or not shown.shows_bytes or shown.is_json:
         return
     if shown.form is TextForm.TEXT and shown.text.isprintable() and "\\x" not in shown.text:
         return
     others = [
-        read_as(data, form) for form in possible_forms(data) if form in _NAMED and form is not shown.form
+        read_as(data, form)
+        for form in possible_forms(data)
+        if form in _SCALAR_FORMS and form is not shown.form
     ]
     others.append(read_as(data, TextForm.HEX))
     yield (Run("or " + "  ".join(f"{other.form} {other.text}" for other in others), Tone.MUTED),)
 
 
-def _lines(text: str, reading: Reading) -> Iterator[Line]:
+def _plain_text_lines(text: str, decoded: Reading) -> Iterator[Line]:
     """Yield each line of `text`, sanitised for the terminal, or nothing if the data is null or empty."""
-    if reading.form is TextForm.NULL or not text:
+    if decoded.form is TextForm.NULL or not text:
         return
     for part in text.split("\n"):
         yield (Run(safe(part)),)
 
 
-def _labelled(word: str, text: str) -> Line:
+def _labelled_line(label: str, text: str) -> Line:
     """Format `text` as a line with a muted label in front."""
-    return (Run(f"{word:<{_LABEL}}", Tone.MUTED), Run(safe(text)))
+    return (Run(f"{label:<{_LABEL_WIDTH}}", Tone.MUTED), Run(safe(text)))
 
 
-def _cut_text(text: str, most: int) -> str:
-    return text if len(text) <= most else text[:most]
+def _truncate(text: str, max_length: int) -> str:
+    return text if len(text) <= max_length else text[:max_length]
 
 
-def _wrapped(whole: Line, width: int) -> Sequence[Line]:
+def _hard_wrap(line: Line, width: int) -> Sequence[Line]:
     """Split a line at exactly `width` cells instead of between words, so that text copied from the screen is intact."""
-    if cell_width(whole) <= width or width < 1:
-        return (whole,)
-    if len(whole) > 1:
-        return _wrapped_runs(whole, width)
-    rest, tone = whole[0].text, whole[0].tone
+    if cell_width(line) <= width or width < 1:
+        return (line,)
+    if len(line) > 1:
+        return _hard_wrap_runs(line, width)
+    rest, tone = line[0].text, line[0].tone
     pieces: list[Line] = []
     if rest.isascii():
-        return [(Run(rest[at : at + width], tone),) for at in range(0, len(rest), width)]
+        return [(Run(rest[start : start + width], tone),) for start in range(0, len(rest), width)]
     while rest:
         piece = head(rest[: width + 1], width) or rest[0]
         pieces.append((Run(piece, tone),))
@@ -325,19 +339,19 @@ def _wrapped(whole: Line, width: int) -> Sequence[Line]:
     return pieces
 
 
-def _wrapped_runs(whole: Line, width: int) -> Sequence[Line]:
+def _hard_wrap_runs(line: Line, width: int) -> Sequence[Line]:
     """Split a line of several runs at exactly `width` cells, keeping the tone of each run."""
     pieces: list[list[Run]] = [[]]
-    left = width
-    for run in whole:
+    remaining = width
+    for run in line:
         rest = run.text
-        while text_width(rest) > left:
-            piece = head(rest, left) or rest[: int(left == width)]
+        while text_width(rest) > remaining:
+            piece = head(rest, remaining) or rest[: int(remaining == width)]
             pieces[-1].append(Run(piece, run.tone))
             pieces.append([])
-            rest, left = rest[len(piece) :], width
+            rest, remaining = rest[len(piece) :], width
         pieces[-1].append(Run(rest, run.tone))
-        left -= text_width(rest)
+        remaining -= text_width(rest)
     return [tuple(piece) for piece in pieces]
 
 
