@@ -1,4 +1,4 @@
-"""One record, whole, over the tail it was found in; its neighbours on the partition are a key away."""
+"""The page that shows one record in full on top of the tail, and steps to its neighbours in the partition."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, Run, Tone
 
 MARGINS: Final = 3
-"""Columns beside the text: a blank on either side, and the bar for scrolling."""
+"""The width taken by the scrollbar and one space on each side of the text."""
 MOST_COPIED: Final = 64 << 10
 KEYS: Final = (
     ("tab", "pretty/text/hex"), ("← →", "prev/next"), ("a", "show all"), ("y", "copy"), ("^e", "export"),
@@ -54,20 +54,22 @@ KEYS: Final = (
 
 
 def _fitting(keys: list[KeyEntry], last: KeyEntry, width: int) -> list[KeyEntry]:
-    """The way back stays where not all have room."""
+    """Drop key hints from the end of `keys` until they fit in `width` together with `last`, which is always kept."""
     while keys and sum(len(key) + len(title) + 3 for key, title in (*keys, last)) - 2 > width:
         keys.pop()
     return [*keys, last]
 
 
 class RecordCommand(NamedTuple):
-    """A command of the list that was asked for on the page of this record."""
+    """A command that was invoked on a record's page, for the record list to run on that record."""
 
     name: str
     record: Record
 
 
 class RecordScreen(ClosesOnce[RecordCommand | None]):
+    """A screen that shows one record in full. It is dismissed with a `RecordCommand` to run, or with None."""
+
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q,enter", "dismiss", "Back", show=False, id="record.close"),
         Binding("tab", "mode", "Next format", show=False, priority=True, id="record.mode"),
@@ -120,19 +122,22 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             self._look_around(0)
 
     def _show_frame(self) -> None:
-        """What stands above every screen: somebody reads, and the cluster may be in trouble meanwhile."""
+        """Refresh the status header and the screen tabs, so that cluster problems stay visible while a record
+        is open.
+        """
         self._header.show(segments(self._state.snapshot, self._state.surroundings()))
         self._tabs.follow(self._state, {screen.name for screen in NUMBERED}, (Place(ScreenName.TAIL),))
 
     @on(ScreenTabs.Chosen)
     def _leave(self) -> None:
-        """The application goes there."""
+        """Close this screen when a screen tab is chosen. The application handles the navigation."""
         self.dismiss()
 
     def on_unmount(self) -> None:
         self._decoder.on_change = self._before_schema
 
     def _schema_came(self) -> None:
+        """Notify the decoder's previous listener, and redraw the record with the newly loaded schema."""
         self._before_schema()
         self._show()
 
@@ -140,12 +145,14 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._show()
 
     def _show(self) -> None:
+        """Draw the title and the record at the current width."""
         remark: Line = (Run(safe(self._remark), Tone.WARN),) if self._remark else ()
         self._title.show([StatusSegment(record_title(self.record)), StatusSegment(remark, grow_right=True)])
         self._look = replace(self._look, width=max(20, self.size.width - MARGINS))
         self._panel.show(record_lines(self.record, self._look, why_partition(self.record, self._view)))
 
     def action_mode(self) -> None:
+        """Switch to the next display mode of the value, skipping hex if the raw bytes cannot be shown."""
         modes = list(ValueMode)
         following = modes[(modes.index(self._look.mode) + 1) % len(modes)]
         if following is ValueMode.HEX and not self._look.value_of(self.record).shows_bytes:
@@ -154,25 +161,28 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._show()
 
     def action_all(self) -> None:
-        """Long values are laid out beside the loop."""
+        """Show the value up to the maximum size. It is formatted in a thread, because it may be long."""
         self._look = replace(self._look, most_bytes=MOST_BYTES)
         self.run_worker(self._show_all(), group="record", exclusive=True, exit_on_error=False)
 
     async def _show_all(self) -> None:
+        """Format the record in a thread and show it, unless the record or the display options changed meanwhile."""
         record, look = self.record, self._look
-        await self._decoder.prepare([record])  # In a thread no schema can be asked for.
+        await self._decoder.prepare([record])  # Schemas cannot be fetched from the thread.
         lines = await asyncio.to_thread(record_lines, record, look, why_partition(record, self._view))
         if (record, look) == (self.record, self._look):
             self._panel.show(lines)
 
     def action_neighbour(self, step: int) -> None:
+        """Show the previous (-1) or next (1) record in the partition."""
         self._look_around(step)
 
     def _look_around(self, step: int) -> None:
+        """Fetch the record at the relative position `step` in a worker."""
         self.run_worker(self._fetch(step), group="record", exclusive=True, exit_on_error=False)
 
     async def _fetch(self, step: int) -> None:
-        """The record before or after this one on its partition, or this one whole."""
+        """Fetch and show the previous (-1) or next (1) record in the partition, or the current one untruncated (0)."""
         here = self.record
         found = await self._run.around(here, before=int(step < 0), after=int(step > 0))
         wanted = [
@@ -194,7 +204,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._show()
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
-        """Whatever it was about: a neighbour, all of it, or a file."""
+        """Report the error of a worker that failed to fetch, format or export a record."""
         error = event.worker.error
         if event.state is not WorkerState.ERROR or error is None:
             return
@@ -205,6 +215,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             self.post_message(TaskFailed(error))
 
     def action_copy(self) -> None:
+        """Copy the value to the clipboard, unless it is too large."""
         text = copied_value(self.record, self._look)
         if len(text) > MOST_COPIED:
             self._remark = "Too large to copy. Press ctrl+e to export it."
@@ -214,6 +225,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._show()
 
     def action_schema(self) -> None:
+        """Open the record's schema on the Schemas screen."""
         place = schema_place(self.record, self._decoder)
         if place is None:
             self._remark = "This record has no schema ID."
@@ -223,12 +235,14 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             self.dismiss()
 
     def action_leave_for(self, name: str) -> None:
+        """Close this screen and have the record list run the named command on this record."""
         self.dismiss(RecordCommand(name, self.record))
 
     def action_export(self) -> None:
         self.run_worker(self._export(), group="export", exclusive=True, exit_on_error=False)
 
     async def _export(self) -> None:
+        """Export the record to a file, after fetching it in full if it was truncated."""
         record = self.record
         if record.cut:
             found = await self._run.around(record)

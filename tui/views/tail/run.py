@@ -1,4 +1,4 @@
-"""One running tail behind a screen: started on the feed's thread, its newest view taken when the screen draws."""
+"""Connects the screen to a tail that runs on the feed's thread."""
 
 from __future__ import annotations
 
@@ -20,33 +20,37 @@ if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
 
 AROUND_S = 15.0
-"""For a record or its neighbours."""
+"""The timeout for fetching a record or its neighbours."""
 OUT_OF_SIGHT_S: Final = 60.0
-"""A tail that nobody looks at costs the brokers: after this long it is stopped."""
+"""The time after which a tail that is not visible is stopped, because it puts load on the brokers."""
 EMPTY_WINDOW: Final = TailSnapshot(TailSpec("")).window
 
 
 class TailRun:
-    """`wake` is called on the feed's thread, once until the view is taken: views never pile up.
+    """A handle to a tail on the feed's thread, which holds the tail's newest snapshot for the screen.
 
-    It may be called before whoever makes a run has it in hand, and so is given it.
+    `wake` is called on the feed's thread, and not again until the snapshot is taken, so snapshots never pile
+    up. It receives the run as an argument, because it may be called before the constructor returns.
     """
 
     def __init__(self, feed: FeedPort, spec: TailSpec, wake: Callable[[TailRun], object]) -> None:
         self.spec = spec
-        """What is wanted of it by now."""
+        """The most recently requested spec."""
         self._wake = wake
         self._newest: TailSnapshot | None = None
         self._is_woken = False
         self._is_over = False
         self._running: RunningTail | None = None
         self.failure: str | None = None
-        """Why it could not be started."""
+        """The reason why the tail could not be started, or None."""
         started = feed.submit(self._start)
         started.add_done_callback(self._started)
 
     async def _start(self, cluster: Cluster) -> RunningTail:
-        """Loads what reads on the feed's thread: the screen does not wait for it."""
+        """Start the tail or the multi-topic search.
+
+        The reading code is imported here, on the feed's thread, so that the screen does not wait for it.
+        """
         if is_several(self.spec.topic):
             from ktui.adapters.records.search.start import start_search
 
@@ -56,7 +60,10 @@ class TailRun:
         return await start_tail(cluster, self.spec, self._put)
 
     def _started(self, future: Future[RunningTail]) -> None:
-        """On the feed's thread, or at once where there is no cluster."""
+        """Store the started tail and apply any pending stop or spec change, or record why it failed to start.
+
+        This runs on the feed's thread, or immediately if there is no cluster.
+        """
         error = None if future.cancelled() else future.exception()
         if error is not None:
             self.failure = str(error) if isinstance(error, AdapterError) else f"unexpected {error!r}"
@@ -70,32 +77,38 @@ class TailRun:
         self._running.want(self.spec)
 
     def _put(self, view: TailSnapshot) -> None:
+        """Store a new snapshot and wake the screen."""
         self._newest = view
         self._tell()
 
     def _tell(self) -> None:
+        """Call `wake`, unless the previous call has not been followed by `take` yet."""
         if not self._is_woken:
             self._is_woken = True
             self._wake(self)
 
     def take(self) -> TailSnapshot | None:
-        """The newest view; another wake comes with the next one."""
+        """Return the newest snapshot, and allow the next one to wake the screen again."""
         self._is_woken = False
         return self._newest
 
     def want(self, spec: TailSpec) -> None:
-        """Also before it runs."""
+        """Apply a new spec to the tail. If the tail is still starting, the spec is applied once it runs."""
         self.spec = spec
         if self._running is not None:
             self._running.want(spec)
 
     def stop(self) -> None:
+        """Stop the tail, or have it stopped as soon as it has started."""
         self._is_over = True
         if self._running is not None:
             self._running.stop()
 
     async def around(self, record: Record, *, before: int = 0, after: int = 0) -> tuple[Record, ...]:
-        """The record and its neighbours, whole. AdapterError, or TimeoutError when it takes too long."""
+        """Fetch a record and its neighbours in the partition, untruncated.
+
+        Raises `AdapterError` if the fetch fails, or `TimeoutError` if it takes too long.
+        """
         running = self._running
         if running is None:
             return ()
@@ -106,23 +119,24 @@ class TailRun:
 
 
 def resumed(view: TailSnapshot) -> Start:
-    """Where a tail goes on that was stopped."""
+    """Return the start position at which a stopped tail continues."""
     places = {place.partition: place.position for place in view.places}
     known = {partition: at for partition, at in places.items() if at is not None}
     return StartOffsets(known) if known else view.spec.start
 
 
 def shows_newest(spec: TailSpec) -> bool:
-    """Whether beginning again loses nobody's place, and costs little."""
+    """Return whether the spec reads the last records of one topic, so that a restart is cheap and loses no position."""
     return isinstance(spec.start, Back) and not is_several(spec.topic)
 
 
 def identity(record: Record) -> tuple[str, int, int]:
+    """Return the topic, partition and offset that identify a record."""
     return record.topic, record.partition, record.offset
 
 
 def number_of(view: TailSnapshot, record: Record) -> int | None:
-    """Where a record stands in the window; None: it is not there."""
+    """Return the line number of a record in the snapshot's window, or None if it is not there."""
     wanted = identity(record)
     return next(
         (view.window.first + at for at, other in enumerate(view.window) if identity(other) == wanted), None

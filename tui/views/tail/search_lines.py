@@ -1,4 +1,4 @@
-"""The lines of a search in several topics: each record with its topic and the time since the one before."""
+"""Formats the results of a search across several topics."""
 
 from __future__ import annotations
 
@@ -16,12 +16,15 @@ from ktui.widgets.text.fitting import cut_start, fit
 
 _TOPIC: Final = "TOPIC"
 _PLACE_FROM: Final = 110
-"""Cells of a line from which partition and offset stand in it; they stand at the selected record anyway."""
+"""The line width from which the partition and offset are shown. The record pane always shows them."""
 
 
 @dataclass
 class SearchLook(TailLook):
-    """Values stand as they are: the records of different topics have different fields."""
+    """A line formatter for multi-topic searches, which adds the topic and the time since the previous record.
+
+    Values are not split into columns, because different topics have different fields.
+    """
 
     topic_width: int = len(_TOPIC)
 
@@ -30,10 +33,12 @@ class SearchLook(TailLook):
         return (*super().layout, self.topic_width)
 
     def make_room_for(self, view: TailSnapshot) -> None:
+        """Widen the topic column to fit the topics that have matches, up to a quarter of the line."""
         longest = max((len(one.spec.topic) for one in view.topics if one.counts.matched), default=0)
         self.topic_width = max(self.topic_width, min(longest, self.width // 4))
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
+        """Do nothing, because search results have no JSON columns."""
         return
 
     def heading(self) -> Line:
@@ -41,8 +46,9 @@ class SearchLook(TailLook):
         return (Run(f"{words}{self._place('P', 'OFFSET')}{'KEY':<{self.key_width}}  VALUE", Tone.MUTED),)
 
     def line(self, record: Record, before: Record | None = None) -> Line:
+        """Format a record as one line, including its topic and the time since the record `before` it."""
         since = "" if before is None else time_since(before.timestamp, record.timestamp)
-        if since.startswith("-"):  # While it follows, records stand in the order in which they came.
+        if since.startswith("-"):  # While following, records are listed in arrival order.
             since = "earlier"
         return (
             Run(f"{self.time_of(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
@@ -54,18 +60,22 @@ class SearchLook(TailLook):
         )
 
     def _place(self, partition: str, offset: str) -> str:
+        """Format the partition and offset columns, or return an empty string if the line is too narrow."""
         if self.width < _PLACE_FROM:
             return ""
         return f"{partition:<{self.partition_width}}  {offset:>{self.offset_width}}  "
 
 
 def extent(view: TailSnapshot | None) -> Line:
-    """For the title: `12 of 144 partitions in 12 topics`."""
+    """Format the scope of a multi-topic search for the title, as in `12 of 144 partitions in 12 topics`."""
     return (Run(partitions_searched(view), Tone.MUTED),) if view is not None and view.topics else ()
 
 
 def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
-    """How much a long search has before it; after a search in several topics, where it found nothing."""
+    """Return lines with the estimate for a long search, or with the topics that matched once it has finished.
+
+    The first partition error, if any, is appended.
+    """
     if view is None:
         return ()
     troubles = [

@@ -1,4 +1,4 @@
-"""What is in this topic, or in these, for this key, now."""
+"""The view of the Records screen."""
 
 from __future__ import annotations
 
@@ -48,6 +48,8 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class TailView(View):
+    """The Records screen, which tails or searches one or more topics."""
+
     ABOUT = tail_lines.ABOUT
     FILTER_HINTS = WHILE_FILTERING_RECORDS
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -57,7 +59,7 @@ class TailView(View):
     }  # fmt: skip
 
     class Arrived(Message):
-        """Posted on the feed's thread: there is a newer view."""
+        """A message from the feed's thread that a newer tail snapshot is available."""
 
         def __init__(self, run: TailRun) -> None:
             super().__init__()
@@ -77,14 +79,17 @@ class TailView(View):
         self._tail: TailSnapshot | None = None
         self._filter_text = ""
         self._begun_at = Place("")
-        """`_is_changed_since`: another filter was typed since, or it was stopped."""
+        """The location that the tail was started from.
+
+        `_is_changed_since` is set if the filter was changed or the tail was stopped after that.
+        """
         self._is_changed_since = False
         self._filter_error = ""
         self._asked_of: Record | None = None
-        """What a key on the page of a record is about, which may be a neighbour that is not in the list."""
+        """The record that a command from the record page acts on. It may be a neighbour that is not in the list."""
         self._stopping: Timer | None = None
         self.away: str | None = None
-        """Why it was stopped behind the reader's back."""
+        """The message that explains why the tail was stopped in the background, or None if it was not."""
 
     def content(self) -> Sequence[Widget]:
         self._ends.display = False
@@ -93,9 +98,13 @@ class TailView(View):
     def focus_content(self) -> None:
         self.lines.focus()
 
-    # What is read
+    # Starting and stopping the tail
 
     def show_place(self, place: Place) -> None:
+        """Show the screen, and start a new tail if `place` differs from the last location.
+
+        A tail that was stopped in the background is restarted if it was only following the newest records.
+        """
         if self._stopping is not None:
             self._stopping.stop()
             self._stopping = None
@@ -108,6 +117,7 @@ class TailView(View):
         self._pacing.draw_now()
 
     def hide(self) -> None:
+        """Hide the view, and schedule the tail to stop if the view stays hidden."""
         super().hide()
         if self._run is not None and self._stopping is None:
             self._stopping = self.set_timer(OUT_OF_SIGHT_S, self._stop_out_of_sight)
@@ -117,6 +127,7 @@ class TailView(View):
             self._run.stop()
 
     def _stop_out_of_sight(self) -> None:
+        """Stop the tail if the view is still hidden, and store a message that says how to resume it."""
         self._stopping = None
         if self._run is not None and not self.is_shown:
             self._run.stop()
@@ -126,7 +137,7 @@ class TailView(View):
             )
 
     def _begin(self, place: Place) -> None:
-        """Another topic, or the same one with another filter or from another place."""
+        """Clear the list and start a tail with the topics, filter and start position in `location`."""
         topic, text = str(place.subject), place.aspect or ""
         wanted = self._parsed(text)
         self._topic, self._filter_text = topic, text if wanted is not None else ""
@@ -138,9 +149,11 @@ class TailView(View):
         self._start(TailSpec(topic, start, wanted))
 
     def _start_of(self, text: str) -> Start:
+        """Parse a start position relative to the current time. Raises `ValueError` if it is invalid."""
         return parse_start(text, round(self.state.now() * 1000), self.state.times.shown_zone)
 
     def _start(self, spec: TailSpec) -> None:
+        """Stop any running tail and start a new one with `spec`."""
         if self._run is not None:
             self._run.stop()
         self.away = None
@@ -150,7 +163,7 @@ class TailView(View):
         self._show_counts()
 
     def _parsed(self, text: str) -> Filter | None:
-        """None, and the sentence kept, where it cannot be understood."""
+        """Parse a filter expression. If it is invalid, store the error message for display and return None."""
         try:
             wanted = parse_filter(text, round(self.state.now() * 1000), self.state.times.shown_zone)
         except ValueError as error:
@@ -162,17 +175,19 @@ class TailView(View):
     # Drawing
 
     def on_tail_view_arrived(self, event: Arrived) -> None:
+        """Schedule a redraw for a new snapshot of the current tail, unless the view is hidden or paused."""
         event.stop()
         if event.run is self._run and self.is_shown and not self.state.is_paused:
             self._pacing.ask()
 
     def _schema_came(self) -> None:
+        """Discard the formatted lines and schedule a redraw, because a new schema may change how records are decoded."""
         self._list.look = self._list.revision = self._list.in_full = None
         if self.is_shown:
             self._pacing.ask()
 
     def _draw(self) -> bool:
-        """Show the newest view; tells whether all lines in sight are others."""
+        """Draw the newest snapshot, and return whether all the visible lines were replaced."""
         run = self._run
         view = run.take() if run is not None else None
         if view is not None:
@@ -183,11 +198,13 @@ class TailView(View):
         super().update_view()
         self._show_counts()
         has_ended = view is not None and view.state is TailState.ENDED
-        if has_ended or not (self.lines.is_following and self._list.in_full):  # Else once a second is enough.
+        # Otherwise `tick` updates the pane.
+        if has_ended or not (self.lines.is_following and self._list.in_full):
             self._list.show_in_full()
         return self.lines.is_racing
 
     def _show_counts(self) -> None:
+        """Update the record counts and the status notes below the list."""
         view, run = self._tail, self._run
         key = self.state.key("from")
         self._counts.show(tail_lines.counts_line(view, width=self.room, key=key) if view is not None else ())
@@ -199,6 +216,7 @@ class TailView(View):
             self._ends.show(lines)
 
     def update_view(self) -> None:
+        """Redraw the view unless it is paused, and retry the tail if it failed to start."""
         if self.state.is_paused:
             super().update_view()
             return
@@ -215,15 +233,18 @@ class TailView(View):
             self.update_view()
 
     def tick(self) -> None:
-        """A second has passed: but for a new day only what is written about the state may be another text."""
+        """Refresh the title and the record pane once per second. The list is redrawn only if outdated, as after
+        midnight.
+        """
         if self._list.is_outdated:
             self.update_view()
         else:
             super().update_view()
         if self._list.has_newer:
-            self._list.show_in_full()  # Else its age would be another text, though nothing has happened.
+            # Only for a newer record, or the changing age would redraw an idle screen.
+            self._list.show_in_full()
 
-    # What a view answers
+    # Title, commands and selection
 
     def title(self) -> Line:
         masked = any(self.decoder.is_masked(self.topic_here() or "", part) for part in RecordPart)
@@ -231,6 +252,7 @@ class TailView(View):
         return (*title, *search_lines.extent(self._tail))
 
     def remarks(self) -> Sequence[Line]:
+        """Return the note next to the title: the filter error if there is one, otherwise the tail's state."""
         if self._filter_error:
             return ((Run(safe(self._filter_error), Tone.BAD),),)
         remark = tail_lines.state_remark(
@@ -242,9 +264,11 @@ class TailView(View):
         return (remark,)
 
     def first_keys(self) -> Mapping[str, str]:
+        """Return the key bar's labels, with `produce` labelled "resend" while a record is selected."""
         return self.KEYS if self._record_here() is None else {**self.KEYS, "produce": "resend"}
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the commands that apply to the tail's state and the selected record."""
         offered = {"follow", "filter", "from", "budget", "export"}
         if self.lines.cursor is not None:
             offered |= {"open", "copy", "find-elsewhere", "send-again"}
@@ -275,7 +299,10 @@ class TailView(View):
                 self.run_worker(self._export(self._tail), group="export", exclusive=True, exit_on_error=False)
 
     def run_typed(self, name: str, argument: str) -> str:
-        """`:from` and `:budget`."""
+        """Change the start position (`:from`) or the rate limit (`:rate-limit`), and return a confirmation.
+
+        Raises `NotUnderstood` if no topic is open or the argument is invalid.
+        """
         if self._run is None:
             raise NotUnderstood("No topic is open.")
         if name == "from":
@@ -290,18 +317,20 @@ class TailView(View):
         return self._set_budget(budget_of(argument))
 
     def change_pace(self, factor: float) -> str:
-        """Half or twice as many bytes a second, and what it is now."""
+        """Divide the rate limit by `factor`, and return a message with the new limit."""
         now = self._tail.spec.bytes_per_s if self._tail is not None else None
         if now is None:
             return "No rate limit is set. Type :rate-limit 10 to limit reads to 10 MB/s."
         return self._set_budget(paced_budget(now, factor))
 
     def _set_budget(self, budget: int | None) -> str:
+        """Set the rate limit in bytes per second, or remove it if None, and return a confirmation."""
         if self._run is not None:
             self._run.want(replace(self._run.spec, bytes_per_s=budget))
         return tail_lines.budget_sentence(budget)
 
     def _turn_following(self) -> None:
+        """Toggle following new records, or resume a tail that was stopped in the background."""
         view, run = self._tail, self._run
         if self.away is not None and view is not None and run is not None:
             self._start(replace(run.spec, start=resumed(view)))
@@ -310,18 +339,21 @@ class TailView(View):
             self._list.stand_still(view)
         else:
             self.lines.follow()
-        super().update_view()  # Else the title would say so one frame later than the lines.
+        super().update_view()  # Otherwise the title would update one frame after the lines.
 
     def looked_at(self) -> Collection[str]:
+        """Return the current topic as a set, which is empty if there is none."""
         return {self.topic_here() or ""} - {""}
 
     def topic_here(self) -> str | None:
+        """Return the tailed topic, or the selected record's topic in a search of several topics."""
         if not is_several(self._topic):
             return self._topic
         record = self._asked_of or self._record_here()
         return None if record is None else record.topic
 
     def chosen(self) -> Selection:
+        """Return the selected record and its topic, or only the topic if no record is selected."""
         record = self._asked_of or self._record_here()
         if record is not None:
             return Selection((record.topic,), thing=RecordHere(record))
@@ -329,19 +361,22 @@ class TailView(View):
         return replace(super().chosen(), listed="" if is_read else RecordHere.kind)
 
     def leads(self, command: str) -> Place | None:
+        """Return the location of the selected record's schema for `schema-here`, or None for any other command."""
         return schema_place(self._record_here(), self.decoder) if command == "schema-here" else None
 
-    # The filter: what is typed is tried while it is typed, and used when it is kept
+    # The filter is validated while it is typed, and applied when it is submitted.
 
     @property
     def filter_text(self) -> str:
         return self._filter_text
 
     def try_filter(self, text: str) -> None:
+        """Validate a filter while it is being typed and show any error, without applying it."""
         self._parsed(text)
         self.show_title()
 
     def set_filter(self, text: str) -> None:
+        """Apply a filter to the running tail if it is valid and has changed."""
         wanted = self._parsed(text)
         if wanted is not None and text != self._filter_text and self._run is not None:
             self._filter_text, self._is_changed_since = text, True
@@ -355,12 +390,14 @@ class TailView(View):
 
     @on(TailLines.Moved)
     def _moved(self, event: TailLines.Moved) -> None:
+        """Update the title and the record pane after the cursor has moved."""
         event.stop()
         super().update_view()
         self._list.show_in_full()
 
     @on(TailLines.Opened)
     def _opened(self, event: TailLines.Opened) -> None:
+        """Stop following and open the selected record's page."""
         event.stop()
         record, run = self._record_here(), self._run
         if record is not None and run is not None:
@@ -368,7 +405,7 @@ class TailView(View):
             self.app.push_screen(RecordScreen(self.state, self.decoder, run, record, self._tail), self._left)
 
     async def _left(self, asked: RecordCommand | None) -> None:
-        """The page of a record; a key on it is run as it would be here, with the same guards."""
+        """Run the command that closed the record page, if any, with the same guards as in the list."""
         if asked is not None:
             self._asked_of = asked.record
             try:
@@ -377,6 +414,7 @@ class TailView(View):
                 self._asked_of = None
 
     def copied_text(self) -> str | None:
+        """Return the selected record's value for the clipboard, or None if there is none or it is too large."""
         record = self._record_here()
         if record is not None and record.size <= MOST_COPIED:
             return for_clipboard(copied_value(record, RecordLook(self.decoder, self.state.times)))
@@ -385,6 +423,7 @@ class TailView(View):
         return None
 
     async def _export(self, view: TailSnapshot) -> None:
+        """Export the listed records to a file and report the result."""
         self.post_message(Say(await export(view.window, self._topic, self.decoder, self.state.now())))
 
 

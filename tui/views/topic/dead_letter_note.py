@@ -1,4 +1,4 @@
-"""How the page of a topic says that it holds dead letters."""
+"""The note on a topic's page that says that the topic contains dead letters."""
 
 from __future__ import annotations
 
@@ -23,12 +23,15 @@ PERIOD_S: Final = 60.0
 
 
 def connector_of(connectors: ConnectorsView, topic: str) -> Connector | None:
-    """One that writes its dead letters there."""
+    """Return a connector that writes its dead letters to the topic, or None if there is none."""
     return next((each for each in connectors.connectors or () if each.dead_letters == topic), None)
 
 
 class DeadLetterNote:
-    """The newest records are looked at only where the name gives a reason."""
+    """A detector that provides the note for a topic that contains dead letters.
+
+    It reads the newest records only if the topic's name suggests a dead-letter topic.
+    """
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
         self._state = state
@@ -38,15 +41,16 @@ class DeadLetterNote:
         )
 
     async def _ask(self, cluster: Cluster) -> tuple[str, str | None]:
+        """Return the current topic and the framework that wrote its newest dead letters, or None if there is none."""
         from ktui.adapters.dead_letters.causes import (
             writer_of,
-        )  # on the feed's thread: the screen does not wait
+        )  # Imported on the feed's thread, so that the screen does not wait.
 
         topic = self._topic
         return topic, await writer_of(cluster.operator.admin, topic)
 
     def lines(self, topic: str) -> tuple[Line, ...]:
-        """None for an ordinary topic."""
+        """Return the note for a dead-letter topic, or no lines for an ordinary topic."""
         words = self._words(topic)
         if words is None:
             return ()
@@ -55,6 +59,9 @@ class DeadLetterNote:
         return ((Run(f"Contains {words}", Tone.ACCENT), Run(way, Tone.MUTED)),)
 
     def _words(self, topic: str) -> str | None:
+        """Describe the dead letters in the topic, or return None for an ordinary topic. Start a check if one is
+        needed.
+        """
         if (connector := connector_of(self._state.connectors, topic)) is not None:
             return f"dead letters from connector {safe(connector.key)}"
         if topic != self._topic:

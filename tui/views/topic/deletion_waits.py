@@ -1,4 +1,4 @@
-"""What a deletion that was asked for waits for, in words."""
+"""Describes the status of a pending topic deletion."""
 
 from __future__ import annotations
 
@@ -12,13 +12,16 @@ BEING_DELETED: Final = "being deleted"
 
 
 def deletion_words(topic: Topic, snapshot: ClusterSnapshot) -> str:
-    """`deletion queued: broker 3 is down` of a topic that is marked; without an obstacle the controller is at it."""
+    """Describe a topic that is marked for deletion, as in `deletion queued: broker 3 is down`.
+
+    If nothing blocks the deletion, return `being deleted`.
+    """
     reason = waiting_words(topic, snapshot)
     return f"deletion queued: {reason}" if reason else BEING_DELETED
 
 
 def waiting_words(topic: Topic, snapshot: ClusterSnapshot) -> str | None:
-    """What a deletion waits for; None: for nothing."""
+    """Describe what blocks the deletion of a topic, or return None if nothing does."""
     found = obstacles(topic, snapshot)
     reasons: list[str] = []
     if found.brokers:

@@ -1,4 +1,4 @@
-"""Asks for what is only wanted while a topic is looked at, again and again while it is."""
+"""Polls the topic details that are needed only while a topic's page is open."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ PATIENCE_S: Final = 4.0
 
 
 class DetailsReader:
-    """Each topic gets a reader of its own, so that a late answer is never taken for that of the next."""
+    """A poller for the offsets and configs of the displayed topic.
+
+    Each topic gets its own `FreshReader`, so that a late response is never attributed to the next topic.
+    """
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
         self._reader_of = partial(FreshReader, state, owner, changed, period_s=PERIOD_S)
@@ -31,7 +34,7 @@ class DetailsReader:
         self._topic: Topic
 
     def forget(self) -> None:
-        """Another topic is looked at."""
+        """Discard the loaded details, because a different topic is being shown."""
         self._reader = None
 
     @property
@@ -44,13 +47,15 @@ class DetailsReader:
 
     @property
     def faults(self) -> Sequence[Fault]:
-        """What could not be read of it."""
+        """Return the failures for the parts of the details that could not be read."""
         return () if self.details is None else self.details.faults
 
     def age_s(self) -> float | None:
+        """Return the age of the details in seconds, or None if none have been loaded."""
         return None if self._reader is None else self._reader.age_s()
 
     def keep_fresh(self, topic: Topic) -> None:
+        """Request the details of `topic` if they are missing or due for a refresh."""
         if self._reader is None or self._topic.id != topic.id:
             self._reader = self._reader_of(self._ask)
         self._topic = topic

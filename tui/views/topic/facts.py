@@ -1,4 +1,4 @@
-"""The facts of one topic, in lines."""
+"""Formats the title and the summary lines of a topic's page."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ NO_RATES: Final = RateLook()
 
 
 def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
-    """Name and id, and how far it is with its end."""
+    """Format a topic's name and ID, and whether it is internal or being deleted."""
     runs = [Run(safe(topic.name), Tone.TITLE)]
     if topic.is_internal:
         runs.append(Run("  internal", Tone.MUTED))
@@ -36,7 +36,7 @@ def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
 
 
 def facts(snapshot: ClusterSnapshot, topic: Topic, look: RateLook = NO_RATES) -> tuple[Line, ...]:
-    """Shape and settings, then health, then what comes in as far as it is known."""
+    """Return lines with a topic's size and main settings, its health, and its throughput if that is known."""
     held = snapshot.sizes.by_topic.get(topic.name)
     size = mark_for(snapshot, LOG_DIRECTORIES) if held is None else size_in_words(held)
     shape = (
@@ -51,7 +51,7 @@ def facts(snapshot: ClusterSnapshot, topic: Topic, look: RateLook = NO_RATES) ->
 
 
 def _kept(topic: Topic) -> Iterator[str]:
-    """No retention where no record is deleted for its age."""
+    """Yield the retention time and the cleanup policy. The retention is omitted for a topic that is only compacted."""
     settings = topic.settings
     if not settings.is_only_compacted:
         yield f"retention {duration_ms(settings.retention_ms)}"
@@ -59,7 +59,7 @@ def _kept(topic: Topic) -> Iterator[str]:
 
 
 def _traffic(topic: Topic, look: RateLook) -> Line:
-    """`3.9k msg/s ▅▅▅▆▆   1.2 MiB/s est.   152 bytes a record`."""
+    """Format a topic's throughput, as in `3.9k msg/s ▅▅▅▆▆   1.2 MiB/s est.   152 bytes per record`."""
     rates, width = look.rates, look.spark_width
     value = rates.per_s(topic.name)
     words = [bytes_words(rates.bytes_per_s(topic.name))]
@@ -74,6 +74,7 @@ def _traffic(topic: Topic, look: RateLook) -> Line:
 
 
 def _health(topic: Topic) -> Iterator[Run]:
+    """Yield the number of partitions in each health class, or a replication summary if the topic is healthy."""
     health = topic.health
     if health.worst is PartitionClass.OK:
         yield health_run(health)
@@ -88,6 +89,7 @@ def _health(topic: Topic) -> Iterator[Run]:
 
 
 def _all_in_sync(topic: Topic) -> str:
+    """Describe the replication of a topic with no unhealthy partitions, noting any partitions whose state is unknown."""
     health = topic.health
     if health.not_loaded:
         return f"{counted(health.not_loaded, 'partition')} not loaded yet"

@@ -1,4 +1,4 @@
-"""The groups that read one topic as rows: their lag on this topic alone."""
+"""The rows for the groups that consume one topic, with their lag on that topic only."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ COLUMNS: Final = (
 
 
 def row(name: str, topic: str, view: GroupsView) -> Row:
-    """The key is the group's name."""
+    """Build the row for a group's state and lag on one topic, keyed by group name."""
     group, detail = view.by_name.get(name), view.details.get(name)
     here = None if detail is None else _of_topic(detail, topic)
     lag = None if here is None else here.lag
@@ -48,16 +48,17 @@ def row(name: str, topic: str, view: GroupsView) -> Row:
 
 
 def _of_topic(detail: GroupDetail, topic: str) -> GroupDetail:
+    """Return the group's details with only the partitions of `topic`."""
     if detail.parts is None:
         return detail
-    # Other topics may be hidden; this one is seen.
+    # Other topics may be hidden by ACLs, but this one is visible, so its data is complete.
     return replace(
         detail, parts=tuple(part for part in detail.parts if part.topic == topic), is_partial=False
     )
 
 
 def _members(detail: GroupDetail | None, topic: str) -> Run:
-    """How many members have partitions of the topic."""
+    """Format the number of group members that are assigned partitions of the topic."""
     if detail is None or (detail.seen is None and detail.reason is None):
         return Run(READING, Tone.MUTED)
     if detail.seen is None or any(member.assigned is None for member in detail.seen.members):

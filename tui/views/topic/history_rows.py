@@ -1,4 +1,4 @@
-"""What happened to one topic, entry by entry, the newest first."""
+"""The rows of a topic's event history, newest first."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ COLUMNS: Final = (
     ColumnSpec("why", "CAUSE", 22, grow=True, min_width=12),
 )
 MOST: Final = 10_000
-"""Entries that are shown; the older ones are on the screen of events."""
+"""The maximum number of entries shown. Older ones remain available on the Events screen."""
 SLICE: Final = 500
 FoundStory = tuple[Story, int]
-"""A story and the number of one of its entries."""
+"""An event group and the index of one of its entries."""
 
 
 class HistorySearch:
-    """The entries of one topic, remembered for stories that did not change."""
+    """A search for the timeline entries of one topic, which caches its results for unchanged event groups."""
 
     def __init__(self, topic: str, name_filter: NameFilter) -> None:
         self._topic = topic
@@ -41,7 +41,9 @@ class HistorySearch:
         self._known: dict[Story, tuple[tuple[float, int], ...]] = {}
 
     def find(self, view: TimelineView) -> Steps[tuple[FoundStory, ...]]:
-        """Find the newest `MOST` entries, newest first. Stories overlap in time, so their entries interleave."""
+        """Find the newest `MAX_ENTRIES` entries, newest first. Event groups overlap in time, so their entries
+        interleave.
+        """
         known, self._known = self._known, {}
         found: list[tuple[float, int, int, Story]] = []
         oldest = -inf
@@ -61,7 +63,7 @@ class HistorySearch:
         return tuple((story, number) for _, _, number, story in nlargest(MOST, found))
 
     def _entries(self, story: Story) -> tuple[tuple[float, int], ...]:
-        """Return the time and number of each matching entry."""
+        """Return the time and index of each entry in the group that is about the topic and matches the filter."""
         entries: list[tuple[float, int]] = []
         start = 0
         for part in story.parts:
@@ -72,11 +74,12 @@ class HistorySearch:
         return tuple(entries)
 
     def _is_wanted(self, story: Story, number: int) -> bool:
+        """Return whether the description or cause of an entry matches the filter."""
         return self._matches(f"{what_happened(story.entry(number))} {because(story, story.entry(number))}")
 
 
 class HistoryRows:
-    """Rows made when asked for."""
+    """A table model that builds the rows of a topic's history on demand."""
 
     def __init__(self, found: Sequence[FoundStory], look: EventLook) -> None:
         self.found = found
@@ -106,7 +109,7 @@ class HistoryRows:
 
 
 def because(story: Story, entry: Entry) -> str:
-    """The cause in words; nothing where none is known, or where the entry is one itself."""
+    """Describe the cause of an entry, or return an empty string if it is unknown or the entry is itself a cause."""
     head = story.head
     if head is None or head == entry or entry.kind in UNCLEAN:
         return ""

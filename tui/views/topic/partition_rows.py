@@ -1,4 +1,4 @@
-"""The partitions of one topic as rows, with the offsets that are asked for while the topic is looked at."""
+"""The rows of a topic's partitions, including the offsets that are polled while its page is open."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
+    """Return the partition columns, followed by the end offset, start offset and eligible leader replicas."""
     return (
         *partitions.of_one_topic(spark_width),
         ColumnSpec("end", "END", 14, Align.RIGHT, min_width=9, rank=2),
@@ -32,7 +33,7 @@ COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
 
 
 class TopicPartitionRows:
-    """The key of a row is the partition's index."""
+    """A table model with one row per partition of a topic, keyed by partition index."""
 
     def __init__(self, topic: Topic, look: PartitionLook, details: TopicDetails | None) -> None:
         self.topic = topic
@@ -48,6 +49,7 @@ class TopicPartitionRows:
         return replace(row, cells=(*row.cells, *self._more(index)))
 
     def _more(self, index: int) -> tuple[Run, Run, Run]:
+        """Return the cells for a partition's end offset, start offset and eligible leader replicas."""
         details = self._details
         if details is None:
             return (Run(UNKNOWN, Tone.MUTED),) * 3
@@ -66,6 +68,9 @@ def _offset(offset: int | None) -> Run:
 
 
 def _eligible(details: TopicDetails, index: int) -> Run:
-    """Replicas out of sync that may lead without loss; a dash where there are none or the cluster has no such thing."""
+    """Format the replicas outside the ISR that can become leader without data loss.
+
+    Show a dash if there are none, or if the cluster does not track them.
+    """
     eligible = (details.eligible_leaders or {}).get(index, ())
     return Run(ids(eligible) or "-", Tone.MUTED)

@@ -1,4 +1,4 @@
-"""The producers of one topic as rows."""
+"""The rows for the producers of one topic."""
 
 from __future__ import annotations
 
@@ -30,11 +30,12 @@ _MOST_NAMED: Final = 3
 def rows(
     producers: Iterable[TopicProducer], times: Times, now: float, matches: Callable[[str], bool]
 ) -> list[Row]:
-    """The key of a row is the producer's id."""
+    """Build a row for each producer whose ID or transactional ID matches the filter, keyed by producer ID."""
     return [_row(one, times, now) for one in producers if matches(f"{one.id} {_name(one)}")]
 
 
 def _name(one: TopicProducer) -> str:
+    """Return the producer's transactional ID, or a dash if it has none."""
     return _NONE if one.transaction is None else one.transaction.transactional_id
 
 
@@ -54,7 +55,10 @@ def _row(one: TopicProducer, times: Times, now: float) -> Row:
 
 
 def _open_words(one: TopicProducer, now: float) -> str:
-    """Format as `live 12s: 1 from 200, 2 from 200`: status and age, then partitions with their first open offset."""
+    """Describe a producer's open transactions, as in `live 12s: 1 from 200, 2 from 200`.
+
+    The status and age come first, then each partition with its first open offset.
+    """
     started = None if one.transaction is None else one.transaction.started_at
     texts = []
     for status, offsets in one.open_by_status.items():

@@ -1,4 +1,4 @@
-"""Everything about one topic: its facts, and tabs with the rest."""
+"""The view of one topic's page."""
 
 from __future__ import annotations
 
@@ -27,6 +27,8 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class TopicView(TabbedView):
+    """The page of one topic, with a summary above tabs for its partitions, configs, clients, ACLs and history."""
+
     ABOUT = HelpPage(
         "The partitions, configs, clients, ACLs and history of one topic.",
         (
@@ -64,9 +66,11 @@ class TopicView(TabbedView):
 
     @property
     def _topic(self) -> Topic | None:
+        """Return the displayed topic from the current snapshot, or None if it does not exist."""
         return self.state.snapshot.topics.get(self.subject)
 
     def begin(self, subject: str) -> None:
+        """Switch to the topic `subject`, and reset the loaded details and every tab."""
         super().begin(subject)
         self._details.forget()
         for tab in self._tabs.values():
@@ -85,9 +89,11 @@ class TopicView(TabbedView):
         super().update_view()
 
     def tick(self) -> None:
+        """Redraw the page once per second."""
         self.update_view()
 
     def faults(self) -> Sequence[Fault]:
+        """Return the read failures to display, including those of the active tab."""
         return (*super().faults(), *self._tab.faults())
 
     def title(self) -> Line:
@@ -95,17 +101,21 @@ class TopicView(TabbedView):
         return (Run(safe(self.subject), Tone.TITLE),) if topic is None else title(topic, self.state.snapshot)
 
     def remarks(self) -> Sequence[Line]:
+        """Return the note next to the title that counts the marked rows, if there are any."""
         return ((Run(f"{len(self._tab.marks):,} marked", Tone.ACCENT),),) if self._tab.marks else ()
 
     def filter_remark(self) -> Line:
+        """Return the note that describes the active tab's filter."""
         return self._tab.name_filter.remark
 
     def first_keys(self) -> Mapping[str, str]:
+        """Return the key bar's labels, which include the schema command if a Schema Registry is configured."""
         if self.state.settings.schema_registry is None:
             return self.KEYS
         return {name: BY_NAME[name].title for name in ("open", "next-tab", "tail-here", "schema-here")}
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the commands that apply to the topic and the active tab."""
         offered = {"next-tab", "copy", "schema-here", *self._tab.offers()}
         if self._tab.HAS_FILTER:
             offered.add("filter")
@@ -127,22 +137,26 @@ class TopicView(TabbedView):
 
     @on(BigTable.MarkToggled)
     def _mark(self, event: BigTable.MarkToggled) -> None:
+        """Mark or unmark a row, if the active tab supports marks."""
         event.stop()
         if self._tab.CAN_MARK:
             self._end_used_marks()
             self._set_marks(self._tab.marks ^ {event.key})
 
     def _end_used_marks(self) -> None:
+        """Clear the marks in every tab if a change has been applied since the last call."""
         if self._changes_done != self.state.changes_done:
             self._changes_done = self.state.changes_done
             for tab in self._tabs.values():
                 tab.marks = frozenset()
 
     def _set_marks(self, marks: frozenset[Hashable]) -> None:
+        """Replace the active tab's marks and redraw."""
         self._tab.marks = marks
         self.update_view()
 
     def chosen(self) -> Selection:
+        """Return the active tab's selection, or an empty selection if the topic does not exist."""
         return self._tab.chosen() if self._topic is not None else Selection()
 
     @property
@@ -155,14 +169,18 @@ class TopicView(TabbedView):
 
     @on(BigTable.Selected)
     def _open_row(self, event: BigTable.Selected) -> None:
+        """Let the active tab open the selected row."""
         event.stop()
         self._tab.open_row()
 
     def topic_here(self) -> str | None:
+        """Return the name of the displayed topic."""
         return self.subject
 
     def looked_at(self) -> Collection[str]:
+        """Return the name of the displayed topic as a set."""
         return {self.subject}
 
     def wanted_groups(self) -> Wanted:
+        """Return the group data that the active tab needs."""
         return self._tab.wanted_groups()

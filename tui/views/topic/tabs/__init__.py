@@ -1,4 +1,8 @@
-"""The tabs of the topic screen, in their order; `tab` goes to the next one."""
+"""The tabs of a topic's page, with one module per tab.
+
+Start with the base class in `tab.py`. `TABS` lists the tabs in the order in which the `tab` key cycles through
+them.
+"""
 
 from __future__ import annotations
 

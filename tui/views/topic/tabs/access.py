@@ -1,4 +1,4 @@
-"""Who may do what with the topic, and why."""
+"""The access tab of a topic's page."""
 
 from __future__ import annotations
 
@@ -25,6 +25,8 @@ PERIOD_S: Final = 5.0
 
 
 class AccessTab(TopicTab):
+    """The tab that shows each principal's permissions on the topic, according to the ACLs."""
+
     NAME = "access"
     COLUMNS = acl_rows.TOPIC_COLUMNS
 
@@ -35,6 +37,7 @@ class AccessTab(TopicTab):
         )
 
     def draw(self, topic: Topic | None) -> None:
+        """Refresh the ACLs if they are due, and show the permissions that they grant on the topic."""
         if topic is None:
             self.table.empty_text = self.absent_sentence()
             self.table.show(EMPTY_MODEL)
@@ -47,6 +50,7 @@ class AccessTab(TopicTab):
         self.table.show(TupleModel(rows))
 
     def _empty_text(self) -> str:
+        """Return the message that explains why the table has no rows."""
         reader = self._reader
         if reader.value is None or reader.error is not None:
             no_authorizer = has_no_authorizer(reader.error)
@@ -56,15 +60,19 @@ class AccessTab(TopicTab):
         return "No ACLs match this topic, so allow.everyone.if.no.acl.found applies."
 
     def faults(self) -> Sequence[Fault]:
+        """Return the failure to read the ACLs, if any."""
         return self._reader.faults("ACLs")
 
     def note(self) -> Line:
+        """Return the legend for the permission symbols."""
         return self.legend(acl_rows.LEGEND)
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the commands that add an ACL and open the selected principal."""
         return frozenset({"add-rule", *({"open"} if self.table.cursor_key is not None else ())})
 
     def open_row(self) -> None:
+        """Show which ACLs determine the selected principal's permissions on the topic."""
         principal = str(self.table.cursor_key)
         has_cidr = cluster_supports_cidr(self.state.snapshot)
         lines = acl_rows.why_lines(self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr)
