@@ -53,7 +53,7 @@ KEYS: Final = (
 )  # fmt: skip
 
 
-def _fitting(keys: list[KeyEntry], last: KeyEntry, width: int) -> list[KeyEntry]:
+def _fit_key_hints(keys: list[KeyEntry], last: KeyEntry, width: int) -> list[KeyEntry]:
     """Drop key hints from the end of `keys` until they fit in `width` together with `last`, which is always kept."""
     while keys and sum(len(key) + len(title) + 3 for key, title in (*keys, last)) - 2 > width:
         keys.pop()
@@ -90,7 +90,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._state = state
         self._decoder = decoder
         self._run = run
-        self._view = view
+        self._snapshot = view
         self.record = record
         self._look = RecordLook(decoder, state.times)
         self._remark = ""
@@ -98,7 +98,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._tabs = ScreenTabs()
         self._title = StatusLine(classes="title")
         self._panel = LinesPanel(focusable=True)
-        self._before_schema = decoder.on_change
+        self._previous_on_change = decoder.on_change
 
     def compose(self) -> ComposeResult:
         yield self._header
@@ -110,18 +110,18 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         if self._state.settings.may_change:
             more.append((self._state.key("produce"), "resend"))
         more.append((self._state.key("find-elsewhere"), "trace"))
-        yield KeyBar(_fitting([*KEYS[:2], *more, *KEYS[2:-1]], KEYS[-1], self.app.size.width))
+        yield KeyBar(_fit_key_hints([*KEYS[:2], *more, *KEYS[2:-1]], KEYS[-1], self.app.size.width))
 
     def on_mount(self) -> None:
-        self._decoder.on_change = self._schema_came
+        self._decoder.on_change = self._schema_loaded
         self._panel.focus()
-        self._show_frame()
-        self.set_interval(1.0, self._show_frame)
-        self._show()
+        self._update_header()
+        self.set_interval(1.0, self._update_header)
+        self._draw_record()
         if self.record.cut:
-            self._look_around(0)
+            self._start_fetch(0)
 
-    def _show_frame(self) -> None:
+    def _update_header(self) -> None:
         """Refresh the status header and the screen tabs, so that cluster problems stay visible while a record
         is open.
         """
@@ -129,79 +129,79 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._tabs.follow(self._state, {screen.name for screen in NUMBERED}, (Place(ScreenName.TAIL),))
 
     @on(ScreenTabs.Chosen)
-    def _leave(self) -> None:
+    def _close_for_tab(self) -> None:
         """Close this screen when a screen tab is chosen. The application handles the navigation."""
         self.dismiss()
 
     def on_unmount(self) -> None:
-        self._decoder.on_change = self._before_schema
+        self._decoder.on_change = self._previous_on_change
 
-    def _schema_came(self) -> None:
+    def _schema_loaded(self) -> None:
         """Notify the decoder's previous listener, and redraw the record with the newly loaded schema."""
-        self._before_schema()
-        self._show()
+        self._previous_on_change()
+        self._draw_record()
 
     def on_resize(self) -> None:
-        self._show()
+        self._draw_record()
 
-    def _show(self) -> None:
+    def _draw_record(self) -> None:
         """Draw the title and the record at the current width."""
         remark: Line = (Run(safe(self._remark), Tone.WARN),) if self._remark else ()
         self._title.show([StatusSegment(record_title(self.record)), StatusSegment(remark, grow_right=True)])
         self._look = replace(self._look, width=max(20, self.size.width - MARGINS))
-        self._panel.show(record_lines(self.record, self._look, why_partition(self.record, self._view)))
+        self._panel.show(record_lines(self.record, self._look, why_partition(self.record, self._snapshot)))
 
     def action_mode(self) -> None:
         """Switch to the next display mode of the value, skipping hex if the raw bytes cannot be shown."""
         modes = list(ValueMode)
-        following = modes[(modes.index(self._look.mode) + 1) % len(modes)]
-        if following is ValueMode.HEX and not self._look.value_of(self.record).shows_bytes:
-            following = ValueMode.PRETTY
-        self._look = replace(self._look, mode=following)
-        self._show()
+        next_mode = modes[(modes.index(self._look.mode) + 1) % len(modes)]
+        if next_mode is ValueMode.HEX and not self._look.value_of(self.record).shows_bytes:
+            next_mode = ValueMode.PRETTY
+        self._look = replace(self._look, mode=next_mode)
+        self._draw_record()
 
     def action_all(self) -> None:
         """Show the value up to the maximum size. It is formatted in a thread, because it may be long."""
         self._look = replace(self._look, most_bytes=MOST_BYTES)
-        self.run_worker(self._show_all(), group="record", exclusive=True, exit_on_error=False)
+        self.run_worker(self._draw_full_value(), group="record", exclusive=True, exit_on_error=False)
 
-    async def _show_all(self) -> None:
+    async def _draw_full_value(self) -> None:
         """Format the record in a thread and show it, unless the record or the display options changed meanwhile."""
-        record, look = self.record, self._look
+        record, options = self.record, self._look
         await self._decoder.prepare([record])  # Schemas cannot be fetched from the thread.
-        lines = await asyncio.to_thread(record_lines, record, look, why_partition(record, self._view))
-        if (record, look) == (self.record, self._look):
+        lines = await asyncio.to_thread(record_lines, record, options, why_partition(record, self._snapshot))
+        if (record, options) == (self.record, self._look):
             self._panel.show(lines)
 
     def action_neighbour(self, step: int) -> None:
         """Show the previous (-1) or next (1) record in the partition."""
-        self._look_around(step)
+        self._start_fetch(step)
 
-    def _look_around(self, step: int) -> None:
+    def _start_fetch(self, step: int) -> None:
         """Fetch the record at the relative position `step` in a worker."""
-        self.run_worker(self._fetch(step), group="record", exclusive=True, exit_on_error=False)
+        self.run_worker(self._fetch_and_show(step), group="record", exclusive=True, exit_on_error=False)
 
-    async def _fetch(self, step: int) -> None:
+    async def _fetch_and_show(self, step: int) -> None:
         """Fetch and show the previous (-1) or next (1) record in the partition, or the current one untruncated (0)."""
-        here = self.record
-        found = await self._run.around(here, before=int(step < 0), after=int(step > 0))
-        wanted = [
+        current = self.record
+        found = await self._run.around(current, before=int(step < 0), after=int(step > 0))
+        matching = [
             record
             for record in found
-            if (record.offset > here.offset) - (record.offset < here.offset) == step
+            if (record.offset > current.offset) - (record.offset < current.offset) == step
         ]
-        if not wanted:
+        if not matching:
             self._remark = {
                 -1: "No earlier record in this partition.",
                 1: "No later record in this partition.",
             }.get(step, "This record no longer exists.")
         else:
             self._remark = ""
-            self.record = wanted[0]
+            self.record = matching[0]
             if step:
                 self._look = replace(self._look, most_bytes=FIRST_BYTES)
                 self._panel.scroll_to(y=0, animate=False)
-        self._show()
+        self._draw_record()
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         """Report the error of a worker that failed to fetch, format or export a record."""
@@ -210,7 +210,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             return
         if isinstance(error, AdapterError | TimeoutError):
             self._remark = str(error) or "Timed out reading the record."
-            self._show()
+            self._draw_record()
         else:
             self.post_message(TaskFailed(error))
 
@@ -222,16 +222,16 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         else:
             self.app.copy_to_clipboard(for_clipboard(text))
             self._remark = "Value copied."
-        self._show()
+        self._draw_record()
 
     def action_schema(self) -> None:
         """Open the record's schema on the Schemas screen."""
-        place = schema_place(self.record, self._decoder)
-        if place is None:
+        location = schema_place(self.record, self._decoder)
+        if location is None:
             self._remark = "This record has no schema ID."
-            self._show()
+            self._draw_record()
         else:
-            self.app.post_message(Go(place))
+            self.app.post_message(Go(location))
             self.dismiss()
 
     def action_leave_for(self, name: str) -> None:
@@ -249,4 +249,4 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             record = found[0] if found else record
         name = f"{record.topic}-{record.partition}-{record.offset}"
         self._remark = await export([record], name, self._decoder, self._state.now())
-        self._show()
+        self._draw_record()

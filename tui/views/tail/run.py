@@ -38,13 +38,13 @@ class TailRun:
         """The most recently requested spec."""
         self._wake = wake
         self._newest: TailSnapshot | None = None
-        self._is_woken = False
-        self._is_over = False
+        self._is_wake_pending = False
+        self._is_stopped = False
         self._running: RunningTail | None = None
         self.failure: str | None = None
         """The reason why the tail could not be started, or None."""
         started = feed.submit(self._start)
-        started.add_done_callback(self._started)
+        started.add_done_callback(self._handle_start_result)
 
     async def _start(self, cluster: Cluster) -> RunningTail:
         """Start the tail or the multi-topic search.
@@ -54,12 +54,12 @@ class TailRun:
         if is_several(self.spec.topic):
             from ktui.adapters.records.search.start import start_search
 
-            return await start_search(cluster, self.spec, self._put)
+            return await start_search(cluster, self.spec, self._publish)
         from ktui.adapters.records.reading.start import start_tail
 
-        return await start_tail(cluster, self.spec, self._put)
+        return await start_tail(cluster, self.spec, self._publish)
 
-    def _started(self, future: Future[RunningTail]) -> None:
+    def _handle_start_result(self, future: Future[RunningTail]) -> None:
         """Store the started tail and apply any pending stop or spec change, or record why it failed to start.
 
         This runs on the feed's thread, or immediately if there is no cluster.
@@ -67,29 +67,29 @@ class TailRun:
         error = None if future.cancelled() else future.exception()
         if error is not None:
             self.failure = str(error) if isinstance(error, AdapterError) else f"unexpected {error!r}"
-            self._tell()
+            self._wake_once()
             return
         if future.cancelled():
             return
         self._running = future.result()
-        if self._is_over:
+        if self._is_stopped:
             self._running.stop()
         self._running.want(self.spec)
 
-    def _put(self, view: TailSnapshot) -> None:
+    def _publish(self, snapshot: TailSnapshot) -> None:
         """Store a new snapshot and wake the screen."""
-        self._newest = view
-        self._tell()
+        self._newest = snapshot
+        self._wake_once()
 
-    def _tell(self) -> None:
+    def _wake_once(self) -> None:
         """Call `wake`, unless the previous call has not been followed by `take` yet."""
-        if not self._is_woken:
-            self._is_woken = True
+        if not self._is_wake_pending:
+            self._is_wake_pending = True
             self._wake(self)
 
     def take(self) -> TailSnapshot | None:
         """Return the newest snapshot, and allow the next one to wake the screen again."""
-        self._is_woken = False
+        self._is_wake_pending = False
         return self._newest
 
     def want(self, spec: TailSpec) -> None:
@@ -100,7 +100,7 @@ class TailRun:
 
     def stop(self) -> None:
         """Stop the tail, or have it stopped as soon as it has started."""
-        self._is_over = True
+        self._is_stopped = True
         if self._running is not None:
             self._running.stop()
 
@@ -112,16 +112,16 @@ class TailRun:
         running = self._running
         if running is None:
             return ()
-        asked = running.around(
+        future = running.around(
             record.partition, record.offset, before=before, after=after, topic=record.topic
         )
-        return await asyncio.wait_for(asyncio.wrap_future(asked), AROUND_S)
+        return await asyncio.wait_for(asyncio.wrap_future(future), AROUND_S)
 
 
 def resumed(view: TailSnapshot) -> Start:
     """Return the start position at which a stopped tail continues."""
-    places = {place.partition: place.position for place in view.places}
-    known = {partition: at for partition, at in places.items() if at is not None}
+    positions = {progress.partition: progress.position for progress in view.places}
+    known = {partition: offset for partition, offset in positions.items() if offset is not None}
     return StartOffsets(known) if known else view.spec.start
 
 
@@ -139,5 +139,6 @@ def number_of(view: TailSnapshot, record: Record) -> int | None:
     """Return the line number of a record in the snapshot's window, or None if it is not there."""
     wanted = identity(record)
     return next(
-        (view.window.first + at for at, other in enumerate(view.window) if identity(other) == wanted), None
+        (view.window.first + index for index, other in enumerate(view.window) if identity(other) == wanted),
+        None,
     )

@@ -15,7 +15,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cut_start, fit
 
 _TOPIC: Final = "TOPIC"
-_PLACE_FROM: Final = 110
+_OFFSET_MIN_WIDTH: Final = 110
 """The line width from which the partition and offset are shown. The record pane always shows them."""
 
 
@@ -34,7 +34,7 @@ class SearchLook(TailLook):
 
     def make_room_for(self, view: TailSnapshot) -> None:
         """Widen the topic column to fit the topics that have matches, up to a quarter of the line."""
-        longest = max((len(one.spec.topic) for one in view.topics if one.counts.matched), default=0)
+        longest = max((len(topic.spec.topic) for topic in view.topics if topic.counts.matched), default=0)
         self.topic_width = max(self.topic_width, min(longest, self.width // 4))
 
     def _fit_columns(self, records: Sequence[Record]) -> None:
@@ -42,8 +42,13 @@ class SearchLook(TailLook):
         return
 
     def heading(self) -> Line:
-        words = f"{'TIME':<{TIME_WIDTH}}  {'DELTA':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
-        return (Run(f"{words}{self._place('P', 'OFFSET')}{'KEY':<{self.key_width}}  VALUE", Tone.MUTED),)
+        titles = f"{'TIME':<{TIME_WIDTH}}  {'DELTA':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
+        return (
+            Run(
+                f"{titles}{self._partition_and_offset('P', 'OFFSET')}{'KEY':<{self.key_width}}  VALUE",
+                Tone.MUTED,
+            ),
+        )
 
     def line(self, record: Record, before: Record | None = None) -> Line:
         """Format a record as one line, including its topic and the time since the record `before` it."""
@@ -53,15 +58,15 @@ class SearchLook(TailLook):
         return (
             Run(f"{self.time_of(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
             Run(f"{fit(cut_start(safe(record.topic), self.topic_width), self.topic_width)}  "),
-            Run(self._place(str(record.partition), f"{record.offset:,}"), Tone.MUTED),
+            Run(self._partition_and_offset(str(record.partition), f"{record.offset:,}"), Tone.MUTED),
             self._key_cell(record),
             Run("  "),
             *self._value_cell(record),
         )
 
-    def _place(self, partition: str, offset: str) -> str:
+    def _partition_and_offset(self, partition: str, offset: str) -> str:
         """Format the partition and offset columns, or return an empty string if the line is too narrow."""
-        if self.width < _PLACE_FROM:
+        if self.width < _OFFSET_MIN_WIDTH:
             return ""
         return f"{partition:<{self.partition_width}}  {offset:>{self.offset_width}}  "
 
@@ -78,20 +83,23 @@ def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
     """
     if view is None:
         return ()
-    troubles = [
-        (Run(safe(f"{one.spec.topic}-{place.partition}: {place.trouble}"), Tone.WARN),)
-        for one in view.topics
-        for place in one.places
-        if place.is_read and place.trouble and view.stopped is None
+    errors = [
+        (Run(safe(f"{topic.spec.topic}-{progress.partition}: {progress.trouble}"), Tone.WARN),)
+        for topic in view.topics
+        for progress in topic.places
+        if progress.is_read and progress.trouble and view.stopped is None
     ][:1]
-    if not view.spec.filter.takes_all and (long := estimate(view)) is not None:
-        return ((Run(f"{long[0].upper()}{long[1:]}. Press {stop_key} to stop.", Tone.ACCENT),), *troubles)
-    is_through = all(
-        one.is_read_through or one.stopped is not None or one.state is TailState.WAITING
-        for one in view.topics
+    if not view.spec.filter.takes_all and (estimate_text := estimate(view)) is not None:
+        return (
+            (Run(f"{estimate_text[0].upper()}{estimate_text[1:]}. Press {stop_key} to stop.", Tone.ACCENT),),
+            *errors,
+        )
+    is_finished = all(
+        topic.is_read_through or topic.stopped is not None or topic.state is TailState.WAITING
+        for topic in view.topics
     )
-    found = where_found(view) if is_through else None
-    if found is None:
-        return tuple(troubles)
-    is_everywhere = all(one.counts.matched for one in view.topics)
-    return ((Run(safe(found), Tone.GOOD if is_everywhere else Tone.WARN),), *troubles)
+    matches_text = where_found(view) if is_finished else None
+    if matches_text is None:
+        return tuple(errors)
+    is_everywhere = all(topic.counts.matched for topic in view.topics)
+    return ((Run(safe(matches_text), Tone.GOOD if is_everywhere else Tone.WARN),), *errors)

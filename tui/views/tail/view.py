@@ -67,33 +67,33 @@ class TailView(View):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self.decoder = decoder_of(state.settings, self._schema_came)
-        self._halves = ListAndRecord()
-        self.lines = self._halves.lines
-        self._list = RecordList(self._halves, self.decoder, state)
+        self.decoder = decoder_of(state.settings, self._schema_loaded)
+        self._panes = ListAndRecord()
+        self.lines = self._panes.lines
+        self._list = RecordList(self._panes, self.decoder, state)
         self._counts = StatusLine(classes="counts")
-        self._ends = LinesPanel(wrap=True, classes="footnote")
+        self._footnotes = LinesPanel(wrap=True, classes="footnote")
         self._pacing = Pacing(self, self._draw, state.monotonic)
         self._topic = ""
         self._run: TailRun | None = None
         self._tail: TailSnapshot | None = None
         self._filter_text = ""
-        self._begun_at = Place("")
+        self._start_location = Place("")
         """The location that the tail was started from.
 
         `_is_changed_since` is set if the filter was changed or the tail was stopped after that.
         """
         self._is_changed_since = False
         self._filter_error = ""
-        self._asked_of: Record | None = None
+        self._command_record: Record | None = None
         """The record that a command from the record page acts on. It may be a neighbour that is not in the list."""
-        self._stopping: Timer | None = None
+        self._stop_timer: Timer | None = None
         self.away: str | None = None
         """The message that explains why the tail was stopped in the background, or None if it was not."""
 
     def content(self) -> Sequence[Widget]:
-        self._ends.display = False
-        return (self._halves, self._ends, self._counts)
+        self._footnotes.display = False
+        return (self._panes, self._footnotes, self._counts)
 
     def focus_content(self) -> None:
         self.lines.focus()
@@ -105,54 +105,54 @@ class TailView(View):
 
         A tail that was stopped in the background is restarted if it was only following the newest records.
         """
-        if self._stopping is not None:
-            self._stopping.stop()
-            self._stopping = None
-        if place.subject is not None and place != self._begun_at:
-            self._begin(place)
+        if self._stop_timer is not None:
+            self._stop_timer.stop()
+            self._stop_timer = None
+        if place.subject is not None and place != self._start_location:
+            self._open_location(place)
         elif self.away and self._run and self.lines.is_following and shows_newest(self._run.spec):
-            self._start(self._run.spec)
-        self._halves.fit(self.app.size)
+            self._start_tail(self._run.spec)
+        self._panes.fit(self.app.size)
         super().show_place(place)
         self._pacing.draw_now()
 
     def hide(self) -> None:
         """Hide the view, and schedule the tail to stop if the view stays hidden."""
         super().hide()
-        if self._run is not None and self._stopping is None:
-            self._stopping = self.set_timer(OUT_OF_SIGHT_S, self._stop_out_of_sight)
+        if self._run is not None and self._stop_timer is None:
+            self._stop_timer = self.set_timer(OUT_OF_SIGHT_S, self._stop_if_hidden)
 
     def on_unmount(self) -> None:
         if self._run is not None:
             self._run.stop()
 
-    def _stop_out_of_sight(self) -> None:
+    def _stop_if_hidden(self) -> None:
         """Stop the tail if the view is still hidden, and store a message that says how to resume it."""
-        self._stopping = None
+        self._stop_timer = None
         if self._run is not None and not self.is_shown:
             self._run.stop()
-            then = "search again" if is_several(self._topic) else "resume"
+            action = "search again" if is_several(self._topic) else "resume"
             self.away = (
-                f"Stopped after one minute in the background. Press {self.state.key('follow')} to {then}."
+                f"Stopped after one minute in the background. Press {self.state.key('follow')} to {action}."
             )
 
-    def _begin(self, place: Place) -> None:
+    def _open_location(self, location: Place) -> None:
         """Clear the list and start a tail with the topics, filter and start position in `location`."""
-        topic, text = str(place.subject), place.aspect or ""
-        wanted = self._parsed(text)
-        self._topic, self._filter_text = topic, text if wanted is not None else ""
-        self._begun_at, self._is_changed_since = place, False
+        topic, text = str(location.subject), location.aspect or ""
+        record_filter = self._parse_filter(text)
+        self._topic, self._filter_text = topic, text if record_filter is not None else ""
+        self._start_location, self._is_changed_since = location, False
         self._list.begin(is_search=is_several(topic))
-        wanted = wanted or EVERYTHING
-        self.lines.stands_on_first = bool(place.start)
-        start = self._start_of(place.start) if place.start else first_start(wanted, topic)
-        self._start(TailSpec(topic, start, wanted))
+        record_filter = record_filter or EVERYTHING
+        self.lines.stands_on_first = bool(location.start)
+        start = self._parse_start(location.start) if location.start else first_start(record_filter, topic)
+        self._start_tail(TailSpec(topic, start, record_filter))
 
-    def _start_of(self, text: str) -> Start:
+    def _parse_start(self, text: str) -> Start:
         """Parse a start position relative to the current time. Raises `ValueError` if it is invalid."""
         return parse_start(text, round(self.state.now() * 1000), self.state.times.shown_zone)
 
-    def _start(self, spec: TailSpec) -> None:
+    def _start_tail(self, spec: TailSpec) -> None:
         """Stop any running tail and start a new one with `spec`."""
         if self._run is not None:
             self._run.stop()
@@ -160,17 +160,17 @@ class TailView(View):
         self._tail = self._list.revision = self._list.in_full = None
         self.lines.empty_text = "Reading…"
         self._run = TailRun(self.state.feed, spec, lambda run: self.post_message(self.Arrived(run)))
-        self._show_counts()
+        self._update_footer()
 
-    def _parsed(self, text: str) -> Filter | None:
+    def _parse_filter(self, text: str) -> Filter | None:
         """Parse a filter expression. If it is invalid, store the error message for display and return None."""
         try:
-            wanted = parse_filter(text, round(self.state.now() * 1000), self.state.times.shown_zone)
+            record_filter = parse_filter(text, round(self.state.now() * 1000), self.state.times.shown_zone)
         except ValueError as error:
             self._filter_error = str(error)
             return None
         self._filter_error = ""
-        return wanted
+        return record_filter
 
     # Drawing
 
@@ -180,7 +180,7 @@ class TailView(View):
         if event.run is self._run and self.is_shown and not self.state.is_paused:
             self._pacing.ask()
 
-    def _schema_came(self) -> None:
+    def _schema_loaded(self) -> None:
         """Discard the formatted lines and schedule a redraw, because a new schema may change how records are decoded."""
         self._list.look = self._list.revision = self._list.in_full = None
         if self.is_shown:
@@ -189,31 +189,33 @@ class TailView(View):
     def _draw(self) -> bool:
         """Draw the newest snapshot, and return whether all the visible lines were replaced."""
         run = self._run
-        view = run.take() if run is not None else None
-        if view is not None:
-            self._tail = view
-            if view.filter_revision != self._list.revision:
+        snapshot = run.take() if run is not None else None
+        if snapshot is not None:
+            self._tail = snapshot
+            if snapshot.filter_revision != self._list.revision:
                 self._list.in_full = None
-            self._list.show(view)
+            self._list.show(snapshot)
         super().update_view()
-        self._show_counts()
-        has_ended = view is not None and view.state is TailState.ENDED
+        self._update_footer()
+        has_ended = snapshot is not None and snapshot.state is TailState.ENDED
         # Otherwise `tick` updates the pane.
         if has_ended or not (self.lines.is_following and self._list.in_full):
             self._list.show_in_full()
         return self.lines.is_racing
 
-    def _show_counts(self) -> None:
+    def _update_footer(self) -> None:
         """Update the record counts and the status notes below the list."""
-        view, run = self._tail, self._run
+        snapshot, run = self._tail, self._run
         key = self.state.key("from")
-        self._counts.show(tail_lines.counts_line(view, width=self.room, key=key) if view is not None else ())
-        lines = tail_lines.end_lines(view, self.away or (run.failure if run is not None else None))
-        lines = (*search_lines.outlook(view, self.state.key("stop-reading")), *lines)
-        if self._ends.display != bool(lines):
-            self._ends.display = bool(lines)
-        if lines != self._ends.lines:
-            self._ends.show(lines)
+        self._counts.show(
+            tail_lines.counts_line(snapshot, width=self.room, key=key) if snapshot is not None else ()
+        )
+        lines = tail_lines.end_lines(snapshot, self.away or (run.failure if run is not None else None))
+        lines = (*search_lines.outlook(snapshot, self.state.key("stop-reading")), *lines)
+        if self._footnotes.display != bool(lines):
+            self._footnotes.display = bool(lines)
+        if lines != self._footnotes.lines:
+            self._footnotes.show(lines)
 
     def update_view(self) -> None:
         """Redraw the view unless it is paused, and retry the tail if it failed to start."""
@@ -222,13 +224,13 @@ class TailView(View):
             return
         run = self._run
         if run is not None and run.failure is not None and self._tail is None:
-            self._start(run.spec)
+            self._start_tail(run.spec)
         if self._list.is_outdated:
             self._list.look = None
         self._pacing.draw_now()
 
     def on_resize(self) -> None:
-        self._halves.fit(self.app.size)
+        self._panes.fit(self.app.size)
         if self.is_shown:
             self.update_view()
 
@@ -265,7 +267,7 @@ class TailView(View):
 
     def first_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, with `produce` labelled "resend" while a record is selected."""
-        return self.KEYS if self._record_here() is None else {**self.KEYS, "produce": "resend"}
+        return self.KEYS if self._selected_record() is None else {**self.KEYS, "produce": "resend"}
 
     def offers(self) -> frozenset[str]:
         """Return the names of the commands that apply to the tail's state and the selected record."""
@@ -283,15 +285,15 @@ class TailView(View):
     def run_command(self, name: str) -> None:
         match name:
             case "follow":
-                self._turn_following()
+                self._toggle_following()
             case "stop-reading" if self._run is not None:
                 self._run.stop()
                 self._is_changed_since = True
-            case "find-elsewhere" if (here := self.chosen().one(RecordHere)) is not None:
+            case "find-elsewhere" if (selected := self.chosen().one(RecordHere)) is not None:
                 self._list.stand_still(self._tail)
-                ask_where_else(self, self.state, self.decoder, here.record)
+                ask_where_else(self, self.state, self.decoder, selected.record)
             case "begin" if self._is_changed_since:
-                self._begin(self._begun_at)
+                self._open_location(self._start_location)
             case "all-partitions" if self._run is not None and self._tail is not None:
                 reads_all = not self._tail.spec.reads_all_partitions
                 self._run.want(replace(self._run.spec, reads_all_partitions=reads_all))
@@ -307,36 +309,36 @@ class TailView(View):
             raise NotUnderstood("No topic is open.")
         if name == "from":
             try:
-                start = self._start_of(argument)
+                start = self._parse_start(argument)
             except ValueError as error:
                 raise NotUnderstood(str(error)) from None
             self.lines.follow()
             self.away = None
             self._run.want(self._run.spec.beginning_at(start))
             return f"Reading from {start}."
-        return self._set_budget(budget_of(argument))
+        return self._set_rate_limit(budget_of(argument))
 
     def change_pace(self, factor: float) -> str:
         """Divide the rate limit by `factor`, and return a message with the new limit."""
-        now = self._tail.spec.bytes_per_s if self._tail is not None else None
-        if now is None:
+        current = self._tail.spec.bytes_per_s if self._tail is not None else None
+        if current is None:
             return "No rate limit is set. Type :rate-limit 10 to limit reads to 10 MB/s."
-        return self._set_budget(paced_budget(now, factor))
+        return self._set_rate_limit(paced_budget(current, factor))
 
-    def _set_budget(self, budget: int | None) -> str:
+    def _set_rate_limit(self, limit: int | None) -> str:
         """Set the rate limit in bytes per second, or remove it if None, and return a confirmation."""
         if self._run is not None:
-            self._run.want(replace(self._run.spec, bytes_per_s=budget))
-        return tail_lines.budget_sentence(budget)
+            self._run.want(replace(self._run.spec, bytes_per_s=limit))
+        return tail_lines.budget_sentence(limit)
 
-    def _turn_following(self) -> None:
+    def _toggle_following(self) -> None:
         """Toggle following new records, or resume a tail that was stopped in the background."""
-        view, run = self._tail, self._run
-        if self.away is not None and view is not None and run is not None:
-            self._start(replace(run.spec, start=resumed(view)))
+        snapshot, run = self._tail, self._run
+        if self.away is not None and snapshot is not None and run is not None:
+            self._start_tail(replace(run.spec, start=resumed(snapshot)))
             self.lines.follow()
         elif self.lines.is_following:
-            self._list.stand_still(view)
+            self._list.stand_still(snapshot)
         else:
             self.lines.follow()
         super().update_view()  # Otherwise the title would update one frame after the lines.
@@ -349,12 +351,12 @@ class TailView(View):
         """Return the tailed topic, or the selected record's topic in a search of several topics."""
         if not is_several(self._topic):
             return self._topic
-        record = self._asked_of or self._record_here()
+        record = self._command_record or self._selected_record()
         return None if record is None else record.topic
 
     def chosen(self) -> Selection:
         """Return the selected record and its topic, or only the topic if no record is selected."""
-        record = self._asked_of or self._record_here()
+        record = self._command_record or self._selected_record()
         if record is not None:
             return Selection((record.topic,), thing=RecordHere(record))
         is_read = self._tail is not None and self._tail.state in (TailState.WAITING, TailState.ENDED)
@@ -362,7 +364,7 @@ class TailView(View):
 
     def leads(self, command: str) -> Place | None:
         """Return the location of the selected record's schema for `schema-here`, or None for any other command."""
-        return schema_place(self._record_here(), self.decoder) if command == "schema-here" else None
+        return schema_place(self._selected_record(), self.decoder) if command == "schema-here" else None
 
     # The filter is validated while it is typed, and applied when it is submitted.
 
@@ -372,59 +374,61 @@ class TailView(View):
 
     def try_filter(self, text: str) -> None:
         """Validate a filter while it is being typed and show any error, without applying it."""
-        self._parsed(text)
+        self._parse_filter(text)
         self.show_title()
 
     def set_filter(self, text: str) -> None:
         """Apply a filter to the running tail if it is valid and has changed."""
-        wanted = self._parsed(text)
-        if wanted is not None and text != self._filter_text and self._run is not None:
+        record_filter = self._parse_filter(text)
+        if record_filter is not None and text != self._filter_text and self._run is not None:
             self._filter_text, self._is_changed_since = text, True
-            self._run.want(filtered_anew(self._run.spec, wanted))
+            self._run.want(filtered_anew(self._run.spec, record_filter))
         super().update_view()
 
     # Records
 
-    def _record_here(self) -> Record | None:
+    def _selected_record(self) -> Record | None:
         return self._list.record_meant
 
     @on(TailLines.Moved)
-    def _moved(self, event: TailLines.Moved) -> None:
+    def _cursor_moved(self, event: TailLines.Moved) -> None:
         """Update the title and the record pane after the cursor has moved."""
         event.stop()
         super().update_view()
         self._list.show_in_full()
 
     @on(TailLines.Opened)
-    def _opened(self, event: TailLines.Opened) -> None:
+    def _open_record(self, event: TailLines.Opened) -> None:
         """Stop following and open the selected record's page."""
         event.stop()
-        record, run = self._record_here(), self._run
+        record, run = self._selected_record(), self._run
         if record is not None and run is not None:
             self._list.stand_still(self._tail)
-            self.app.push_screen(RecordScreen(self.state, self.decoder, run, record, self._tail), self._left)
+            self.app.push_screen(
+                RecordScreen(self.state, self.decoder, run, record, self._tail), self._record_page_closed
+            )
 
-    async def _left(self, asked: RecordCommand | None) -> None:
+    async def _record_page_closed(self, command: RecordCommand | None) -> None:
         """Run the command that closed the record page, if any, with the same guards as in the list."""
-        if asked is not None:
-            self._asked_of = asked.record
+        if command is not None:
+            self._command_record = command.record
             try:
-                await self.app.run_action(f"run('{asked.name}')")
+                await self.app.run_action(f"run('{command.name}')")
             finally:
-                self._asked_of = None
+                self._command_record = None
 
     def copied_text(self) -> str | None:
         """Return the selected record's value for the clipboard, or None if there is none or it is too large."""
-        record = self._record_here()
+        record = self._selected_record()
         if record is not None and record.size <= MOST_COPIED:
             return for_clipboard(copied_value(record, RecordLook(self.decoder, self.state.times)))
         if record is not None:
             self.post_message(Say(tail_lines.TOO_LARGE))
         return None
 
-    async def _export(self, view: TailSnapshot) -> None:
+    async def _export(self, snapshot: TailSnapshot) -> None:
         """Export the listed records to a file and report the result."""
-        self.post_message(Say(await export(view.window, self._topic, self.decoder, self.state.now())))
+        self.post_message(Say(await export(snapshot.window, self._topic, self.decoder, self.state.now())))
 
 
 __getattr__ = old_names_of(__name__)

@@ -24,7 +24,9 @@ PERIOD_S: Final = 60.0
 
 def connector_of(connectors: ConnectorsView, topic: str) -> Connector | None:
     """Return a connector that writes its dead letters to the topic, or None if there is none."""
-    return next((each for each in connectors.connectors or () if each.dead_letters == topic), None)
+    return next(
+        (connector for connector in connectors.connectors or () if connector.dead_letters == topic), None
+    )
 
 
 class DeadLetterNote:
@@ -36,11 +38,11 @@ class DeadLetterNote:
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
         self._state = state
         self._topic = ""
-        self._writer: FreshReader[tuple[str, str | None]] = FreshReader(
-            state, owner, changed, self._ask, period_s=PERIOD_S
+        self._source_reader: FreshReader[tuple[str, str | None]] = FreshReader(
+            state, owner, changed, self._detect_source, period_s=PERIOD_S
         )
 
-    async def _ask(self, cluster: Cluster) -> tuple[str, str | None]:
+    async def _detect_source(self, cluster: Cluster) -> tuple[str, str | None]:
         """Return the current topic and the framework that wrote its newest dead letters, or None if there is none."""
         from ktui.adapters.dead_letters.causes import (
             writer_of,
@@ -51,14 +53,14 @@ class DeadLetterNote:
 
     def lines(self, topic: str) -> tuple[Line, ...]:
         """Return the note for a dead-letter topic, or no lines for an ordinary topic."""
-        words = self._words(topic)
-        if words is None:
+        description = self._describe_contents(topic)
+        if description is None:
             return ()
         is_live = self._state.player is None
-        way = f"   {self._state.key(SCREEN)} groups them by cause" if is_live else ""
-        return ((Run(f"Contains {words}", Tone.ACCENT), Run(way, Tone.MUTED)),)
+        hint = f"   {self._state.key(SCREEN)} groups them by cause" if is_live else ""
+        return ((Run(f"Contains {description}", Tone.ACCENT), Run(hint, Tone.MUTED)),)
 
-    def _words(self, topic: str) -> str | None:
+    def _describe_contents(self, topic: str) -> str | None:
         """Describe the dead letters in the topic, or return None for an ordinary topic. Start a check if one is
         needed.
         """
@@ -66,8 +68,8 @@ class DeadLetterNote:
             return f"dead letters from connector {safe(connector.key)}"
         if topic != self._topic:
             self._topic = topic
-            self._writer.make_stale()
+            self._source_reader.make_stale()
         if is_worth_a_look(topic) and self._state.player is None:
-            self._writer.keep_fresh()
-        looked_at, writer = self._writer.value or ("", None)
-        return topic_words(topic, writer if looked_at == topic else None)
+            self._source_reader.keep_fresh()
+        checked_topic, writer = self._source_reader.value or ("", None)
+        return topic_words(topic, writer if checked_topic == topic else None)

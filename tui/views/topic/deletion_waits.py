@@ -22,16 +22,16 @@ def deletion_words(topic: Topic, snapshot: ClusterSnapshot) -> str:
 
 def waiting_words(topic: Topic, snapshot: ClusterSnapshot) -> str | None:
     """Describe what blocks the deletion of a topic, or return None if nothing does."""
-    found = obstacles(topic, snapshot)
+    blockers = obstacles(topic, snapshot)
     reasons: list[str] = []
-    if found.brokers:
+    if blockers.brokers:
         from ktui.adapters.changes.topics.warnings import named_brokers
 
-        reasons.append(f"{named_brokers(found.brokers)} down")
-    if found.moving:
-        is_one = len(found.moving) == 1
-        named = f"partition {found.moving[0]} is" if is_one else f"{len(found.moving):,} partitions are"
+        reasons.append(f"{named_brokers(blockers.brokers)} down")
+    if blockers.moving:
+        is_one = len(blockers.moving) == 1
+        named = f"partition {blockers.moving[0]} is" if is_one else f"{len(blockers.moving):,} partitions are"
         reasons.append(f"{named} being reassigned")
-    if found.has_no_controller:
+    if blockers.has_no_controller:
         reasons.append("no active controller")
     return ", ".join(reasons) or None

@@ -29,7 +29,7 @@ class DetailsReader:
     """
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
-        self._reader_of = partial(FreshReader, state, owner, changed, period_s=PERIOD_S)
+        self._create_reader = partial(FreshReader, state, owner, changed, period_s=PERIOD_S)
         self._reader: FreshReader[TopicDetails] | None = None
         self._topic: Topic
 
@@ -57,11 +57,11 @@ class DetailsReader:
     def keep_fresh(self, topic: Topic) -> None:
         """Request the details of `topic` if they are missing or due for a refresh."""
         if self._reader is None or self._topic.id != topic.id:
-            self._reader = self._reader_of(self._ask)
+            self._reader = self._create_reader(self._fetch_details)
         self._topic = topic
         self._reader.keep_fresh()
 
-    async def _ask(self, cluster: Cluster) -> TopicDetails:
+    async def _fetch_details(self, cluster: Cluster) -> TopicDetails:
         from ktui.adapters.polling.topic_details import fetch_topic_details
 
         return await fetch_topic_details(cluster.pool, self._topic, timeout_s=PATIENCE_S)

@@ -37,20 +37,20 @@ def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
 
 def facts(snapshot: ClusterSnapshot, topic: Topic, look: RateLook = NO_RATES) -> tuple[Line, ...]:
     """Return lines with a topic's size and main settings, its health, and its throughput if that is known."""
-    held = snapshot.sizes.by_topic.get(topic.name)
-    size = mark_for(snapshot, LOG_DIRECTORIES) if held is None else size_in_words(held)
-    shape = (
+    size_bytes = snapshot.sizes.by_topic.get(topic.name)
+    size = mark_for(snapshot, LOG_DIRECTORIES) if size_bytes is None else size_in_words(size_bytes)
+    properties = (
         counted(topic.partition_count, "partition"),
         f"RF {number(topic.replication_factor)}",
         f"min ISR {number(topic.settings.min_isr)}",
         f"size {size}",
-        *_kept(topic),
+        *_retention_labels(topic),
     )
-    traffic = (_traffic(topic, look),) if look.rates is not EMPTY_VIEW else ()
-    return line("   ".join(shape)), tuple(_health(topic)), *traffic
+    traffic = (_throughput_line(topic, look),) if look.rates is not EMPTY_VIEW else ()
+    return line("   ".join(properties)), tuple(_health_summary(topic)), *traffic
 
 
-def _kept(topic: Topic) -> Iterator[str]:
+def _retention_labels(topic: Topic) -> Iterator[str]:
     """Yield the retention time and the cleanup policy. The retention is omitted for a topic that is only compacted."""
     settings = topic.settings
     if not settings.is_only_compacted:
@@ -58,44 +58,44 @@ def _kept(topic: Topic) -> Iterator[str]:
     yield f"cleanup {safe(settings.cleanup_policy or UNKNOWN)}"
 
 
-def _traffic(topic: Topic, look: RateLook) -> Line:
+def _throughput_line(topic: Topic, renderer: RateLook) -> Line:
     """Format a topic's throughput, as in `3.9k msg/s ▅▅▅▆▆   1.2 MiB/s est.   152 bytes per record`."""
-    rates, width = look.rates, look.spark_width
-    value = rates.per_s(topic.name)
-    words = [bytes_words(rates.bytes_per_s(topic.name))]
-    held = rates.record_bytes(topic.name)
-    if held is not None:
-        words.append(f"{size_in_words(round(held))} per record")
-    drawn = spark(samples(rates, topic.name, width), width)
-    tone = Tone.NORMAL if value else Tone.MUTED
+    rates, width = renderer.rates, renderer.spark_width
+    per_s = rates.per_s(topic.name)
+    parts = [bytes_words(rates.bytes_per_s(topic.name))]
+    record_bytes = rates.record_bytes(topic.name)
+    if record_bytes is not None:
+        parts.append(f"{size_in_words(round(record_bytes))} per record")
+    sparkline = spark(samples(rates, topic.name, width), width)
+    tone = Tone.NORMAL if per_s else Tone.MUTED
     return line(
-        Run(f"{rate(value)} msg/s ", tone), *coloured(drawn), Run("   " + "   ".join(filter(None, words)))
+        Run(f"{rate(per_s)} msg/s ", tone), *coloured(sparkline), Run("   " + "   ".join(filter(None, parts)))
     )
 
 
-def _health(topic: Topic) -> Iterator[Run]:
+def _health_summary(topic: Topic) -> Iterator[Run]:
     """Yield the number of partitions in each health class, or a replication summary if the topic is healthy."""
     health = topic.health
     if health.worst is PartitionClass.OK:
         yield health_run(health)
-        yield Run(f"   {_all_in_sync(topic)}", Tone.MUTED)
+        yield Run(f"   {_describe_healthy_topic(topic)}", Tone.MUTED)
         return
     gap = ""
-    for which in PartitionClass:
-        how_many = health.of_class(which)
-        if how_many:
-            yield Run(f"{gap}{how_many:,} {CLASS_WORD[which]}", CLASS_TONE[which])
+    for health_class in PartitionClass:
+        count = health.of_class(health_class)
+        if count:
+            yield Run(f"{gap}{count:,} {CLASS_WORD[health_class]}", CLASS_TONE[health_class])
             gap = "   "
 
 
-def _all_in_sync(topic: Topic) -> str:
+def _describe_healthy_topic(topic: Topic) -> str:
     """Describe the replication of a topic with no unhealthy partitions, noting any partitions whose state is unknown."""
     health = topic.health
     if health.not_loaded:
         return f"{counted(health.not_loaded, 'partition')} not loaded yet"
     if health.without_replicas:
         return f"the server lists no replicas for {counted(health.without_replicas, 'partition')}"
-    words = "all partitions have a leader and are fully replicated"
+    text = "all partitions have a leader and are fully replicated"
     if health.not_preferred_leader:
-        words += f"; {health.not_preferred_leader:,} with a non-preferred leader"
-    return words
+        text += f"; {health.not_preferred_leader:,} with a non-preferred leader"
+    return text

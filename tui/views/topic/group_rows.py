@@ -31,23 +31,23 @@ COLUMNS: Final = (
 def row(name: str, topic: str, view: GroupsView) -> Row:
     """Build the row for a group's state and lag on one topic, keyed by group name."""
     group, detail = view.by_name.get(name), view.details.get(name)
-    here = None if detail is None else _of_topic(detail, topic)
-    lag = None if here is None else here.lag
+    topic_detail = None if detail is None else _restrict_to_topic(detail, topic)
+    lag = None if topic_detail is None else topic_detail.lag
     is_stale = group is not None and view.is_stale(group)
     cells = (
         Run(safe(exact(name))),
         state_cell(None if group is None else state_of(group, detail)),
-        _members(detail, topic),
-        behind_cell(here),
-        lag_cell(here),
-        trend_cell(None if here is None else here.trend, lag),
-        catch_up_cell(here),
-        Run(UNKNOWN, Tone.MUTED) if is_stale else status_cell(here),
+        _member_count_cell(detail, topic),
+        behind_cell(topic_detail),
+        lag_cell(topic_detail),
+        trend_cell(None if topic_detail is None else topic_detail.trend, lag),
+        catch_up_cell(topic_detail),
+        Run(UNKNOWN, Tone.MUTED) if is_stale else status_cell(topic_detail),
     )
     return Row(name, cells, sign=STALE_SIGN if is_stale else "")
 
 
-def _of_topic(detail: GroupDetail, topic: str) -> GroupDetail:
+def _restrict_to_topic(detail: GroupDetail, topic: str) -> GroupDetail:
     """Return the group's details with only the partitions of `topic`."""
     if detail.parts is None:
         return detail
@@ -57,7 +57,7 @@ def _of_topic(detail: GroupDetail, topic: str) -> GroupDetail:
     )
 
 
-def _members(detail: GroupDetail | None, topic: str) -> Run:
+def _member_count_cell(detail: GroupDetail | None, topic: str) -> Run:
     """Format the number of group members that are assigned partitions of the topic."""
     if detail is None or (detail.seen is None and detail.reason is None):
         return Run(READING, Tone.MUTED)

@@ -38,44 +38,46 @@ class HistorySearch:
     def __init__(self, topic: str, name_filter: NameFilter) -> None:
         self._topic = topic
         self._matches = name_filter.matches
-        self._known: dict[Story, tuple[tuple[float, int], ...]] = {}
+        self._cache: dict[Story, tuple[tuple[float, int], ...]] = {}
 
     def find(self, view: TimelineView) -> Steps[tuple[FoundStory, ...]]:
         """Find the newest `MAX_ENTRIES` entries, newest first. Event groups overlap in time, so their entries
         interleave.
         """
-        known, self._known = self._known, {}
+        cached, self._cache = self._cache, {}
         found: list[tuple[float, int, int, Story]] = []
         oldest = -inf
-        for count, story in enumerate(sorted(view.stories, key=attrgetter("last_at"), reverse=True)):
-            if story.last_at < oldest:
+        for count, group in enumerate(sorted(view.stories, key=attrgetter("last_at"), reverse=True)):
+            if group.last_at < oldest:
                 break
-            entries = known.get(story)
+            entries = cached.get(group)
             if entries is None:
-                entries = self._entries(story)
-            self._known[story] = entries
-            found.extend((at, story.id, number, story) for at, number in entries)
+                entries = self._matching_entries(group)
+            self._cache[group] = entries
+            found.extend((at, group.id, number, group) for at, number in entries)
             if len(found) >= 2 * MOST:
                 found = nlargest(MOST, found)
                 oldest = found[-1][0]
             if count % SLICE == SLICE - 1:
                 yield
-        return tuple((story, number) for _, _, number, story in nlargest(MOST, found))
+        return tuple((group, number) for _, _, number, group in nlargest(MOST, found))
 
-    def _entries(self, story: Story) -> tuple[tuple[float, int], ...]:
+    def _matching_entries(self, group: Story) -> tuple[tuple[float, int], ...]:
         """Return the time and index of each entry in the group that is about the topic and matches the filter."""
         entries: list[tuple[float, int]] = []
         start = 0
-        for part in story.parts:
+        for part in group.parts:
             if part.names_topic(self._topic):
                 rows: Sequence[int] = part.rows_of(self._topic) if isinstance(part, Changes) else (0,)
-                entries.extend((part.at, start + row) for row in rows if self._is_wanted(story, start + row))
+                entries.extend(
+                    (part.at, start + row) for row in rows if self._matches_filter(group, start + row)
+                )
             start += part.size
         return tuple(entries)
 
-    def _is_wanted(self, story: Story, number: int) -> bool:
+    def _matches_filter(self, group: Story, number: int) -> bool:
         """Return whether the description or cause of an entry matches the filter."""
-        return self._matches(f"{what_happened(story.entry(number))} {because(story, story.entry(number))}")
+        return self._matches(f"{what_happened(group.entry(number))} {because(group, group.entry(number))}")
 
 
 class HistoryRows:
@@ -83,9 +85,9 @@ class HistoryRows:
 
     def __init__(self, found: Sequence[FoundStory], look: EventLook) -> None:
         self.found = found
-        self._look = look
+        self._context = look
         self._index: dict[Hashable, int] = {
-            (story.id, number): row for row, (story, number) in enumerate(found)
+            (group.id, number): row for row, (group, number) in enumerate(found)
         }
 
     @property
@@ -93,16 +95,16 @@ class HistoryRows:
         return len(self.found)
 
     def row(self, index: int) -> Row:
-        story, number = self.found[index]
-        entry = story.entry(number)
+        group, number = self.found[index]
+        entry = group.entry(number)
         partition = "" if entry.partition is None else str(entry.partition)
         cells = (
-            Run(time_words(entry, self._look.times, self._look.now), Tone.MUTED),
+            Run(time_words(entry, self._context.times, self._context.now), Tone.MUTED),
             Run(partition),
             Run(what_happened(entry), entry_tone(entry.kind)),
-            Run(because(story, entry), Tone.MUTED),
+            Run(because(group, entry), Tone.MUTED),
         )
-        return Row((story.id, number), cells)
+        return Row((group.id, number), cells)
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(key)

@@ -37,7 +37,7 @@ class TopicPartitionRows:
 
     def __init__(self, topic: Topic, look: PartitionLook, details: TopicDetails | None) -> None:
         self.topic = topic
-        self._look = look
+        self._context = look
         self._details = details
 
     @property
@@ -45,29 +45,29 @@ class TopicPartitionRows:
         return self.topic.partition_count
 
     def row(self, index: int) -> Row:
-        row = partition_row(self.topic, partition_at(self.topic.table, index), self._look)
-        return replace(row, cells=(*row.cells, *self._more(index)))
+        row = partition_row(self.topic, partition_at(self.topic.table, index), self._context)
+        return replace(row, cells=(*row.cells, *self._detail_cells(index)))
 
-    def _more(self, index: int) -> tuple[Run, Run, Run]:
+    def _detail_cells(self, index: int) -> tuple[Run, Run, Run]:
         """Return the cells for a partition's end offset, start offset and eligible leader replicas."""
         details = self._details
         if details is None:
             return (Run(UNKNOWN, Tone.MUTED),) * 3
         return (
-            _offset(details.latest.get(index)),
-            _offset(details.earliest.get(index)),
-            _eligible(details, index),
+            _offset_cell(details.latest.get(index)),
+            _offset_cell(details.earliest.get(index)),
+            _eligible_leaders_cell(details, index),
         )
 
     def index_of(self, key: Hashable) -> int | None:
         return key if isinstance(key, int) and 0 <= key < self.count else None
 
 
-def _offset(offset: int | None) -> Run:
+def _offset_cell(offset: int | None) -> Run:
     return Run(UNKNOWN if offset is None else f"{offset:,}", Tone.MUTED)
 
 
-def _eligible(details: TopicDetails, index: int) -> Run:
+def _eligible_leaders_cell(details: TopicDetails, index: int) -> Run:
     """Format the replicas outside the ISR that can become leader without data loss.
 
     Show a dash if there are none, or if the cluster does not track them.

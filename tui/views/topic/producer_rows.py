@@ -24,48 +24,52 @@ COLUMNS: Final = (
     ColumnSpec("epoch", "EPOCH", 5, Align.RIGHT, rank=1),
 )
 _NONE: Final = "-"
-_MOST_NAMED: Final = 3
+_MAX_LISTED_PARTITIONS: Final = 3
 
 
 def rows(
     producers: Iterable[TopicProducer], times: Times, now: float, matches: Callable[[str], bool]
 ) -> list[Row]:
     """Build a row for each producer whose ID or transactional ID matches the filter, keyed by producer ID."""
-    return [_row(one, times, now) for one in producers if matches(f"{one.id} {_name(one)}")]
+    return [
+        _producer_row(producer, times, now)
+        for producer in producers
+        if matches(f"{producer.id} {_transactional_id(producer)}")
+    ]
 
 
-def _name(one: TopicProducer) -> str:
+def _transactional_id(producer: TopicProducer) -> str:
     """Return the producer's transactional ID, or a dash if it has none."""
-    return _NONE if one.transaction is None else one.transaction.transactional_id
+    return _NONE if producer.transaction is None else producer.transaction.transactional_id
 
 
-def _row(one: TopicProducer, times: Times, now: float) -> Row:
-    last = _NONE if one.last_write_ms < 0 else times.exact(one.last_write_ms / 1000, now)
-    statuses = one.open_by_status
+def _producer_row(producer: TopicProducer, times: Times, now: float) -> Row:
+    last = _NONE if producer.last_write_ms < 0 else times.exact(producer.last_write_ms / 1000, now)
+    statuses = producer.open_by_status
     tone = Tone.BAD if TransactionStatus.HANGING in statuses else Tone.WARN if statuses else Tone.MUTED
     cells = (
-        Run(str(one.id)),
-        Run(safe(_name(one)), Tone.MUTED if one.transaction is None else Tone.NORMAL),
-        Run(number(len(one.on)), Tone.MUTED),
+        Run(str(producer.id)),
+        Run(safe(_transactional_id(producer)), Tone.MUTED if producer.transaction is None else Tone.NORMAL),
+        Run(number(len(producer.on)), Tone.MUTED),
         Run(last, Tone.MUTED),
-        Run(_open_words(one, now), tone),
-        Run(str(one.epoch), Tone.MUTED),
+        Run(_describe_open_transactions(producer, now), tone),
+        Run(str(producer.epoch), Tone.MUTED),
     )
-    return Row(one.id, cells)
+    return Row(producer.id, cells)
 
 
-def _open_words(one: TopicProducer, now: float) -> str:
+def _describe_open_transactions(producer: TopicProducer, now: float) -> str:
     """Describe a producer's open transactions, as in `live 12s: 1 from 200, 2 from 200`.
 
     The status and age come first, then each partition with its first open offset.
     """
-    started = None if one.transaction is None else one.transaction.started_at
+    started = None if producer.transaction is None else producer.transaction.started_at
     texts = []
-    for status, offsets in one.open_by_status.items():
+    for status, offsets in producer.open_by_status.items():
         # The coordinator's start time says nothing about a transaction that the coordinator does not list.
         is_listed = status in (TransactionStatus.LIVE, TransactionStatus.COMPLETING)
         since = f" {age(max(0.0, now - started))}" if is_listed and started is not None else ""
-        places = [f"{index} from {number(offset)}" for index, offset in offsets.items()]
-        more = ", …" if len(places) > _MOST_NAMED else ""
-        texts.append(f"{status}{since}: {', '.join(places[:_MOST_NAMED])}{more}")
+        partitions = [f"{index} from {number(offset)}" for index, offset in offsets.items()]
+        more = ", …" if len(partitions) > _MAX_LISTED_PARTITIONS else ""
+        texts.append(f"{status}{since}: {', '.join(partitions[:_MAX_LISTED_PARTITIONS])}{more}")
     return "; ".join(texts) or _NONE

@@ -52,12 +52,12 @@ class TopicView(TabbedView):
         self._details = DetailsReader(state, self, self.update_view)
         self._dead_letters = DeadLetterNote(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
-        self._tabs = {make.NAME: make(context) for make in TABS}
+        self._tabs = {tab_class.NAME: tab_class(context) for tab_class in TABS}
         self._changes_done = state.changes_done
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})
 
     @property
-    def _tab(self) -> TopicTab:
+    def _active_tab(self) -> TopicTab:
         return self._tabs[self.tab]
 
     def on_resize(self) -> None:
@@ -77,15 +77,15 @@ class TopicView(TabbedView):
             tab.begin(subject)
 
     def update_view(self) -> None:
-        self._end_used_marks()
+        self._clear_marks_after_change()
         topic = self._topic
         if topic is not None and self.is_shown:
             self._details.keep_fresh(topic)
-        look = RateLook(self.state.rates, OF_CLUSTER.at(self.room))
-        lines = facts(self.state.snapshot, topic, look) if topic is not None else ()
+        renderer = RateLook(self.state.rates, OF_CLUSTER.at(self.room))
+        lines = facts(self.state.snapshot, topic, renderer) if topic is not None else ()
         self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject)))
-        self._tab.draw(topic)
-        self.show_tabs(self._tab.note())
+        self._active_tab.draw(topic)
+        self.show_tabs(self._active_tab.note())
         super().update_view()
 
     def tick(self) -> None:
@@ -94,7 +94,7 @@ class TopicView(TabbedView):
 
     def faults(self) -> Sequence[Fault]:
         """Return the read failures to display, including those of the active tab."""
-        return (*super().faults(), *self._tab.faults())
+        return (*super().faults(), *self._active_tab.faults())
 
     def title(self) -> Line:
         topic = self._topic
@@ -102,11 +102,15 @@ class TopicView(TabbedView):
 
     def remarks(self) -> Sequence[Line]:
         """Return the note next to the title that counts the marked rows, if there are any."""
-        return ((Run(f"{len(self._tab.marks):,} marked", Tone.ACCENT),),) if self._tab.marks else ()
+        return (
+            ((Run(f"{len(self._active_tab.marks):,} marked", Tone.ACCENT),),)
+            if self._active_tab.marks
+            else ()
+        )
 
     def filter_remark(self) -> Line:
         """Return the note that describes the active tab's filter."""
-        return self._tab.name_filter.remark
+        return self._active_tab.name_filter.remark
 
     def first_keys(self) -> Mapping[str, str]:
         """Return the key bar's labels, which include the schema command if a Schema Registry is configured."""
@@ -116,14 +120,14 @@ class TopicView(TabbedView):
 
     def offers(self) -> frozenset[str]:
         """Return the names of the commands that apply to the topic and the active tab."""
-        offered = {"next-tab", "copy", "schema-here", *self._tab.offers()}
-        if self._tab.HAS_FILTER:
+        offered = {"next-tab", "copy", "schema-here", *self._active_tab.offers()}
+        if self._active_tab.HAS_FILTER:
             offered.add("filter")
         if self._topic is not None:
             offered |= {"create-like", "delete", "add-partitions", "edit-config"}
-        if self._tab.CAN_MARK:
+        if self._active_tab.CAN_MARK:
             offered.add("mark")
-        if self._tab.marks:
+        if self._active_tab.marks:
             offered.add("unmark")
         return frozenset(offered)
 
@@ -133,17 +137,17 @@ class TopicView(TabbedView):
         elif name == "unmark":
             self._set_marks(frozenset())
         else:
-            self._tab.run_command(name)
+            self._active_tab.run_command(name)
 
     @on(BigTable.MarkToggled)
-    def _mark(self, event: BigTable.MarkToggled) -> None:
+    def _toggle_mark(self, event: BigTable.MarkToggled) -> None:
         """Mark or unmark a row, if the active tab supports marks."""
         event.stop()
-        if self._tab.CAN_MARK:
-            self._end_used_marks()
-            self._set_marks(self._tab.marks ^ {event.key})
+        if self._active_tab.CAN_MARK:
+            self._clear_marks_after_change()
+            self._set_marks(self._active_tab.marks ^ {event.key})
 
-    def _end_used_marks(self) -> None:
+    def _clear_marks_after_change(self) -> None:
         """Clear the marks in every tab if a change has been applied since the last call."""
         if self._changes_done != self.state.changes_done:
             self._changes_done = self.state.changes_done
@@ -152,26 +156,26 @@ class TopicView(TabbedView):
 
     def _set_marks(self, marks: frozenset[Hashable]) -> None:
         """Replace the active tab's marks and redraw."""
-        self._tab.marks = marks
+        self._active_tab.marks = marks
         self.update_view()
 
     def chosen(self) -> Selection:
         """Return the active tab's selection, or an empty selection if the topic does not exist."""
-        return self._tab.chosen() if self._topic is not None else Selection()
+        return self._active_tab.chosen() if self._topic is not None else Selection()
 
     @property
     def filter_text(self) -> str:
-        return self._tab.name_filter.text
+        return self._active_tab.name_filter.text
 
     def set_filter(self, text: str) -> None:
-        self._tab.name_filter = NameFilter(text)
+        self._active_tab.name_filter = NameFilter(text)
         self.update_view()
 
     @on(BigTable.Selected)
     def _open_row(self, event: BigTable.Selected) -> None:
         """Let the active tab open the selected row."""
         event.stop()
-        self._tab.open_row()
+        self._active_tab.open_row()
 
     def topic_here(self) -> str | None:
         """Return the name of the displayed topic."""
@@ -183,4 +187,4 @@ class TopicView(TabbedView):
 
     def wanted_groups(self) -> Wanted:
         """Return the group data that the active tab needs."""
-        return self._tab.wanted_groups()
+        return self._active_tab.wanted_groups()

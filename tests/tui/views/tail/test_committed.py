@@ -22,7 +22,7 @@ async def _open_group(ui: Console) -> None:
 
 
 def _offset_here(ui: Console) -> int | None:
-    found = screen_of(ui)._record_here()
+    found = screen_of(ui)._selected_record()
     return None if found is None else found.offset
 
 

@@ -28,7 +28,7 @@ async def test_one_that_followed_shows_the_newest_again_when_it_is_looked_at(tai
         await give(ui, tails.last, numbered(0, 3))
         first, view = tails.last.spec, screen_of(ui)
         await ui.press("1")
-        view._stop_out_of_sight()
+        view._stop_if_hidden()
         await ui.press("8", "8")
         await ui.until(lambda: tails.count == 2)
         assert tails.last.spec == first
@@ -43,7 +43,7 @@ async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails:
         view = screen_of(ui)
         await ui.press("f", "1")
         assert not tails.last.is_stopped
-        view._stop_out_of_sight()
+        view._stop_if_hidden()
         assert tails.last.is_stopped
         await ui.press("8", "8")
         assert "Stopped after one minute in the background" in ui.text
@@ -57,7 +57,7 @@ async def stopped_out_of_sight(ui: Console) -> TailView:
     """The screen, in sight again."""
     view = screen_of(ui)
     await ui.press("f", "1")
-    view._stop_out_of_sight()
+    view._stop_if_hidden()
     await ui.press("8", "8")
     return view
 

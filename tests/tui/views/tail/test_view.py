@@ -149,7 +149,7 @@ async def test_a_filter_is_tried_while_typed_and_used_when_kept(tails: Tails) ->
         assert tails.count == 1
         # The cursor stays on its record, which has another number in the new list.
         await give(ui, tails.last, numbered(2, 40))
-        here = screen_of(ui)._record_here()
+        here = screen_of(ui)._selected_record()
         assert here is not None
         assert here.offset == 2
         await ui.press("escape")

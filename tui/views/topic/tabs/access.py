@@ -33,7 +33,7 @@ class AccessTab(TopicTab):
     def __init__(self, context: TabContext) -> None:
         super().__init__(context)
         self._reader: FreshReader[tuple[AclEntry, ...]] = FreshReader(
-            self.state, context.view, context.changed, _fetch, period_s=PERIOD_S
+            self.state, context.view, context.changed, _fetch_all_acls, period_s=PERIOD_S
         )
 
     def draw(self, topic: Topic | None) -> None:
@@ -80,5 +80,5 @@ class AccessTab(TopicTab):
         self.table.app.push_screen(Notice(title, "From any host, according to the current ACLs:", lines))
 
 
-async def _fetch(cluster: Cluster) -> tuple[AclEntry, ...]:
+async def _fetch_all_acls(cluster: Cluster) -> tuple[AclEntry, ...]:
     return await fetch_acls(cluster.pool)
