@@ -1,4 +1,4 @@
-"""Asks what a change of topics should be, and shows it. Each runs in a worker."""
+"""Opens the dialogs that create, change, delete and produce to topics. Each command runs in a worker."""
 
 from __future__ import annotations
 
@@ -40,16 +40,17 @@ LOOK_S: Final = 0.05
 
 
 async def create(app: DialogHost, chosen: Selection) -> None:
+    """Open the form that creates a topic, prefilled with the name in the selection."""
     await _create(app, chosen.topic or "", None)
 
 
 async def create_like(app: DialogHost, chosen: Selection) -> None:
-    """With the values of the topic here."""
+    """Open the form that creates a topic, prefilled with the settings of the selected topic."""
     await _create(app, "", chosen.topic)
 
 
 async def _create(app: DialogHost, name: str, like: str | None, *, again: CreateTopic | None = None) -> None:
-    """Ask for what is offered as values, show the form, then the topic."""
+    """Load the initial values, show the form that creates a topic, and then open the new topic's page."""
     state = app.state
     defaults, model, known = await asyncio.gather(_defaults(state), _model(state, like), _settings(state))
     form = CreateTopicForm(state, defaults, name=name, like=model, again=again, known=known)
@@ -62,12 +63,12 @@ async def _create(app: DialogHost, name: str, like: str | None, *, again: Create
     app.opens_no_more()
     before = app.inputs
     await _seen(state, created)
-    if app.inputs == before:  # Whoever went on meanwhile is not taken elsewhere under the next key.
+    if app.inputs == before:  # Do not switch screens on a user who has moved on.
         app.post_message(Go(Place(ScreenName.TOPIC, created)))
 
 
 async def _seen(state: ConsoleState, name: str) -> None:
-    """Wait until the topic is in the picture, but not for long."""
+    """Wait until the topic appears in the cluster state, or until a short timeout expires."""
     looks = int(PATIENCE_S / LOOK_S)
     for _ in range(looks):
         if state.newest.topics.get(name) is not None:
@@ -76,7 +77,7 @@ async def _seen(state: ConsoleState, name: str) -> None:
 
 
 async def produce(app: DialogHost, chosen: Selection) -> None:
-    """Show the form, then where the record landed."""
+    """Open the form that produces a record to the selected topic, and report where it was written."""
     state, topic = app.state, chosen.topic or ""
     if state.newest.is_loaded and state.newest.topics.get(topic) is None:
         app.refuse(f"Topic {topic} does not exist in this cluster.")
@@ -87,7 +88,7 @@ async def produce(app: DialogHost, chosen: Selection) -> None:
 
 
 async def delete(app: DialogHost, chosen: Selection) -> None:
-    """Show the dialog of one topic, or of several."""
+    """Open the dialog that deletes the selected topic or the marked topics."""
     names = chosen.topics
     if not names:
         app.refuse("No topic is selected.")
@@ -110,7 +111,7 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
 
 
 async def recreate(app: DialogHost, chosen: Selection) -> None:
-    """The form of a new topic with the values of one that was deleted here."""
+    """Open the form that creates a topic, prefilled with the saved definition of a topic that ktui deleted."""
     folder, name = Paths().definitions, chosen.topic
     found = await asyncio.to_thread(newest_definition, folder, name, app.state.newest.cluster_id)
     if found is None:
@@ -120,6 +121,7 @@ async def recreate(app: DialogHost, chosen: Selection) -> None:
 
 
 async def edit_config(app: DialogHost, chosen: Selection) -> None:
+    """Open the form that edits the configs of the selected broker or topics, and then show the plan."""
     owners = _owners(chosen)
     if not owners:
         app.refuse("Select a topic or broker to edit its configs.")
@@ -130,8 +132,9 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
     known = await _settings(app.state, owners[0])
 
     async def change_of(values: Mapping[str, str]) -> Change:
+        """Build the config change from the form's values."""
         key, everyone = values["key"].strip(), ConfigOwner.all_brokers()
-        if not known:  # They did not come in time, so the form could not complete the name.
+        if not known:  # The configs did not load in time, so the form could not complete the name.
             with contextlib.suppress(AdapterError):
                 names = await on_feed(
                     app.state.feed, lambda cluster: read_configs(cluster.operator.admin, owners[0])
@@ -145,20 +148,21 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
         )
 
     def form() -> EditConfigForm:
+        """Create the config form."""
         return EditConfigForm(owners, known, chosen.setting)
 
     await ask_and_show(app, form, change_of, title="Change a config", action="Change")
 
 
 def _owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
-    """A broker, or the topics."""
+    """Return the resources whose configs are to be edited: the selected broker, or else the selected topics."""
     if (broker := chosen.one(BrokerHere)) is not None:
         return (ConfigOwner.broker(broker.id),)
     return tuple(map(ConfigOwner.topic, chosen.topics))
 
 
 async def _in_time(state: ConsoleState, ask: Callable[[Cluster], Awaitable[T]], otherwise: T) -> T:
-    """For what a form would like to know: it opens all the same."""
+    """Run a request on the feed, and return `default` if it fails or times out, so that a form can open anyway."""
     try:
         return await asyncio.wait_for(on_feed(state.feed, ask), PATIENCE_S)
     except (AdapterError, TimeoutError):
@@ -166,7 +170,10 @@ async def _in_time(state: ConsoleState, ask: Callable[[Cluster], Awaitable[T]], 
 
 
 async def _settings(state: ConsoleState, owner: ConfigOwner | None = None) -> Mapping[str, ConfigValue]:
-    """With the broker's words. Without an owner those of any topic, for all have the same."""
+    """Fetch a resource's configs with their documentation, or return an empty mapping on failure.
+
+    Without an owner, use any topic, because all topics have the same config names.
+    """
     owner = owner or next((ConfigOwner.topic(topic.name) for topic in state.newest.topics), None)
     if owner is None:
         return {}
@@ -176,10 +183,12 @@ async def _settings(state: ConsoleState, owner: ConfigOwner | None = None) -> Ma
 
 
 async def _defaults(state: ConsoleState) -> Defaults:
+    """Fetch the brokers' defaults for new topics, or return empty defaults on failure."""
     return await _in_time(state, lambda cluster: cluster.operator.defaults(), Defaults())
 
 
 async def _model(state: ConsoleState, like: str | None) -> Model | None:
+    """Return the topic named `like` with its non-sensitive config overrides, or None if there is no such topic."""
     topic = None if like is None else state.newest.topics.get(like)
     if topic is None:
         return None

@@ -1,4 +1,4 @@
-"""Which topic to read: the busiest first."""
+"""The topic picker of the Records screen."""
 
 from __future__ import annotations
 
@@ -24,6 +24,8 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class TopicChoice(TopicsView):
+    """A topic list, busiest first, from which the user picks the topic to tail or search."""
+
     ABOUT = HelpPage(
         "Select a topic to view its records.",
         (("MSG/S", "messages per second (30-second average), busiest first"),),
@@ -51,37 +53,44 @@ class TopicChoice(TopicsView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._is_by_rate = False
-        """Whether an order was shown that knew the rates."""
+        """Whether the displayed order is based on known message rates."""
         self._sought = ""
-        """What was typed behind the name, until a topic is chosen."""
+        """The record filter that was typed after the topic name, kept until a topic is picked."""
         self._is_named = False
-        """Whether the filter is the whole name of a topic, which is still to be read."""
+        """Whether the filter is the full name of a topic that has not been opened yet."""
 
     def show_place(self, place: Place) -> None:
+        """Show the picker, and discard the previous sort state and record filter."""
         self._is_by_rate, self._sought, self._is_named = False, "", False
         super().show_place(place)
 
     def build(self) -> Steps[RowModel]:
-        if self._is_by_rate:  # Rows keep their places while somebody chooses.
+        """Build the table model, keeping the row order fixed once it is based on known rates."""
+        if self._is_by_rate:  # Rows must not move while the user is choosing.
             self._order.hold()
         return super().build()
 
     def try_filter(self, text: str) -> None:
+        """Filter the topics by the first word of `text` while it is being typed."""
         self._sought, self._is_named = "", False
         super().set_filter(text.strip().partition(" ")[0])
 
     def keep_filter(self, text: str) -> None:
+        """Keep the typed filter without opening a topic."""
         self.try_filter(text)
 
     def set_filter(self, text: str) -> None:
-        """A topic that is named in full is read at once; with a key behind the name it is searched."""
+        """Apply a submitted filter. A full topic name opens that topic, and any text after the name is searched for."""
         self.try_filter(text)
         self._sought = tail_filter(text.strip().partition(" ")[2])
         self._is_named = self.state.snapshot.topics.get(self.filter_text) is not None
         self.rebuild_from_start()
 
     def first_order(self, topics: TopicMap) -> str:
-        """Also where not all can be shown: whoever reads a quiet one knows its name."""
+        """Return the message rate as the initial sort column, even if there are too many topics to list.
+
+        A user who wants a quiet topic knows its name.
+        """
         return RATE
 
     def title(self) -> Line:
@@ -98,7 +107,10 @@ class TopicChoice(TopicsView):
         )
 
     def show_model(self, model: RowModel) -> None:
-        """The cursor seeks the busiest topic when that is known, unless somebody has begun to choose."""
+        """Show the rows, and open a topic if the filter identifies one.
+
+        The cursor stays on the busiest topic until the rates are known or the user moves it.
+        """
         seeks = self.table.cursor_index <= 0 and not self._is_by_rate and self.is_untouched
         super().show_model(model)
         if seeks:
@@ -110,25 +122,29 @@ class TopicChoice(TopicsView):
             self._search()
 
     def _search(self) -> None:
-        """Only where the name leaves no doubt; else the key waits for `enter` on a row."""
+        """Start the search if exactly one topic matches. Otherwise the user must pick a row with `enter`."""
         topic = self.topic_here()
         if topic is not None and self.table.model.count == 1:
             self._read(topic)
 
     def _read(self, topic: str) -> None:
+        """Open the Records screen for `topic`, with the record filter if one was typed."""
         sought, self._sought, self._is_named = self._sought, "", False
         self.post_message(Go(Place(ScreenName.TAIL, topic, sought or None)))
 
     def leads(self, command: str) -> Place | None:
+        """Return the location that `command` opens, adding the typed record filter to `tail-here`."""
         if command == "tail-here" and self._sought:
             return Place(ScreenName.TAIL, self.topic_here(), self._sought)
         return super().leads(command)
 
     def offers(self) -> frozenset[str]:
+        """Return only the commands that help to find and pick a topic."""
         return super().offers() & {"open", "filter", "sort", "reverse", "internal", "copy"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Open the records of the selected topic instead of its page."""
         event.stop()
         event.prevent_default()
         self._read(str(event.key))

@@ -1,4 +1,4 @@
-"""The form of a new topic: checked while it is filled in, tried on the controller, then sent and watched."""
+"""The form that creates a topic."""
 
 from __future__ import annotations
 
@@ -42,25 +42,33 @@ if TYPE_CHECKING:
 _DEFAULT: Final = "broker default"
 _SAFER: Final = "safer than the broker default of 1"
 SAFE_COPIES: Final = 3
-"""One broker may be restarted, and another fail meanwhile."""
+"""The replication factor that tolerates one broker failing while another is being restarted."""
 
 
 @frozen
 class Model:
-    """The topic whose values are offered, and what was set on it."""
+    """An existing topic whose settings prefill the form for a new topic."""
 
     topic: Topic
     overrides: Mapping[str, str] | None = None
-    """None: they could not be read."""
+    """The topic's config overrides, or None if they could not be read."""
 
 
 MOST_SHOWN: Final = 120
-"""Characters of the command, two lines: the fields need room too, and ctrl+y copies all of it."""
+"""The number of characters of the shell command to preview, about two lines.
+
+The fields need space too, and ctrl+y copies the whole command.
+"""
 _TALL: Final = 36
-"""Rows of a terminal that has room for three times as much."""
+"""The terminal height from which three times as much of the command is shown."""
 
 
 class CreateTopicForm(FormScreen):
+    """A form that creates a topic.
+
+    The input is checked while it is typed, and validated by the controller before the topic is created.
+    """
+
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+y", "copy_command", "Copy the command", show=False, priority=True, id="form.copy")
     ]
@@ -75,7 +83,11 @@ class CreateTopicForm(FormScreen):
         again: CreateTopic | None = None,
         known: Mapping[str, ConfigValue] | None = None,
     ) -> None:
-        """`again`: a topic that was deleted. `known`: what can be set, with the broker's words."""
+        """Create the form.
+
+        `like` is a topic to copy, `again` is the definition of a deleted topic to recreate, and `known` holds
+        the available configs with their documentation.
+        """
         self._state = state
         self._known = known or {}
         self._defaults = defaults
@@ -96,9 +108,13 @@ class CreateTopicForm(FormScreen):
         )
 
     def _spec(self, values: Mapping[str, str]) -> CreateTopic:
+        """Build the topic creation request from the form's values. Raises `ConfigError` or `ValueError` if they
+        are invalid.
+        """
         return new_topic.spec_of(values, default_min_isr=self._defaults.min_isr)
 
     def _command_and_warnings(self, values: Mapping[str, str]) -> str | Sequence[Line]:
+        """Return the preview: help for the config under the cursor, or any warnings and the equivalent shell command."""
         field = self.focused
         if isinstance(field, LinesInput):
             told = about(field.line_here.partition("=")[0].strip(), self._known)
@@ -122,6 +138,7 @@ class CreateTopicForm(FormScreen):
         )
 
     def _command(self, values: Mapping[str, str]) -> str | None:
+        """Return the shell command that is equivalent to the form, or None if the values are incomplete or invalid."""
         if not values["name"].strip():
             return None
         try:
@@ -132,16 +149,19 @@ class CreateTopicForm(FormScreen):
         return safe(f"{own} {shlex.join(self._state.settings.connection_words)}".rstrip())
 
     def action_copy_command(self) -> None:
+        """Copy the equivalent shell command to the clipboard."""
         command = self._command(self.values())
         if command is not None:
             self.app.copy_to_clipboard(command)
             self.notify("Copied the command.", markup=False)
 
     async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
+        """Create the topic, and return success or the error to show in the form."""
         try:
             spec = self._spec(values)
             self.outcome = await on_feed(self._state.feed, lambda cluster: _create(cluster, spec))
-        except NoResponseError as error:  # to a question before it; what was sent ends as an UnknownOutcome
+        # A preliminary request failed. A lost create response is an UnknownOutcome.
+        except NoResponseError as error:
             return FormOutcome(False, f"Nothing was created: {safe(str(error))}")
         except (AdapterError, ValueError) as error:
             return FormOutcome(False, safe(str(error)))
@@ -149,7 +169,7 @@ class CreateTopicForm(FormScreen):
 
 
 async def _create(cluster: Cluster, spec: CreateTopic) -> Outcome:
-    """Planned, tried by the controller, sent, and watched until every partition has a leader."""
+    """Plan, validate and apply the creation of a topic, and wait until every partition has a leader."""
     plan = await cluster.operator.plan(spec)
     if not plan.refusals:
         await cluster.operator.validate(spec)
@@ -162,7 +182,7 @@ def _up(snapshot: ClusterSnapshot) -> int:
 
 @frozen
 class _Offer:
-    """The values that the form begins with, and where they come from."""
+    """The values that prefill the form, with a label for where they come from."""
 
     origin: str
     partitions: int | None
@@ -170,13 +190,17 @@ class _Offer:
     overrides: Mapping[str, str]
     default_min_isr: int | None
     why_so_many: str | None = None
-    """Where the number of copies comes from, if not from `origin`."""
+    """The explanation of the replication factor, if it does not come from `origin`."""
 
     @staticmethod
     def of(
         defaults: Defaults, up: int, like: Model | None, again: CreateTopic | None, brokers: int = 0
     ) -> _Offer:
-        """`up`: those of the `brokers` that can hold copies."""
+        """Choose the initial values from a deleted topic, a source topic or the broker defaults.
+
+        A default replication factor of 1 is raised if possible. `up` is how many of the `brokers` can host
+        replicas.
+        """
         if again is not None:
             shape = (again.partitions, again.replication_factor, again.configs)
             return _Offer("previous value", *shape, defaults.min_isr)
@@ -195,6 +219,7 @@ class _Offer:
 
 
 def _fields(defaults: Defaults, name: str, offer: _Offer, known: tuple[str, ...]) -> tuple[FieldSpec, ...]:
+    """Return the form's fields, prefilled with the topic name and the initial values."""
     more = dict(offer.overrides)
     texts = {name: more.pop(key, "") for name, key in OWN_LINES.items()}
     if texts["cleanup"] and texts["cleanup"] not in POLICIES:
@@ -217,6 +242,7 @@ def _fields(defaults: Defaults, name: str, offer: _Offer, known: tuple[str, ...]
 
 
 def _duration(retention: str) -> str:
+    """Format a `retention.ms` value as a duration, or return an empty string if it is not a valid one."""
     if not retention.removeprefix("-").isdigit():
         return ""
     text = duration_ms(int(retention))

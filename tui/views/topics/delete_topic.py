@@ -1,4 +1,4 @@
-"""The dialog that deletes a topic: shows what dies with it."""
+"""The dialog that deletes a topic, after showing what would be lost."""
 
 from __future__ import annotations
 
@@ -14,32 +14,39 @@ from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate, size_in_w
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
 _BUSY_S: Final = 60.0
-"""A topic that was written to so lately is in use."""
+"""The time after its last write during which a topic counts as in use."""
 
 
 class DeleteTopicDialog(ChangeDialog):
+    """A dialog that shows the impact of deleting a topic, and requires its name as confirmation."""
+
     def __init__(self, state: ConsoleState, name: str) -> None:
         prompt = "Type the topic name to confirm:"
         super().__init__(state, DeleteTopic(name), "Delete a topic", action="Delete", prompt=prompt)
         self._topic_name = name
 
     def lines_of(self, plan: Plan) -> tuple[Line, ...]:
+        """Format the deletion plan together with the topic's current message rate."""
         settings = self._state.settings
         per_s = self._state.newest_rates.per_s(self._topic_name)
         return deletion_lines(plan, settings.name, settings.environment, per_s=per_s, now=self._state.now())
 
 
-# The end of a topic in words: what dies with it, from the plan.
+# Formatting the deletion plan
 def deletion_lines(
     plan: Plan, cluster: str, environment: str | None, *, per_s: float | None, now: float
 ) -> tuple[Line, ...]:
-    """`per_s`: records a second by the newest measurement; `now` in seconds since the epoch."""
+    """Return lines that describe what deleting a topic would destroy, with any warnings.
+
+    `per_s` is the latest message rate, and `now` is in seconds since the epoch.
+    """
     return tuple(_lines(plan, cluster, environment, per_s, now))
 
 
 def _lines(
     plan: Plan, cluster: str, environment: str | None, per_s: float | None, now: float
 ) -> Iterator[Line]:
+    """Yield the lines of a deletion plan: the target, refusals, size, activity and warnings."""
     yield where_line(plan.name, cluster, environment)
     yield from refusal_lines(plan)
     impact = plan.impact or Impact(None, None)
@@ -62,7 +69,10 @@ def _lines(
 
 
 def _records(impact: Impact, now: float) -> str:
-    """`newest record from 3m ago   1,200 offsets`: whoever writes a record may give it any time."""
+    """Describe the topic's contents, as in `newest record 3m ago   1,200 offsets`.
+
+    Producers can set any timestamp, so the newest record may be dated in the future.
+    """
     if impact.is_empty:
         return "no records"
     held = "" if impact.offsets is None else f"   {counted(impact.offsets, 'offset')}"
@@ -73,4 +83,5 @@ def _records(impact: Impact, now: float) -> str:
 
 
 def _was_busy(impact: Impact, now: float) -> bool:
+    """Return whether the newest record's timestamp is within a minute of `now`."""
     return impact.last_write_ms is not None and abs(now - impact.last_write_ms / 1000) < _BUSY_S

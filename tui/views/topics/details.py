@@ -1,4 +1,4 @@
-"""What stands below the table of topics: the curve, readers, newest records and partitions of the selected one."""
+"""The pane below the topic table: the selected topic's chart, consumers, newest records and partitions."""
 
 from __future__ import annotations
 
@@ -39,20 +39,20 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 from ktui.widgets.text.fitting import fit_line
 
 MOST: Final = 1_000
-"""Partitions in trouble among which the worst are looked for."""
+"""The maximum number of unhealthy partitions that are searched for the worst ones."""
 MOST_READERS: Final = 3
 HAS_CHART: Final = 140
-"""Columns from which on there is room for a chart beside the readers."""
+"""The width from which a chart is shown next to the consumers."""
 CHART_ROWS: Final = 9
 LEAST_RECORD_ROWS: Final = 5
-"""With fewer, one line tells of the newest record."""
+"""The number of rows needed to list the newest records. With fewer, only the newest one is shown."""
 _TABLE_WIDTH: Final = 100
-"""Its columns stand close together in any window."""
+"""The maximum width of a table, which keeps its columns close together in a wide terminal."""
 
 
 @frozen
 class Surroundings:
-    """What is known of a topic besides itself."""
+    """The data needed to render the details of a topic, besides the topic itself."""
 
     states: BrokerStates
     readers: Readers = NOT_KNOWN
@@ -64,11 +64,15 @@ class Surroundings:
     connectors: ConnectorsView = NOT_ASKED
     sizes: Sizes = field(default_factory=Sizes)
     newest: Callable[[int, int], Sequence[Line]] | None = None
-    """Makes the lines of its newest records, for a width and a height; None: they are not read."""
+    """A function that formats the newest records for a width and a height, or None if they are not read."""
 
 
 def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
-    """As many lines as there is room for."""
+    """Return as many of a topic's details as fit in the given size.
+
+    An unhealthy topic shows its worst partitions. A healthy one shows its chart, clients, newest records and
+    partitions.
+    """
     if topic.health is not ALL_WELL:
         found = [(topic, index) for index in islice(not_well(topic), MOST)]
         if found:
@@ -92,6 +96,7 @@ def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> 
 
 
 def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:
+    """Yield the heading for the list of a topic's unhealthy partitions, including its consumers."""
     yield Run(safe(topic.name), Tone.TITLE)
     yield Run("  unhealthy partitions, worst first", Tone.MUTED)
     names = [safe(reader.name) for reader in readers.of(topic.name)]
@@ -100,6 +105,7 @@ def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:
 
 
 def _title(topic: Topic, written: LastWrites) -> Iterator[Run]:
+    """Yield the heading for a healthy topic: its name, partition count, last write, retention and min ISR."""
     yield Run(safe(topic.name), Tone.TITLE)
     if is_named_so(topic.name):
         yield Run("  dead-letter topic", Tone.ACCENT)
@@ -114,7 +120,7 @@ def _title(topic: Topic, written: LastWrites) -> Iterator[Run]:
 
 
 def _readers(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
-    """The worst first, with what waits for each here."""
+    """Return a table of the topic's consumers with their lag on it, worst first."""
     found = around.readers.of(topic.name)
     if not found:
         if topic.is_internal:
@@ -130,7 +136,11 @@ def _readers(topic: Topic, around: Surroundings, width: int, height: int) -> Seq
 
 
 def _writers(topic: Topic, connectors: ConnectorsView) -> Iterator[Line]:
-    """Connectors alone: of other writers brokers remember no name. One that failed says why nothing comes."""
+    """Yield a line for each of the first few source connectors that write to the topic, failed ones first.
+
+    Other producers are not listed, because brokers do not record their names. A failed connector explains why
+    no records arrive.
+    """
     found = [one for one in connectors.connectors or () if one.kind != SINK and one.has(topic.name)]
     found.sort(key=lambda one: (not one.has_failed, one.key))
     for connector in found[:MOST_READERS]:
@@ -140,6 +150,7 @@ def _writers(topic: Topic, connectors: ConnectorsView) -> Iterator[Line]:
 
 
 def _reader_row(reader: Reader, topic: str, groups: GroupsView) -> Row:
+    """Build the row for a consumer group or a failed sink connector."""
     if not reader.is_connector:
         return replace(group_rows.row(reader.name, topic, groups), sign=reader.sign)
     blank = (Run(""),) * (len(group_rows.COLUMNS) - 2)
@@ -148,7 +159,7 @@ def _reader_row(reader: Reader, topic: str, groups: GroupsView) -> Row:
 
 
 def _chart(topic: Topic, around: Surroundings, width: int) -> Sequence[Line]:
-    """Messages a second in the last minutes; nothing where none came."""
+    """Return a chart of the topic's recent message rate, or no lines if it had no traffic."""
     points = around.rates.rates.history(topic.name, SPANS_S[-1])
     known = [at for at, value in points if value is not None]
     if not any(value for _, value in points):
@@ -160,6 +171,7 @@ def _chart(topic: Topic, around: Surroundings, width: int) -> Sequence[Line]:
 
 
 def _partitions(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
+    """Return a table of as many of the topic's partitions as fit in `height`."""
     spark_width = OF_PARTITIONS.at(width)
     count = topic.partition_count
     shown = range(count if count < height else height - 2)
@@ -175,6 +187,7 @@ def _partitions(topic: Topic, around: Surroundings, width: int, height: int) -> 
 
 
 def _table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> Iterator[Line]:
+    """Render a heading and rows as plain lines."""
     width = min(width, _TABLE_WIDTH)
     placed = lay_out(columns, width - GUTTER)
     yield (Run(header_line(placed, None).text, Tone.MUTED),)
@@ -183,5 +196,6 @@ def _table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> It
 
 
 def _beside(left: Sequence[Line], right: Sequence[Line], width: int) -> Sequence[Line]:
+    """Join two blocks of lines horizontally, fitting the left block to `width`."""
     pairs = zip_longest(left, right, fillvalue=())
     return tuple((*fit_line(one, width), *other) for one, other in pairs)

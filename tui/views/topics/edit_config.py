@@ -1,4 +1,4 @@
-"""The form that changes a setting, or several: its name completed, with what the broker says of it."""
+"""The form that edits topic and broker configs, with name completion and the broker's documentation."""
 
 from __future__ import annotations
 
@@ -25,27 +25,31 @@ _NUMBERS: Final = frozenset({ConfigType.INT, ConfigType.LONG, ConfigType.SHORT})
 _MEANT_FIRST: Final = frozenset(
     {"retention.ms", "max.message.bytes", "min.insync.replicas", "cleanup.policy"}
 )
-"""What is meant by `ret`, of all that begins so."""
+"""The common configs that win when a prefix such as `ret` matches several names."""
 
 
 def setting_meant(typed: str, names: Collection[str]) -> str:
-    """The beginning of a name stands for the name that is suggested."""
+    """Complete a prefix to the first suggested config name, or return it unchanged if it is exact or matches none."""
     if not typed or typed in names:
         return typed
     return next((name for name in _in_order(names) if name.startswith(typed)), typed)
 
 
 def _in_order(names: Collection[str]) -> tuple[str, ...]:
+    """Sort config names alphabetically, with the most common ones first."""
     return tuple(sorted(names, key=lambda name: (name not in _MEANT_FIRST, name)))
 
 
 def more_settings(values: Values) -> dict[str, str]:
-    """Those that are set in the same step. ConfigError."""
+    """Parse the additional configs to set in the same change. Raises `ConfigError` if they are malformed."""
     return parse_configs(SETTINGS.split(values.get(SETTINGS.name, "")))
 
 
 class EditConfigForm(FormScreen):
-    """Its result is what was filled in: `key`, `what`, `value` and `sets`; of a broker also `whose`."""
+    """A form that sets or resets configs of topics or of a broker.
+
+    Its result holds the fields `key`, `what`, `value` and `sets`, and for a broker also `whose`.
+    """
 
     def __init__(
         self,
@@ -53,7 +57,10 @@ class EditConfigForm(FormScreen):
         known: Mapping[str, ConfigValue],
         key: str | None,
     ) -> None:
-        """`owners`: several topics, or one of whatever kind. `known`: the settings of the first."""
+        """Create the form.
+
+        `owners` is one resource of any type, or several topics. `known` holds the configs of the first owner.
+        """
         first, self._is_one = owners[0], len(owners) == 1
         self._known = {name: value for name, value in known.items() if not value.is_read_only}
         value = self._known.get(key or "")
@@ -85,10 +92,12 @@ class EditConfigForm(FormScreen):
         )
 
     def values(self) -> dict[str, str]:
+        """Return the form's values, with the config name completed from its prefix."""
         values = super().values()
         return {**values, "key": setting_meant(values["key"].strip(), self._known)}
 
     def faults(self, values: Values) -> Values:
+        """Return the first validation error as a mapping from field to message, or an empty mapping if there is none."""
         key = values["key"].strip()
         text = plain_value(key, values["value"].strip())
         known = self._known.get(key)
@@ -116,4 +125,5 @@ class EditConfigForm(FormScreen):
         return {}
 
     def _about(self, values: Values) -> str:
+        """Return the documentation of the typed config, with its current value if there is a single owner."""
         return about(values["key"].strip(), self._known, tells_value=self._is_one)

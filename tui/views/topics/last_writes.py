@@ -1,4 +1,4 @@
-"""When the last record came to the topics in sight: asked only of those that do not move, while it is shown."""
+"""Polls the time of the last write for the visible topics that are idle."""
 
 from __future__ import annotations
 
@@ -18,25 +18,30 @@ if TYPE_CHECKING:
 
 PERIOD_S: Final = 60.0
 AGAIN_S: Final = 10.0
-"""A leader looks for the record in a segment of each partition: a topic that moves now and then is not a reason to ask
-whenever it stands still."""
+"""The minimum interval between requests for one topic.
+
+A request makes the leader search a segment of each partition, so a topic with sporadic traffic must not trigger
+one every time it goes idle.
+"""
 OLD_S: Final = 3_600.0
-"""Brokers that cannot tell may be newer ones by then."""
+"""The delay before querying brokers that do not support the request again, in case they were upgraded."""
 ANSWER_S: Final = 5.0
 MOST_KEPT: Final = 10_000
 
 
 class LastWriteReader:
-    """Asks for those in sight when others come into sight, and else once in a while."""
+    """A poller for the last write times of idle topics, which it requests when they become visible and then
+    periodically.
+    """
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
         self._state = state
         self._changed = changed
         self._known: Mapping[str, int | None] = {}
         self._still: frozenset[str] = frozenset()
-        """Those in sight that do not move."""
+        """The visible topics that have no traffic."""
         self._wanted: frozenset[str] = frozenset()
-        """What the next question is about."""
+        """The topics to include in the next request."""
         self._asked_at: dict[str, float] = {}
         self._rests_until = -inf
         self._reader: FreshReader[Mapping[str, int | None]] = FreshReader(
@@ -45,10 +50,14 @@ class LastWriteReader:
 
     @property
     def told(self) -> LastWrites:
+        """Return the last write times that are known so far."""
         return LastWrites(self._known, self._state.times, self._state.now())
 
     def look(self, topics: Collection[str]) -> None:
-        """At those in sight. One that moves is written to now, and asked for when it stands still."""
+        """Request the last write times of the given visible topics, if they are due.
+
+        Topics with traffic are skipped until they go idle, because their last write is now.
+        """
         if self._state.player is not None or self._state.monotonic() < self._rests_until:
             return
         moving = frozenset(name for name in topics if self._state.rates.per_s(name))
@@ -63,7 +72,10 @@ class LastWriteReader:
             self._reader.keep_fresh()
 
     def _due(self) -> frozenset[str]:
-        """Each has its own time, so that those that come into sight are asked for alone."""
+        """Return the idle topics that are due for a request.
+
+        Each topic has its own timer, so that newly visible topics are requested on their own.
+        """
         now, pace = self._state.monotonic(), max(1.0, self._state.pace)
         return frozenset(
             name
@@ -72,6 +84,7 @@ class LastWriteReader:
         )
 
     def _take(self) -> None:
+        """Cache the fetched times, or suspend polling if the brokers do not support the request."""
         if isinstance(self._reader.error, NotSupported):
             self._rests_until = self._state.monotonic() + OLD_S
         if self._reader.error is not None:
@@ -82,6 +95,7 @@ class LastWriteReader:
         self._changed()
 
     async def _ask(self, cluster: Cluster) -> Mapping[str, int | None]:
+        """Fetch the last write times of the pending topics, or of all idle topics if none is pending."""
         from ktui.adapters.polling.last_writes import fetch_last_writes
 
         known = self._state.newest.topics

@@ -1,4 +1,4 @@
-"""What is typed into the form of a new topic, read and checked by the fields of the operation."""
+"""Parses and validates the values of the topic creation form, using the operation's field definitions."""
 
 from __future__ import annotations
 
@@ -16,18 +16,22 @@ from ktui.tui.text.sanitise import safe
 
 _CREATE: Final = CreateTopicOperation()
 _NO_TIME: Final = Now(lambda: 0)
-"""None of the fields is a time."""
+"""A dummy clock, because none of the fields is a time."""
 
 
 def spec_of(typed: Mapping[str, str], *, default_min_isr: int | None = None) -> CreateTopic:
-    """ConfigError or ValueError for what `check` finds. The brokers' own minimum is not set on the topic."""
+    """Build a topic creation request from the form's text values.
+
+    A min ISR that equals the broker default is not set as an override. Raises `ConfigError` or `ValueError` for
+    invalid values.
+    """
     if typed["min_isr"].strip() == str(default_min_isr):
         typed = {**typed, "min_isr": ""}
     return _CREATE.asked(values_typed(_CREATE, _meant(typed), _NO_TIME))
 
 
 def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]:
-    """What is wrong, a sentence by field."""
+    """Validate the form's values against the cluster, and return an error message for each invalid field."""
     values, unread = read_all(_CREATE.fields, _meant(typed), _NO_TIME)
     try:
         faults = _CREATE.faults(snapshot, _CREATE.asked(values))
@@ -37,7 +41,7 @@ def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]
 
 
 def _meant(typed: Mapping[str, str]) -> Mapping[str, str]:
-    """The form offers both numbers; replicas by hand take their place."""
+    """Clear the prefilled partition count and replication factor if a manual replica assignment was typed."""
     return {**typed, "partitions": "", "replication_factor": ""} if typed["assignment"].strip() else typed
 
 

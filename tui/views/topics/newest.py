@@ -1,4 +1,4 @@
-"""The newest records of the selected topic: read once the cursor rests, and again only when more have come."""
+"""Reads the newest records of the selected topic for the details pane."""
 
 from __future__ import annotations
 
@@ -23,14 +23,21 @@ if TYPE_CHECKING:
     from ktui.adapters.records.reading.newest import Newest
 
 REST_S: Final = 0.5
-"""Nothing is read of a topic that the cursor only passes."""
+"""How long the cursor must stay on a topic before its records are read."""
 PERIOD_S: Final = 5.0
 RESTS: Final = 30.0
-"""Pauses as a multiple of the time that a read took: large batches and slow lines are asked less often."""
+"""The pause between reads as a multiple of the last read's duration, so that large batches and slow links are
+polled less often.
+"""
 _INDENT: Final = Run("   ")
 
 
 class NewestRecords:
+    """A preview of the selected topic's newest records.
+
+    The records are read once the cursor settles, and again only when new ones have arrived.
+    """
+
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
         self._state = state
         self._changed = changed
@@ -38,14 +45,16 @@ class NewestRecords:
         self._chosen_at = inf
         self._found: Newest | AdapterError | None = None
         self._refused: dict[tuple[str, int], AuthorizationError] = {}
-        """By topic and count of refreshes: brokers log every refusal, so only a refresh asks again."""
+        """The authorization errors, by topic and refresh count. Brokers log every denial, so only a manual
+        refresh retries.
+        """
         self._decoder: Decoder | None = None
         self._reader: FreshReader[tuple[Topic, Newest | AdapterError]] = FreshReader(
             state, owner, self._take, self._ask, period_s=PERIOD_S, rests=RESTS
         )
 
     def choose(self, topic: Topic | None) -> None:
-        """The one whose records are in sight."""
+        """Select the topic to preview, or None for no preview. A different topic discards the loaded records."""
         if not _is_same(topic, self._topic):
             self._chosen_at = self._state.monotonic()
             self._found = None if topic is None else self._refused.get((topic.name, self._state.refreshes))
@@ -53,6 +62,7 @@ class NewestRecords:
         self._topic = topic
 
     def keep_fresh(self) -> None:
+        """Read the records if they are due, provided that the cursor has settled and access was not denied."""
         if (topic := self._rested_on) is not None and (
             topic.name,
             self._state.refreshes,
@@ -61,9 +71,11 @@ class NewestRecords:
 
     @property
     def _rested_on(self) -> Topic | None:
+        """Return the selected topic once the cursor has stayed on it long enough, or None until then."""
         return self._topic if self._state.monotonic() - self._chosen_at >= REST_S else None
 
     def _take(self) -> None:
+        """Remember a denied read, and store the result and redraw if its topic is still selected."""
         if self._reader.error is not None or self._reader.value is None:
             return
         topic, found = self._reader.value
@@ -74,7 +86,11 @@ class NewestRecords:
             self._changed()
 
     async def _ask(self, cluster: Cluster) -> tuple[Topic, Newest | AdapterError]:
-        """Loads what reads and decodes on the feed's thread: the screen does not wait for it."""
+        """Return the selected topic with its newest records, or with the error that the read raised.
+
+        The reading and decoding code is imported here, on the feed's thread, so that the screen does not wait
+        for it.
+        """
         from ktui.adapters.records.reading.newest import newest_records
 
         import_module("ktui.tui.views.tail.lines")
@@ -88,7 +104,7 @@ class NewestRecords:
             return topic, error
 
     def lines(self, width: int, height: int) -> Sequence[Line]:
-        """A title, headings and records; in one line only the newest record."""
+        """Return a title, column headings and the newest records, or only the newest record if `height` is 1."""
         found, title = self._found, Run("Newest record" + "s" * (height > 1), Tone.MUTED)
         if found is None:
             return ((_INDENT, title),)
@@ -110,7 +126,7 @@ class NewestRecords:
         records = found.records[: max(1, height - 2)]
         look.widen(records)
         if height == 1:
-            look.columns = JsonColumns()  # They need headings.
+            look.columns = JsonColumns()  # Columns would need a line of headings.
             at = Run(f"{look.time_of(records[0])}  ", Tone.MUTED)
             return ((*head, at, *look.line(records[0])[1:]),)
         rows = (look.heading(), *map(look.line, records))
@@ -119,5 +135,5 @@ class NewestRecords:
 
 
 def _is_same(one: Topic | None, other: Topic | None) -> bool:
-    """A topic that was created again is another one."""
+    """Return whether both topics have the same name and ID, or are both None. A recreated topic is a different one."""
     return (one and (one.name, one.id)) == (other and (other.name, other.id))

@@ -1,4 +1,4 @@
-"""The configuration of the topic: what was set on the topic itself first."""
+"""The configuration tab of a topic's page."""
 
 from __future__ import annotations
 
@@ -15,10 +15,13 @@ from ktui.widgets.text.cells import Line
 
 
 class ConfigurationTab(TopicTab):
+    """The tab that lists the topic's configs, with its overrides first."""
+
     NAME = "configuration"
     COLUMNS = configuration.COLUMNS
 
     def draw(self, topic: Topic | None) -> None:
+        """Show the configs that match the filter, or the reason why they are unavailable."""
         if topic is None:
             self.table.empty_text = self.absent_sentence()
             self.table.show(EMPTY_MODEL)
@@ -32,6 +35,7 @@ class ConfigurationTab(TopicTab):
         self.table.show(TupleModel(configuration.rows(details.configs, self.name_filter.matches)))
 
     def _why_unknown(self) -> str:
+        """Return the message that explains why the configs cannot be shown."""
         if self.state.player is not None:
             return "The configuration is not recorded."
         if (error := self.context.details.error) is not None:
@@ -39,11 +43,14 @@ class ConfigurationTab(TopicTab):
         return "Loading…" if self.context.details.details is None else "The configuration could not be read."
 
     def chosen(self) -> Selection:
+        """Return the topic and the config under the cursor."""
         key = self.table.cursor_key
         return Selection(topics=(self.topic_name,), setting=key if isinstance(key, str) else None)
 
     def faults(self) -> Sequence[Fault]:
+        """Return the failures to read the topic's details."""
         return self.context.details.faults
 
     def note(self) -> Line:
+        """Return the age of the configs if they are stale."""
         return age_note("configuration", self.context.details.age_s())

@@ -1,4 +1,4 @@
-"""The groups that read the topic."""
+"""The groups tab of a topic's page."""
 
 from __future__ import annotations
 
@@ -17,10 +17,13 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class GroupsTab(TopicTab):
+    """The tab that lists the groups that consume the topic, with their lag."""
+
     NAME = "groups"
     COLUMNS = rows.COLUMNS
 
     def draw(self, topic: Topic | None) -> None:
+        """Show the consumer groups of the topic that have been found so far and match the filter."""
         view = self.state.groups
         readers = view.readers
         if topic is None:
@@ -35,6 +38,7 @@ class GroupsTab(TopicTab):
         self.table.show(TupleModel([rows.row(name, topic.name, view) for name in names]))
 
     def _empty_text(self) -> str:
+        """Return the message that explains why the table has no rows."""
         readers = self.state.groups.readers
         if self.state.player is not None and self.state.groups is EMPTY_GROUPS:
             return "Groups are not in this recording."
@@ -47,21 +51,26 @@ class GroupsTab(TopicTab):
         return "No group that you are authorized to describe consumes this topic."
 
     def wanted_groups(self) -> Wanted:
+        """Return the group data to poll: the topic's consumers, and the details of the visible groups."""
         model = self.table.model
         seen = (model.row(row).key for row in self.table.visible_rows)
         return Wanted(True, frozenset(key for key in seen if isinstance(key, str)), self.topic_name)
 
     def note(self) -> Line:
+        """Return the progress of the search for the topic's consumers while it is running."""
         readers = self.state.groups.readers
         if readers is None or readers.is_complete:
             return ()
         return (Run(f"{number(readers.asked)} of {number(readers.of)} groups checked", Tone.MUTED),)
 
     def faults(self) -> Sequence[Fault]:
+        """Return the failures to read consumer groups."""
         return self.state.groups.faults
 
     def offers(self) -> frozenset[str]:
+        """Return the `open` command if a group is selected."""
         return frozenset({"open"} if self.table.cursor_key is not None else ())
 
     def open_row(self) -> None:
+        """Open the page of the selected group."""
         self.context.view.post_message(Go(Place(ScreenName.GROUP, str(self.table.cursor_key))))

@@ -1,4 +1,4 @@
-"""What happened to the topic since the console began to watch."""
+"""The history tab of a topic's page."""
 
 from __future__ import annotations
 
@@ -17,6 +17,8 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class HistoryTab(TopicTab):
+    """The tab that lists the topic's events since the console started."""
+
     NAME = "history"
     COLUMNS = topic_history.COLUMNS
 
@@ -29,10 +31,12 @@ class HistoryTab(TopicTab):
         )
 
     def begin(self, topic_name: str) -> None:
+        """Switch to another topic and clear the table."""
         super().begin(topic_name)
         self.table.show(EMPTY_MODEL)
 
     def draw(self, topic: Topic | None) -> None:
+        """Schedule a search for the topic's events, starting over if the topic or the filter changed."""
         wanted = (self.topic_name, self.name_filter.text)
         is_other = wanted != self._searched_for
         if is_other:
@@ -41,14 +45,17 @@ class HistoryTab(TopicTab):
         self._rebuild.ask(from_start=is_other)
 
     def _find(self) -> Steps[tuple[topic_history.FoundStory, ...]]:
+        """Incrementally search the timeline for the topic's entries."""
         return self._search.find(self.state.timeline)
 
     def _show(self, found: tuple[topic_history.FoundStory, ...]) -> None:
+        """Fill the table with the entries that were found."""
         self.table.empty_text = self._empty_text()
         look = EventLook(self.state.times, self.state.now())
         self.table.show(topic_history.HistoryRows(found, look))
 
     def _empty_text(self) -> str:
+        """Return the message that explains why the table has no rows."""
         if self.state.timeline.since is None:
             return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
@@ -56,6 +63,7 @@ class HistoryTab(TopicTab):
         return "No events for this topic since the console started."
 
     def note(self) -> Line:
+        """Return the start time of the history, as a warning if older events were dropped."""
         timeline = self.state.timeline
         if timeline is EMPTY_TIMELINE or timeline.since is None:
             return ()
@@ -63,15 +71,17 @@ class HistoryTab(TopicTab):
         return (Run(f"since {since}", Tone.WARN if timeline.dropped else Tone.MUTED),)
 
     def offers(self) -> frozenset[str]:
+        """Return the `open` command if a broker caused the selected event."""
         return frozenset({"open"}) if self._broker_here() is not None else frozenset()
 
     def open_row(self) -> None:
-        """The broker that caused it."""
+        """Open the page of the broker that caused the selected event."""
         broker = self._broker_here()
         if broker is not None:
             self.context.view.post_message(Go(Place(ScreenName.BROKER, broker)))
 
     def _broker_here(self) -> int | None:
+        """Return the ID of the broker that caused the selected event, or None if there is none."""
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, topic_history.HistoryRows) or not 0 <= index < model.count:
             return None

@@ -1,4 +1,4 @@
-"""The partitions of the topic, live, with their offsets."""
+"""The partitions tab of a topic's page."""
 
 from __future__ import annotations
 
@@ -18,6 +18,8 @@ from ktui.widgets.text.cells import Line
 
 
 class PartitionsTab(TopicTab):
+    """The tab that lists the topic's partitions with their leaders, replicas and offsets."""
+
     NAME = "partitions"
     COLUMNS = topic_partitions.COLUMNS
     HAS_FILTER = False
@@ -28,11 +30,13 @@ class PartitionsTab(TopicTab):
         self._marks = ChangeMarks(self.state.monotonic)
 
     def begin(self, topic_name: str) -> None:
+        """Switch to another topic, clear the table and move the cursor to the top."""
         super().begin(topic_name)
         self.table.show(EMPTY_MODEL)
         self.table.move_to_index(0)
 
     def draw(self, topic: Topic | None) -> None:
+        """Show the topic's partitions, and highlight the visible ones that changed."""
         if topic is None:
             self.table.empty_text = self.absent_sentence()
             self.table.show(EMPTY_MODEL)
@@ -60,17 +64,20 @@ class PartitionsTab(TopicTab):
         self.table.show(topic_partitions.TopicPartitionRows(topic, look, self.context.details.details))
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the commands that elect leaders and reassign partitions."""
         return frozenset({"elect", "move"})
 
     def chosen(self) -> Selection:
-        """The marked partitions; else those of the whole topic."""
+        """Return the marked partitions, or the whole topic if none is marked."""
         marked = tuple(sorted(key for key in self.marks if isinstance(key, int)))
         if not marked:
             return super().chosen()
         return Selection((self.topic_name,), {self.topic_name: marked}, is_marked=True)
 
     def faults(self) -> Sequence[Fault]:
+        """Return the failures to read the topic's details."""
         return self.context.details.faults
 
     def note(self) -> Line:
+        """Return the age of the offsets if they are stale."""
         return age_note("offsets", self.context.details.age_s())

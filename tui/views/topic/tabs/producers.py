@@ -1,4 +1,4 @@
-"""Who writes to the topic."""
+"""The producers tab of a topic's page."""
 
 from __future__ import annotations
 
@@ -23,10 +23,13 @@ ANSWER_S: Final = 5.0
 
 
 class ProducersTab(TopicTab):
+    """The tab that lists the topic's idempotent producers and their open transactions."""
+
     NAME = "producers"
     COLUMNS = producer_rows.COLUMNS
 
     def begin(self, topic_name: str) -> None:
+        """Switch to another topic and discard the loaded producers."""
         super().begin(topic_name)
         self._topic: Topic | None = None
         self._reader: FreshReader[TopicProducers] = FreshReader(
@@ -34,6 +37,7 @@ class ProducersTab(TopicTab):
         )
 
     def draw(self, topic: Topic | None) -> None:
+        """Refresh the producers if they are due, and show those that match the filter."""
         self._topic = topic
         if topic is None:
             self.table.empty_text = self.absent_sentence()
@@ -47,6 +51,7 @@ class ProducersTab(TopicTab):
         self.table.show(TupleModel(rows))
 
     async def _fetch(self, cluster: Cluster) -> TopicProducers:
+        """Fetch the producers of the displayed topic and their transactions."""
         from ktui.adapters.polling.topic_producers import TopicProducers, fetch_topic_producers
 
         topic = self._topic
@@ -56,6 +61,7 @@ class ProducersTab(TopicTab):
         return await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=ANSWER_S)
 
     def _empty_text(self) -> str:
+        """Return the message that explains why the table has no rows."""
         if self.state.player is not None:
             return "Producers are not recorded."
         if self._reader.value is None:
@@ -69,8 +75,10 @@ class ProducersTab(TopicTab):
         return "No recent idempotent producers. Brokers do not track other producers."
 
     def faults(self) -> Sequence[Fault]:
+        """Return the failures to read the producers, including partial ones."""
         told = self._reader.value
         return (*self._reader.faults("producers", self.topic_name), *(() if told is None else told.faults))
 
     def note(self) -> Line:
+        """Return a reminder that only idempotent producers are listed."""
         return self.legend("idempotent producers only")

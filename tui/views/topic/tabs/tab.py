@@ -1,4 +1,4 @@
-"""What a tab of the topic screen is: one table about one topic, drawn only while it is in sight."""
+"""The base class for the tabs of a topic's page."""
 
 from __future__ import annotations
 
@@ -22,12 +22,15 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 
 _TABS_WIDTH: Final = 66
 STALE_S: Final = 20.0
-"""What was asked for longer ago carries its age."""
+"""The age from which data is labelled with its age."""
 
 
 @frozen(eq=False)
 class TabContext:
-    """What a tab stands on. `changed`: to be called when what it shows is another thing, such as after an answer."""
+    """The objects that the tabs of a topic's page share.
+
+    A tab calls `changed` to request a redraw, for example after a response has arrived.
+    """
 
     state: ConsoleState
     view: View
@@ -36,10 +39,13 @@ class TabContext:
 
 
 class TopicTab:
-    """Subclasses fill `table` in `draw`; what they ask of the cluster they ask there too."""
+    """The base class for a tab of a topic's page: one table that is drawn only while it is visible.
+
+    Subclasses fill `table` in `draw`, and also start their requests to the cluster there.
+    """
 
     NAME: ClassVar[str]
-    """As it is written on the line of tabs, and as the aspect of a place."""
+    """The tab's label in the tab bar, which is also the `aspect` of its location."""
     COLUMNS: ClassVar[tuple[ColumnSpec, ...]]
     HAS_FILTER: ClassVar[bool] = True
     CAN_MARK: ClassVar[bool] = False
@@ -54,48 +60,51 @@ class TopicTab:
         self.marks: frozenset[Hashable] = frozenset()
 
     def begin(self, topic_name: str) -> None:
-        """Another topic is looked at: forget the one before."""
+        """Switch to another topic, and reset the filter and the marks."""
         self.topic_name = topic_name
         self.name_filter = NameFilter()
         self.marks = frozenset()
 
     def chosen(self) -> Selection:
-        """What a change would be about."""
+        """Return the selection that a change would apply to, which is the whole topic by default."""
         return Selection(topics=(self.topic_name,))
 
     def draw(self, topic: Topic | None) -> None:
-        """Called with each picture and each second while the tab is in sight. None: there is no such topic now."""
+        """Fill the table. `topic` is None if the topic does not currently exist.
+
+        While the tab is visible, this is called for each new cluster state and once per second.
+        """
         raise NotImplementedError
 
     def faults(self) -> Sequence[Fault]:
-        """What this tab could not read, besides what the whole console could not."""
+        """Return the read failures of this tab, apart from those of the whole console."""
         return ()
 
     def note(self) -> Line:
-        """At the right of the line of tabs."""
+        """Return the note that is shown at the right of the tab bar."""
         return ()
 
     def legend(self, text: str) -> Line:
-        """A note that may be missing: not shown without rows, or where it would hide the names of tabs."""
+        """Format `text` as an optional note, which is omitted if there are no rows or it would hide the tab names."""
         is_shown = self.table.model.count and self.context.view.room >= _TABS_WIDTH + len(text)
         return (Run(text, Tone.MUTED),) if is_shown else ()
 
     def offers(self) -> frozenset[str]:
-        """The names of the commands that work here, besides those of every tab."""
+        """Return the names of the commands that this tab supports in addition to those of every tab."""
         return frozenset()
 
     def wanted_groups(self) -> Wanted:
-        """What it shows of groups."""
+        """Return the group data that this tab needs, which is none by default."""
         return NOTHING
 
     def run_command(self, name: str) -> None:
-        """One of those offered."""
+        """Run one of the commands that this tab supports."""
 
     def open_row(self) -> None:
-        """Enter on the row under the cursor."""
+        """Handle `enter` on the row under the cursor."""
 
     def absent_sentence(self) -> str:
-        """Why there is nothing to show, where there is no such topic."""
+        """Return the message to show when the topic is not in the snapshot."""
         if not self.state.snapshot.is_loaded:
             return "Nothing has been loaded yet."
         where = (
@@ -107,7 +116,7 @@ class TopicTab:
 
 
 def age_note(what: str, held_s: float | None) -> Line:
-    """Says how old something is once it is stale."""
+    """Format the age (`held_s`) of the data named `what`, or return an empty line if the data is not stale."""
     if held_s is None or held_s < STALE_S:
         return ()
     return (Run(f"{what} {age(held_s)} old", Tone.WARN),)
