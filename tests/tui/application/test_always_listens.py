@@ -106,7 +106,7 @@ async def test_escape_gives_up_a_dialog_that_does_not_come(monkeypatch: Any, imp
         await asyncio.Event().wait()
         return Defaults()
 
-    monkeypatch.setattr(topic_changes, "_defaults", never)
+    monkeypatch.setattr(topic_changes, "_fetch_defaults", never)
     async with console(small()) as ui:
         for key in ("3", "n"):
             ui.app.post_message(events.Key(key, key))

@@ -81,7 +81,7 @@ async def test_the_beginning_of_a_setting_is_enough_where_the_names_came_too_lat
     async def too_late(*_: Any) -> dict[str, Any]:
         return {}
 
-    monkeypatch.setattr(changes, "_settings", too_late)
+    monkeypatch.setattr(changes, "_fetch_configs", too_late)
     async with on_topics(Stage(tmp_path)) as ui:
         await opened(ui, "G", "e")
         ui.app.post_message(events.Paste("retention"))

@@ -84,7 +84,7 @@ async def test_letters_wait_for_the_form_that_is_about_to_open(monkeypatch: pyte
         await may_open.wait()
         return Defaults()
 
-    monkeypatch.setattr(changes, "_defaults", slowly)
+    monkeypatch.setattr(changes, "_fetch_defaults", slowly)
     async with console(small()) as ui:
         for key in ("3", "n", "q", "p"):
             ui.app.post_message(events.Key(key, key))

@@ -41,36 +41,40 @@ LOOK_S: Final = 0.05
 
 async def create(app: DialogHost, chosen: Selection) -> None:
     """Open the form that creates a topic, prefilled with the name in the selection."""
-    await _create(app, chosen.topic or "", None)
+    await _run_create_form(app, chosen.topic or "", None)
 
 
 async def create_like(app: DialogHost, chosen: Selection) -> None:
     """Open the form that creates a topic, prefilled with the settings of the selected topic."""
-    await _create(app, "", chosen.topic)
+    await _run_create_form(app, "", chosen.topic)
 
 
-async def _create(app: DialogHost, name: str, like: str | None, *, again: CreateTopic | None = None) -> None:
+async def _run_create_form(
+    app: DialogHost, name: str, like: str | None, *, again: CreateTopic | None = None
+) -> None:
     """Load the initial values, show the form that creates a topic, and then open the new topic's page."""
     state = app.state
-    defaults, model, known = await asyncio.gather(_defaults(state), _model(state, like), _settings(state))
-    form = CreateTopicForm(state, defaults, name=name, like=model, again=again, known=known)
-    sent = await app.push_screen_wait(form)
-    if sent is None or form.outcome is None:
+    defaults, source, known = await asyncio.gather(
+        _fetch_defaults(state), _fetch_source_topic(state, like), _fetch_configs(state)
+    )
+    form = CreateTopicForm(state, defaults, name=name, like=source, again=again, known=known)
+    submitted = await app.push_screen_wait(form)
+    if submitted is None or form.outcome is None:
         return
-    created = sent["name"].strip()
+    created = submitted["name"].strip()
     state.refresh()
     app.say(" ".join((form.outcome.sentence, *form.outcome.notes)))
     app.opens_no_more()
-    before = app.inputs
-    await _seen(state, created)
-    if app.inputs == before:  # Do not switch screens on a user who has moved on.
+    inputs_before = app.inputs
+    await _wait_for_topic(state, created)
+    if app.inputs == inputs_before:  # Do not switch screens on a user who has moved on.
         app.post_message(Go(Place(ScreenName.TOPIC, created)))
 
 
-async def _seen(state: ConsoleState, name: str) -> None:
+async def _wait_for_topic(state: ConsoleState, name: str) -> None:
     """Wait until the topic appears in the cluster state, or until a short timeout expires."""
-    looks = int(PATIENCE_S / LOOK_S)
-    for _ in range(looks):
+    attempts = int(PATIENCE_S / LOOK_S)
+    for _ in range(attempts):
         if state.newest.topics.get(name) is not None:
             return
         await asyncio.sleep(LOOK_S)
@@ -112,64 +116,64 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
 
 async def recreate(app: DialogHost, chosen: Selection) -> None:
     """Open the form that creates a topic, prefilled with the saved definition of a topic that ktui deleted."""
-    folder, name = Paths().definitions, chosen.topic
-    found = await asyncio.to_thread(newest_definition, folder, name, app.state.newest.cluster_id)
-    if found is None:
-        app.refuse(f"No saved definition of {name or 'any topic in this cluster'} was found in {folder}.")
+    directory, name = Paths().definitions, chosen.topic
+    definition = await asyncio.to_thread(newest_definition, directory, name, app.state.newest.cluster_id)
+    if definition is None:
+        app.refuse(f"No saved definition of {name or 'any topic in this cluster'} was found in {directory}.")
         return
-    await _create(app, found.name, None, again=found)
+    await _run_create_form(app, definition.name, None, again=definition)
 
 
 async def edit_config(app: DialogHost, chosen: Selection) -> None:
     """Open the form that edits the configs of the selected broker or topics, and then show the plan."""
-    owners = _owners(chosen)
+    owners = _config_owners(chosen)
     if not owners:
         app.refuse("Select a topic or broker to edit its configs.")
         return
     if len(owners) > MOST:
         app.refuse(f"{len(owners)} topics are marked, but at most {MOST} can be changed at once.")
         return
-    known = await _settings(app.state, owners[0])
+    known = await _fetch_configs(app.state, owners[0])
 
-    async def change_of(values: Mapping[str, str]) -> Change:
+    async def build_change(values: Mapping[str, str]) -> Change:
         """Build the config change from the form's values."""
-        key, everyone = values["key"].strip(), ConfigOwner.all_brokers()
+        key, all_brokers = values["key"].strip(), ConfigOwner.all_brokers()
         if not known:  # The configs did not load in time, so the form could not complete the name.
             with contextlib.suppress(AdapterError):
                 names = await on_feed(
                     app.state.feed, lambda cluster: read_configs(cluster.operator.admin, owners[0])
                 )
                 key = setting_meant(key, names)
-        whose = (everyone,) if values.get("whose") == everyone.text else owners
+        targets = (all_brokers,) if values.get("whose") == all_brokers.text else owners
         if values["what"] == RESET:
-            return alter_configs_of(whose, {}, (key,))
+            return alter_configs_of(targets, {}, (key,))
         return alter_configs_of(
-            whose, {key: plain_value(key, values["value"].strip()), **more_settings(values)}
+            targets, {key: plain_value(key, values["value"].strip()), **more_settings(values)}
         )
 
     def form() -> EditConfigForm:
         """Create the config form."""
         return EditConfigForm(owners, known, chosen.setting)
 
-    await ask_and_show(app, form, change_of, title="Change a config", action="Change")
+    await ask_and_show(app, form, build_change, title="Change a config", action="Change")
 
 
-def _owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
+def _config_owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
     """Return the resources whose configs are to be edited: the selected broker, or else the selected topics."""
     if (broker := chosen.one(BrokerHere)) is not None:
         return (ConfigOwner.broker(broker.id),)
     return tuple(map(ConfigOwner.topic, chosen.topics))
 
 
-async def _in_time(state: ConsoleState, ask: Callable[[Cluster], Awaitable[T]], otherwise: T) -> T:
+async def _fetch_or_default(state: ConsoleState, request: Callable[[Cluster], Awaitable[T]], default: T) -> T:
     """Run a request on the feed, and return `default` if it fails or times out, so that a form can open anyway."""
     try:
-        return await asyncio.wait_for(on_feed(state.feed, ask), PATIENCE_S)
+        return await asyncio.wait_for(on_feed(state.feed, request), PATIENCE_S)
     except (AdapterError, TimeoutError):
-        return otherwise
+        return default
 
 
-async def _settings(state: ConsoleState, owner: ConfigOwner | None = None) -> Mapping[str, ConfigValue]:
+async def _fetch_configs(state: ConsoleState, owner: ConfigOwner | None = None) -> Mapping[str, ConfigValue]:
     """Fetch a resource's configs with their documentation, or return an empty mapping on failure.
 
     Without an owner, use any topic, because all topics have the same config names.
@@ -177,17 +181,17 @@ async def _settings(state: ConsoleState, owner: ConfigOwner | None = None) -> Ma
     owner = owner or next((ConfigOwner.topic(topic.name) for topic in state.newest.topics), None)
     if owner is None:
         return {}
-    return await _in_time(
+    return await _fetch_or_default(
         state, lambda cluster: read_configs(cluster.operator.admin, owner, with_documentation=True), {}
     )
 
 
-async def _defaults(state: ConsoleState) -> Defaults:
+async def _fetch_defaults(state: ConsoleState) -> Defaults:
     """Fetch the brokers' defaults for new topics, or return empty defaults on failure."""
-    return await _in_time(state, lambda cluster: cluster.operator.defaults(), Defaults())
+    return await _fetch_or_default(state, lambda cluster: cluster.operator.defaults(), Defaults())
 
 
-async def _model(state: ConsoleState, like: str | None) -> Model | None:
+async def _fetch_source_topic(state: ConsoleState, like: str | None) -> Model | None:
     """Return the topic named `like` with its non-sensitive config overrides, or None if there is no such topic."""
     topic = None if like is None else state.newest.topics.get(like)
     if topic is None:

@@ -54,14 +54,14 @@ class TopicChoice(TopicsView):
         super().__init__(state)
         self._is_by_rate = False
         """Whether the displayed order is based on known message rates."""
-        self._sought = ""
+        self._record_filter = ""
         """The record filter that was typed after the topic name, kept until a topic is picked."""
-        self._is_named = False
+        self._is_exact_name = False
         """Whether the filter is the full name of a topic that has not been opened yet."""
 
     def show_place(self, place: Place) -> None:
         """Show the picker, and discard the previous sort state and record filter."""
-        self._is_by_rate, self._sought, self._is_named = False, "", False
+        self._is_by_rate, self._record_filter, self._is_exact_name = False, "", False
         super().show_place(place)
 
     def build(self) -> Steps[RowModel]:
@@ -72,7 +72,7 @@ class TopicChoice(TopicsView):
 
     def try_filter(self, text: str) -> None:
         """Filter the topics by the first word of `text` while it is being typed."""
-        self._sought, self._is_named = "", False
+        self._record_filter, self._is_exact_name = "", False
         super().set_filter(text.strip().partition(" ")[0])
 
     def keep_filter(self, text: str) -> None:
@@ -82,8 +82,8 @@ class TopicChoice(TopicsView):
     def set_filter(self, text: str) -> None:
         """Apply a submitted filter. A full topic name opens that topic, and any text after the name is searched for."""
         self.try_filter(text)
-        self._sought = tail_filter(text.strip().partition(" ")[2])
-        self._is_named = self.state.snapshot.topics.get(self.filter_text) is not None
+        self._record_filter = tail_filter(text.strip().partition(" ")[2])
+        self._is_exact_name = self.state.snapshot.topics.get(self.filter_text) is not None
         self.rebuild_from_start()
 
     def first_order(self, topics: TopicMap) -> str:
@@ -100,7 +100,9 @@ class TopicChoice(TopicsView):
         shown = number(self.table.model.count)
         return (
             Run(
-                f"Select a topic to search for {safe(self._sought)}" if self._sought else "Select a topic",
+                f"Select a topic to search for {safe(self._record_filter)}"
+                if self._record_filter
+                else "Select a topic",
                 Tone.TITLE,
             ),
             Run(f"  {shown} of {counted(len(topics), 'topic')}", Tone.MUTED),
@@ -111,31 +113,31 @@ class TopicChoice(TopicsView):
 
         The cursor stays on the busiest topic until the rates are known or the user moves it.
         """
-        seeks = self.table.cursor_index <= 0 and not self._is_by_rate and self.is_untouched
+        stays_on_top = self.table.cursor_index <= 0 and not self._is_by_rate and self.is_untouched
         super().show_model(model)
-        if seeks:
+        if stays_on_top:
             self.table.move_to_index(0)
         self._is_by_rate = bool(self._ordered_by[0].busiest(1))
-        if self._is_named and self.is_shown:
-            self._read(self.filter_text)
-        elif self._sought and self.is_shown:
+        if self._is_exact_name and self.is_shown:
+            self._open_records(self.filter_text)
+        elif self._record_filter and self.is_shown:
             self._search()
 
     def _search(self) -> None:
         """Start the search if exactly one topic matches. Otherwise the user must pick a row with `enter`."""
         topic = self.topic_here()
         if topic is not None and self.table.model.count == 1:
-            self._read(topic)
+            self._open_records(topic)
 
-    def _read(self, topic: str) -> None:
+    def _open_records(self, topic: str) -> None:
         """Open the Records screen for `topic`, with the record filter if one was typed."""
-        sought, self._sought, self._is_named = self._sought, "", False
-        self.post_message(Go(Place(ScreenName.TAIL, topic, sought or None)))
+        record_filter, self._record_filter, self._is_exact_name = self._record_filter, "", False
+        self.post_message(Go(Place(ScreenName.TAIL, topic, record_filter or None)))
 
     def leads(self, command: str) -> Place | None:
         """Return the location that `command` opens, adding the typed record filter to `tail-here`."""
-        if command == "tail-here" and self._sought:
-            return Place(ScreenName.TAIL, self.topic_here(), self._sought)
+        if command == "tail-here" and self._record_filter:
+            return Place(ScreenName.TAIL, self.topic_here(), self._record_filter)
         return super().leads(command)
 
     def offers(self) -> frozenset[str]:
@@ -147,4 +149,4 @@ class TopicChoice(TopicsView):
         """Open the records of the selected topic instead of its page."""
         event.stop()
         event.prevent_default()
-        self._read(str(event.key))
+        self._open_records(str(event.key))

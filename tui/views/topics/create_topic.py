@@ -59,7 +59,7 @@ MOST_SHOWN: Final = 120
 
 The fields need space too, and ctrl+y copies the whole command.
 """
-_TALL: Final = 36
+_TALL_TERMINAL_ROWS: Final = 36
 """The terminal height from which three times as much of the command is shown."""
 
 
@@ -97,17 +97,19 @@ class CreateTopicForm(FormScreen):
         intro = Run("ctrl+y copies the shell command. ctrl+n completes a config name.", Tone.MUTED)
         if like is not None and like.overrides is None:
             intro = Run("▲ Its configs could not be read, so they are not copied.", Tone.WARN)
-        offer = _Offer.of(defaults, _up(state.newest), like, again, len(state.newest.brokers))
+        initial = _InitialValues.of(
+            defaults, _count_up_brokers(state.newest), like, again, len(state.newest.brokers)
+        )
         super().__init__(
             title,
-            _fields(defaults, name, offer, tuple(self._known)),
+            _field_specs(defaults, name, initial, tuple(self._known)),
             check=lambda values: new_topic.check(values, state.newest),
-            submit=self._send_off,
+            submit=self._submit_topic,
             preview=self._command_and_warnings,
             intro=(line(intro),),
         )
 
-    def _spec(self, values: Mapping[str, str]) -> CreateTopic:
+    def _build_request(self, values: Mapping[str, str]) -> CreateTopic:
         """Build the topic creation request from the form's values. Raises `ConfigError` or `ValueError` if they
         are invalid.
         """
@@ -117,49 +119,51 @@ class CreateTopicForm(FormScreen):
         """Return the preview: help for the config under the cursor, or any warnings and the equivalent shell command."""
         field = self.focused
         if isinstance(field, LinesInput):
-            told = about(field.line_here.partition("=")[0].strip(), self._known)
-            if told:
-                return told
-        command = self._command(values)
+            help_text = about(field.line_here.partition("=")[0].strip(), self._known)
+            if help_text:
+                return help_text
+        command = self._shell_command(values)
         if command is None:
             return ""
-        most = MOST_SHOWN * (3 if self.app.size.height >= _TALL else 1)
-        if len(command) > most:
-            command = f"{command[:most]}…"
+        max_length = MOST_SHOWN * (3 if self.app.size.height >= _TALL_TERMINAL_ROWS else 1)
+        if len(command) > max_length:
+            command = f"{command[:max_length]}…"
         snapshot = self._state.newest
         states = BrokerStates.in_snapshot(snapshot)
         if states.up is None:
             return command
         is_strict = any_strict(broker.version for broker in snapshot.brokers)
-        warnings = create_warnings(self._spec(values), self._defaults, states.up, is_strict=is_strict)
+        warnings = create_warnings(
+            self._build_request(values), self._defaults, states.up, is_strict=is_strict
+        )
         return (
-            *(line(Run(f"▲ {safe(each)}", Tone.WARN)) for each in warnings),
+            *(line(Run(f"▲ {safe(warning)}", Tone.WARN)) for warning in warnings),
             line(Run(command, Tone.MUTED)),
         )
 
-    def _command(self, values: Mapping[str, str]) -> str | None:
+    def _shell_command(self, values: Mapping[str, str]) -> str | None:
         """Return the shell command that is equivalent to the form, or None if the values are incomplete or invalid."""
         if not values["name"].strip():
             return None
         try:
-            spec = self._spec(values)
+            spec = self._build_request(values)
         except (AdapterError, ValueError):
             return None
-        own = create_line(spec, ConnectionConfig())
-        return safe(f"{own} {shlex.join(self._state.settings.connection_words)}".rstrip())
+        command = create_line(spec, ConnectionConfig())
+        return safe(f"{command} {shlex.join(self._state.settings.connection_words)}".rstrip())
 
     def action_copy_command(self) -> None:
         """Copy the equivalent shell command to the clipboard."""
-        command = self._command(self.values())
+        command = self._shell_command(self.values())
         if command is not None:
             self.app.copy_to_clipboard(command)
             self.notify("Copied the command.", markup=False)
 
-    async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
+    async def _submit_topic(self, values: Mapping[str, str]) -> FormOutcome:
         """Create the topic, and return success or the error to show in the form."""
         try:
-            spec = self._spec(values)
-            self.outcome = await on_feed(self._state.feed, lambda cluster: _create(cluster, spec))
+            spec = self._build_request(values)
+            self.outcome = await on_feed(self._state.feed, lambda cluster: _create_topic(cluster, spec))
         # A preliminary request failed. A lost create response is an UnknownOutcome.
         except NoResponseError as error:
             return FormOutcome(False, f"Nothing was created: {safe(str(error))}")
@@ -168,7 +172,7 @@ class CreateTopicForm(FormScreen):
         return FormOutcome(True)
 
 
-async def _create(cluster: Cluster, spec: CreateTopic) -> Outcome:
+async def _create_topic(cluster: Cluster, spec: CreateTopic) -> Outcome:
     """Plan, validate and apply the creation of a topic, and wait until every partition has a leader."""
     plan = await cluster.operator.plan(spec)
     if not plan.refusals:
@@ -176,12 +180,12 @@ async def _create(cluster: Cluster, spec: CreateTopic) -> Outcome:
     return await cluster.operator.apply(plan)
 
 
-def _up(snapshot: ClusterSnapshot) -> int:
+def _count_up_brokers(snapshot: ClusterSnapshot) -> int:
     return sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
 
 
 @frozen
-class _Offer:
+class _InitialValues:
     """The values that prefill the form, with a label for where they come from."""
 
     origin: str
@@ -195,7 +199,7 @@ class _Offer:
     @staticmethod
     def of(
         defaults: Defaults, up: int, like: Model | None, again: CreateTopic | None, brokers: int = 0
-    ) -> _Offer:
+    ) -> _InitialValues:
         """Choose the initial values from a deleted topic, a source topic or the broker defaults.
 
         A default replication factor of 1 is raised if possible. `up` is how many of the `brokers` can host
@@ -203,36 +207,42 @@ class _Offer:
         """
         if again is not None:
             shape = (again.partitions, again.replication_factor, again.configs)
-            return _Offer("previous value", *shape, defaults.min_isr)
+            return _InitialValues("previous value", *shape, defaults.min_isr)
         if like is not None:
             topic = like.topic
             shape = (topic.partition_count, topic.replication_factor, like.overrides or {})
-            return _Offer("from the source topic", *shape, defaults.min_isr)
-        copies = min(SAFE_COPIES, up)
-        if defaults.replication_factor == 1 <= copies < min(SAFE_COPIES, brokers):
-            why = f"only {up} of {brokers} brokers {'is' if up == 1 else 'are'} up"
-            return _Offer(_DEFAULT, defaults.partitions, copies, {MIN_ISR: "1"}, defaults.min_isr, why)
-        if defaults.replication_factor == 1 < copies:
-            settings = {} if copies - 1 == defaults.min_isr else {MIN_ISR: str(copies - 1)}
-            return _Offer(_DEFAULT, defaults.partitions, copies, settings, defaults.min_isr, _SAFER)
-        return _Offer(_DEFAULT, defaults.partitions, defaults.replication_factor, {}, defaults.min_isr)
+            return _InitialValues("from the source topic", *shape, defaults.min_isr)
+        replicas = min(SAFE_COPIES, up)
+        if defaults.replication_factor == 1 <= replicas < min(SAFE_COPIES, brokers):
+            reason = f"only {up} of {brokers} brokers {'is' if up == 1 else 'are'} up"
+            return _InitialValues(
+                _DEFAULT, defaults.partitions, replicas, {MIN_ISR: "1"}, defaults.min_isr, reason
+            )
+        if defaults.replication_factor == 1 < replicas:
+            settings = {} if replicas - 1 == defaults.min_isr else {MIN_ISR: str(replicas - 1)}
+            return _InitialValues(_DEFAULT, defaults.partitions, replicas, settings, defaults.min_isr, _SAFER)
+        return _InitialValues(
+            _DEFAULT, defaults.partitions, defaults.replication_factor, {}, defaults.min_isr
+        )
 
 
-def _fields(defaults: Defaults, name: str, offer: _Offer, known: tuple[str, ...]) -> tuple[FieldSpec, ...]:
+def _field_specs(
+    defaults: Defaults, name: str, initial: _InitialValues, known: tuple[str, ...]
+) -> tuple[FieldSpec, ...]:
     """Return the form's fields, prefilled with the topic name and the initial values."""
-    more = dict(offer.overrides)
-    texts = {name: more.pop(key, "") for name, key in OWN_LINES.items()}
+    other_configs = dict(initial.overrides)
+    texts = {name: other_configs.pop(key, "") for name, key in OWN_LINES.items()}
     if texts["cleanup"] and texts["cleanup"] not in POLICIES:
-        more[OWN_LINES["cleanup"]] = texts.pop("cleanup")
-    texts["name"], texts["retention"] = name, _duration(texts["retention"])
-    texts["configs"] = "\n".join(f"{key}={value}" for key, value in sorted(more.items()))
+        other_configs[OWN_LINES["cleanup"]] = texts.pop("cleanup")
+    texts["name"], texts["retention"] = name, _format_retention(texts["retention"])
+    texts["configs"] = "\n".join(f"{key}={value}" for key, value in sorted(other_configs.items()))
     specs = {field.name: line_of(field, texts.get(field.name, "")) for field in CREATE_FIELDS}
     specs["configs"] = replace(specs["configs"], suggestions=known)
-    copies = offer.why_so_many or offer.origin
+    replicas_origin = initial.why_so_many or initial.origin
     for key, number, origin in (
-        ("partitions", offer.partitions, offer.origin),
-        ("replication_factor", offer.replicas, copies),
-        ("min_isr", texts["min_isr"] or defaults.min_isr, copies if texts["min_isr"] else _DEFAULT),
+        ("partitions", initial.partitions, initial.origin),
+        ("replication_factor", initial.replicas, replicas_origin),
+        ("min_isr", texts["min_isr"] or defaults.min_isr, replicas_origin if texts["min_isr"] else _DEFAULT),
     ):
         if number is None:
             specs[key] = replace(specs[key], hint="leave empty for the broker default (unknown)")
@@ -241,7 +251,7 @@ def _fields(defaults: Defaults, name: str, offer: _Offer, known: tuple[str, ...]
     return tuple(specs.values())
 
 
-def _duration(retention: str) -> str:
+def _format_retention(retention: str) -> str:
     """Format a `retention.ms` value as a duration, or return an empty string if it is not a valid one."""
     if not retention.removeprefix("-").isdigit():
         return ""

@@ -13,7 +13,7 @@ from ktui.tui.dialogs.change_plan import refusal_lines, warning_lines, where_lin
 from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate, size_in_words, topic_id
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
-_BUSY_S: Final = 60.0
+_RECENT_WRITE_S: Final = 60.0
 """The time after its last write during which a topic counts as in use."""
 
 
@@ -40,10 +40,10 @@ def deletion_lines(
 
     `per_s` is the latest message rate, and `now` is in seconds since the epoch.
     """
-    return tuple(_lines(plan, cluster, environment, per_s, now))
+    return tuple(_iter_deletion_lines(plan, cluster, environment, per_s, now))
 
 
-def _lines(
+def _iter_deletion_lines(
     plan: Plan, cluster: str, environment: str | None, per_s: float | None, now: float
 ) -> Iterator[Line]:
     """Yield the lines of a deletion plan: the target, refusals, size, activity and warnings."""
@@ -54,34 +54,34 @@ def _lines(
     if impact.partitions is not None:
         facts.insert(0, counted(impact.partitions, "partition"))
     yield line("   ".join(facts))
-    yield line(f"{rate(per_s)} msg/s now   {_records(impact, now)}")
+    yield line(f"{rate(per_s)} msg/s now   {_describe_records(impact, now)}")
     if impact.topic_id is not None:
         yield line(Run(f"Will be deleted by topic ID {topic_id(impact.topic_id)}", Tone.MUTED))
     if impact.is_internal:
         yield (Run("▲ This is an internal topic: Kafka stores its own state in it.", Tone.BAD),)
     if per_s:
         yield (Run("▲ It is being written to right now.", Tone.BAD),)
-    elif _was_busy(impact, now):
+    elif _has_recent_write(impact, now):
         yield (Run("▲ It was written to within the last minute.", Tone.BAD),)
     yield from warning_lines(plan)
     if not plan.refusals:
         yield line("The topic's definition will be saved, but its data will be lost.")
 
 
-def _records(impact: Impact, now: float) -> str:
+def _describe_records(impact: Impact, now: float) -> str:
     """Describe the topic's contents, as in `newest record 3m ago   1,200 offsets`.
 
     Producers can set any timestamp, so the newest record may be dated in the future.
     """
     if impact.is_empty:
         return "no records"
-    held = "" if impact.offsets is None else f"   {counted(impact.offsets, 'offset')}"
+    offsets = "" if impact.offsets is None else f"   {counted(impact.offsets, 'offset')}"
     if impact.last_write_ms is None:
-        return f"newest record {UNKNOWN}{held}"
-    passed = now - impact.last_write_ms / 1000
-    return f"newest record {'dated in the future' if passed < -_BUSY_S else f'{age(passed)} ago'}{held}"
+        return f"newest record {UNKNOWN}{offsets}"
+    elapsed = now - impact.last_write_ms / 1000
+    return f"newest record {'dated in the future' if elapsed < -_RECENT_WRITE_S else f'{age(elapsed)} ago'}{offsets}"
 
 
-def _was_busy(impact: Impact, now: float) -> bool:
+def _has_recent_write(impact: Impact, now: float) -> bool:
     """Return whether the newest record's timestamp is within a minute of `now`."""
-    return impact.last_write_ms is not None and abs(now - impact.last_write_ms / 1000) < _BUSY_S
+    return impact.last_write_ms is not None and abs(now - impact.last_write_ms / 1000) < _RECENT_WRITE_S

@@ -74,28 +74,47 @@ def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> 
     partitions.
     """
     if topic.health is not ALL_WELL:
-        found = [(topic, index) for index in islice(not_well(topic), MOST)]
-        if found:
-            title = heading(tuple(_troubled_title(topic, around.readers)), width)
-            lines = partition_lines(found, around.states, width, height - 1, topic.health.troubled)
+        unhealthy = [(topic, index) for index in islice(not_well(topic), MOST)]
+        if unhealthy:
+            title = heading(tuple(_unhealthy_title(topic, around.readers)), width)
+            lines = partition_lines(unhealthy, around.states, width, height - 1, topic.health.troubled)
             return (title, *lines)
-    chart = _chart(topic, around, width // 2 - 2) if width >= HAS_CHART and height > 2 * CHART_ROWS else ()
-    read = (
-        *_readers(topic, around, width // 2 if chart else width, max(2, height // 2)),
-        *_writers(topic, around.connectors),
+    chart = (
+        _rate_chart_lines(topic, around, width // 2 - 2)
+        if width >= HAS_CHART and height > 2 * CHART_ROWS
+        else ()
     )
-    told = _beside(chart, read, width // 2) if chart else read
-    title, room = heading(tuple(_title(topic, around.written)), width), height - len(told) - 2
-    if around.newest is not None and width >= HAS_CHART and room >= LEAST_RECORD_ROWS:
-        newest = around.newest(width // 2 - 2, room)
-        left = [tuple(fit_line(one, width // 2 - 2)) for one in newest]
-        return (title, *told, (), *_beside(left, _partitions(topic, around, width // 2, room), width // 2))
+    clients = (
+        *_consumer_lines(topic, around, width // 2 if chart else width, max(2, height // 2)),
+        *_source_connector_lines(topic, around.connectors),
+    )
+    top_lines = _join_side_by_side(chart, clients, width // 2) if chart else clients
+    title, remaining = (
+        heading(tuple(_healthy_title(topic, around.written)), width),
+        height - len(top_lines) - 2,
+    )
+    if around.newest is not None and width >= HAS_CHART and remaining >= LEAST_RECORD_ROWS:
+        newest = around.newest(width // 2 - 2, remaining)
+        left = [tuple(fit_line(line, width // 2 - 2)) for line in newest]
+        return (
+            title,
+            *top_lines,
+            (),
+            *_join_side_by_side(
+                left, _partition_table_lines(topic, around, width // 2, remaining), width // 2
+            ),
+        )
     if around.newest is not None:
-        told, room = (*told, *around.newest(width, 1)), room - 1
-    return (title, *told, (), *(_partitions(topic, around, width, room) if room > 2 else ()))
+        top_lines, remaining = (*top_lines, *around.newest(width, 1)), remaining - 1
+    return (
+        title,
+        *top_lines,
+        (),
+        *(_partition_table_lines(topic, around, width, remaining) if remaining > 2 else ()),
+    )
 
 
-def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:
+def _unhealthy_title(topic: Topic, readers: Readers) -> Iterator[Run]:
     """Yield the heading for the list of a topic's unhealthy partitions, including its consumers."""
     yield Run(safe(topic.name), Tone.TITLE)
     yield Run("  unhealthy partitions, worst first", Tone.MUTED)
@@ -104,89 +123,95 @@ def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:
         yield Run(f"  consumed by {first_few(names, MOST_READERS)}", Tone.MUTED)
 
 
-def _title(topic: Topic, written: LastWrites) -> Iterator[Run]:
+def _healthy_title(topic: Topic, last_writes: LastWrites) -> Iterator[Run]:
     """Yield the heading for a healthy topic: its name, partition count, last write, retention and min ISR."""
     yield Run(safe(topic.name), Tone.TITLE)
     if is_named_so(topic.name):
         yield Run("  dead-letter topic", Tone.ACCENT)
-    words = [counted(topic.partition_count, "partition")]
-    if (at := written.at_ms.get(topic.name)) is not None:
-        words.append(f"last write {written.times.short(at / 1_000, written.now)}")
-    if (how_long := kept(topic)) != UNKNOWN:
-        words.append("compacted" if topic.settings.is_only_compacted else f"retention {how_long}")
+    parts = [counted(topic.partition_count, "partition")]
+    if (at := last_writes.at_ms.get(topic.name)) is not None:
+        parts.append(f"last write {last_writes.times.short(at / 1_000, last_writes.now)}")
+    if (retention := kept(topic)) != UNKNOWN:
+        parts.append("compacted" if topic.settings.is_only_compacted else f"retention {retention}")
     if topic.settings.min_isr is not None:
-        words.append(f"min ISR {number(topic.settings.min_isr)}")
-    yield Run(f"  {', '.join(words)}", Tone.MUTED)
+        parts.append(f"min ISR {number(topic.settings.min_isr)}")
+    yield Run(f"  {', '.join(parts)}", Tone.MUTED)
 
 
-def _readers(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
+def _consumer_lines(topic: Topic, context: Surroundings, width: int, height: int) -> Sequence[Line]:
     """Return a table of the topic's consumers with their lag on it, worst first."""
-    found = around.readers.of(topic.name)
-    if not found:
+    consumers = context.readers.of(topic.name)
+    if not consumers:
         if topic.is_internal:
             return ()
-        words = "No consumer groups." if around.readers.is_complete else "Consumer groups unknown."
-        return ((Run(f"   {words}", Tone.MUTED),),)
-    room = height - 1
-    shown = found if len(found) <= room else found[: room - 1]
-    rows = (_reader_row(reader, topic.name, around.groups) for reader in shown)
-    left = len(found) - len(shown)
-    more: Sequence[Line] = ((Run(f"   and {counted(left, 'more group')}", Tone.MUTED),),) if left else ()
-    return (*_table(group_rows.COLUMNS, rows, width), *more)
+        message = "No consumer groups." if context.readers.is_complete else "Consumer groups unknown."
+        return ((Run(f"   {message}", Tone.MUTED),),)
+    max_rows = height - 1
+    shown = consumers if len(consumers) <= max_rows else consumers[: max_rows - 1]
+    rows = (_consumer_row(consumer, topic.name, context.groups) for consumer in shown)
+    omitted = len(consumers) - len(shown)
+    more: Sequence[Line] = (
+        ((Run(f"   and {counted(omitted, 'more group')}", Tone.MUTED),),) if omitted else ()
+    )
+    return (*_render_table(group_rows.COLUMNS, rows, width), *more)
 
 
-def _writers(topic: Topic, connectors: ConnectorsView) -> Iterator[Line]:
+def _source_connector_lines(topic: Topic, connectors: ConnectorsView) -> Iterator[Line]:
     """Yield a line for each of the first few source connectors that write to the topic, failed ones first.
 
     Other producers are not listed, because brokers do not record their names. A failed connector explains why
     no records arrive.
     """
-    found = [one for one in connectors.connectors or () if one.kind != SINK and one.has(topic.name)]
-    found.sort(key=lambda one: (not one.has_failed, one.key))
-    for connector in found[:MOST_READERS]:
+    sources = [
+        source for source in connectors.connectors or () if source.kind != SINK and source.has(topic.name)
+    ]
+    sources.sort(key=lambda source: (not source.has_failed, source.key))
+    for connector in sources[:MOST_READERS]:
         name = Run(safe(connector.key), Tone.BAD if connector.has_failed else Tone.NORMAL)
         failed = Run(", which has failed" if connector.has_failed else "", Tone.BAD)
         yield (Run("   Written by connector ", Tone.MUTED), name, failed)
 
 
-def _reader_row(reader: Reader, topic: str, groups: GroupsView) -> Row:
+def _consumer_row(consumer: Reader, topic: str, groups: GroupsView) -> Row:
     """Build the row for a consumer group or a failed sink connector."""
-    if not reader.is_connector:
-        return replace(group_rows.row(reader.name, topic, groups), sign=reader.sign)
+    if not consumer.is_connector:
+        return replace(group_rows.row(consumer.name, topic, groups), sign=consumer.sign)
     blank = (Run(""),) * (len(group_rows.COLUMNS) - 2)
-    cells = (Run(safe(reader.name)), Run("connector failed", reader.sign.tone), *blank)
-    return Row(reader.name, cells, sign=reader.sign)
+    cells = (Run(safe(consumer.name)), Run("connector failed", consumer.sign.tone), *blank)
+    return Row(consumer.name, cells, sign=consumer.sign)
 
 
-def _chart(topic: Topic, around: Surroundings, width: int) -> Sequence[Line]:
+def _rate_chart_lines(topic: Topic, context: Surroundings, width: int) -> Sequence[Line]:
     """Return a chart of the topic's recent message rate, or no lines if it had no traffic."""
-    points = around.rates.rates.history(topic.name, SPANS_S[-1])
+    points = context.rates.rates.history(topic.name, SPANS_S[-1])
     known = [at for at, value in points if value is not None]
     if not any(value for _, value in points):
         return ()
     span = next((span for span in SPANS_S if span >= known[-1] - known[0]), SPANS_S[-1])
-    data = AreaData(points, points[-1][0], span, short_number, around.zone)
-    drawn = area_chart(data, width, CHART_ROWS - 1, around.glyphs)
-    return ((Run("   Messages per second", Tone.MUTED),), *drawn)
+    data = AreaData(points, points[-1][0], span, short_number, context.zone)
+    chart = area_chart(data, width, CHART_ROWS - 1, context.glyphs)
+    return ((Run("   Messages per second", Tone.MUTED),), *chart)
 
 
-def _partitions(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
+def _partition_table_lines(topic: Topic, context: Surroundings, width: int, height: int) -> Sequence[Line]:
     """Return a table of as many of the topic's partitions as fit in `height`."""
     spark_width = OF_PARTITIONS.at(width)
     count = topic.partition_count
     shown = range(count if count < height else height - 2)
-    rates = around.rates.rates
-    top = common_top(rates, [(topic.name, index) for index in shown], spark_width)
-    look = partition_rows.PartitionLook(
-        around.states, with_topic=False, rates=RateLook(rates, spark_width, top), sizes=around.sizes
+    rates = context.rates.rates
+    scale_max = common_top(rates, [(topic.name, index) for index in shown], spark_width)
+    row_context = partition_rows.PartitionLook(
+        context.states, with_topic=False, rates=RateLook(rates, spark_width, scale_max), sizes=context.sizes
     )
-    rows = (partition_rows.partition_row(topic, partition_at(topic.table, index), look) for index in shown)
-    left = count - len(shown)
-    more: Sequence[Line] = ((Run(f"   and {number(left)} more", Tone.MUTED),),) if left else ()
-    return (*_table(partition_rows.of_one_topic(spark_width), rows, width), *more)
+    rows = (
+        partition_rows.partition_row(topic, partition_at(topic.table, index), row_context) for index in shown
+    )
+    omitted = count - len(shown)
+    more: Sequence[Line] = ((Run(f"   and {number(omitted)} more", Tone.MUTED),),) if omitted else ()
+    return (*_render_table(partition_rows.of_one_topic(spark_width), rows, width), *more)
 
 
-def _table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> Iterator[Line]:
+def _render_table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> Iterator[Line]:
     """Render a heading and rows as plain lines."""
     width = min(width, _TABLE_WIDTH)
     placed = lay_out(columns, width - GUTTER)
@@ -195,7 +220,7 @@ def _table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> It
         yield tuple(row_runs(row, placed, width, is_selected=False))
 
 
-def _beside(left: Sequence[Line], right: Sequence[Line], width: int) -> Sequence[Line]:
+def _join_side_by_side(left: Sequence[Line], right: Sequence[Line], width: int) -> Sequence[Line]:
     """Join two blocks of lines horizontally, fitting the left block to `width`."""
     pairs = zip_longest(left, right, fillvalue=())
-    return tuple((*fit_line(one, width), *other) for one, other in pairs)
+    return tuple((*fit_line(left_line, width), *right_line) for left_line, right_line in pairs)

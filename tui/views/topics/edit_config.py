@@ -20,9 +20,9 @@ from ktui.widgets.text.cells import Run, Tone, line
 SET: Final = "set"
 SEVERAL: Final = "set several configs"
 RESET: Final = "reset to inherited value"
-_NUMBERS: Final = frozenset({ConfigType.INT, ConfigType.LONG, ConfigType.SHORT})
+_INTEGER_TYPES: Final = frozenset({ConfigType.INT, ConfigType.LONG, ConfigType.SHORT})
 
-_MEANT_FIRST: Final = frozenset(
+_PREFERRED_CONFIGS: Final = frozenset(
     {"retention.ms", "max.message.bytes", "min.insync.replicas", "cleanup.policy"}
 )
 """The common configs that win when a prefix such as `ret` matches several names."""
@@ -32,12 +32,12 @@ def setting_meant(typed: str, names: Collection[str]) -> str:
     """Complete a prefix to the first suggested config name, or return it unchanged if it is exact or matches none."""
     if not typed or typed in names:
         return typed
-    return next((name for name in _in_order(names) if name.startswith(typed)), typed)
+    return next((name for name in _sort_suggestions(names) if name.startswith(typed)), typed)
 
 
-def _in_order(names: Collection[str]) -> tuple[str, ...]:
+def _sort_suggestions(names: Collection[str]) -> tuple[str, ...]:
     """Sort config names alphabetically, with the most common ones first."""
-    return tuple(sorted(names, key=lambda name: (name not in _MEANT_FIRST, name)))
+    return tuple(sorted(names, key=lambda name: (name not in _PREFERRED_CONFIGS, name)))
 
 
 def more_settings(values: Values) -> dict[str, str]:
@@ -61,12 +61,12 @@ class EditConfigForm(FormScreen):
 
         `owners` is one resource of any type, or several topics. `known` holds the configs of the first owner.
         """
-        first, self._is_one = owners[0], len(owners) == 1
+        first, self._has_single_owner = owners[0], len(owners) == 1
         self._known = {name: value for name, value in known.items() if not value.is_read_only}
         value = self._known.get(key or "")
         text = "" if value is None or value.is_sensitive or value.value is None else value.value
         self._offered = text
-        names = _in_order(self._known)
+        names = _sort_suggestions(self._known)
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(
                 "key", "Config", value=key or "", required=True, suggestions=names,
@@ -77,16 +77,16 @@ class EditConfigForm(FormScreen):
             replace(line_of(SETTINGS), required=False, suggestions=names, when=("what", frozenset({SEVERAL}))),
         )  # fmt: skip
         if first.kind is ResourceType.BROKER:
-            whose = (first.text, ConfigOwner.all_brokers().text)
+            scopes = (first.text, ConfigOwner.all_brokers().text)
             fields = (
                 *fields,
-                FieldSpec("whose", "Apply to", kind=FieldKind.CHOICE, choices=whose, value=first.text),
+                FieldSpec("whose", "Apply to", kind=FieldKind.CHOICE, choices=scopes, value=first.text),
             )
         super().__init__(
-            f"Edit configs of {safe(first.text) if self._is_one else f'{len(owners)} topics'}",
+            f"Edit configs of {safe(first.text) if self._has_single_owner else f'{len(owners)} topics'}",
             fields,
             check=self.faults,
-            preview=self._about,
+            preview=self._config_help,
             action="Preview changes",
             intro=(line(Run("Only the configs that you specify are changed.", Tone.MUTED)),),
         )
@@ -113,17 +113,17 @@ class EditConfigForm(FormScreen):
             return {"value": f'leave empty to reset, or choose the action "{SET}"'} if is_typed else {}
         if known is None:
             return {}
-        if known.type in _NUMBERS and not text.removeprefix("-").isdecimal():
+        if known.type in _INTEGER_TYPES and not text.removeprefix("-").isdecimal():
             units = {
                 ".ms": " or a duration such as 3d, 36h or 90m",
                 ".bytes": " or a size such as 20M or 1 GiB",
             }
-            told = next((words for end, words in units.items() if key.endswith(end)), "")
-            return {"value": f"must be a whole number{told}"}
+            unit_hint = next((hint for suffix, hint in units.items() if key.endswith(suffix)), "")
+            return {"value": f"must be a whole number{unit_hint}"}
         if known.type is ConfigType.BOOLEAN and text.lower() not in ("true", "false"):
             return {"value": "must be true or false"}
         return {}
 
-    def _about(self, values: Values) -> str:
+    def _config_help(self, values: Values) -> str:
         """Return the documentation of the typed config, with its current value if there is a single owner."""
-        return about(values["key"].strip(), self._known, tells_value=self._is_one)
+        return about(values["key"].strip(), self._known, tells_value=self._has_single_owner)

@@ -38,14 +38,14 @@ class LastWriteReader:
         self._state = state
         self._changed = changed
         self._known: Mapping[str, int | None] = {}
-        self._still: frozenset[str] = frozenset()
+        self._idle: frozenset[str] = frozenset()
         """The visible topics that have no traffic."""
-        self._wanted: frozenset[str] = frozenset()
+        self._pending: frozenset[str] = frozenset()
         """The topics to include in the next request."""
-        self._asked_at: dict[str, float] = {}
-        self._rests_until = -inf
+        self._requested_at: dict[str, float] = {}
+        self._suspended_until = -inf
         self._reader: FreshReader[Mapping[str, int | None]] = FreshReader(
-            state, owner, self._take, self._ask, period_s=inf
+            state, owner, self._handle_result, self._fetch_pending, period_s=inf
         )
 
     @property
@@ -58,20 +58,20 @@ class LastWriteReader:
 
         Topics with traffic are skipped until they go idle, because their last write is now.
         """
-        if self._state.player is not None or self._state.monotonic() < self._rests_until:
+        if self._state.player is not None or self._state.monotonic() < self._suspended_until:
             return
-        moving = frozenset(name for name in topics if self._state.rates.per_s(name))
-        self._still = frozenset(topics) - moving
-        if not moving.isdisjoint(self._known):
-            self._known = {name: at for name, at in self._known.items() if name not in moving}
-        if due := self._due():
-            self._wanted |= due
-            self._asked_at.update(dict.fromkeys(due, self._state.monotonic()))
+        active = frozenset(name for name in topics if self._state.rates.per_s(name))
+        self._idle = frozenset(topics) - active
+        if not active.isdisjoint(self._known):
+            self._known = {name: at for name, at in self._known.items() if name not in active}
+        if due := self._due_topics():
+            self._pending |= due
+            self._requested_at.update(dict.fromkeys(due, self._state.monotonic()))
             self._reader.make_stale()
-        if self._still:
+        if self._idle:
             self._reader.keep_fresh()
 
-    def _due(self) -> frozenset[str]:
+    def _due_topics(self) -> frozenset[str]:
         """Return the idle topics that are due for a request.
 
         Each topic has its own timer, so that newly visible topics are requested on their own.
@@ -79,26 +79,27 @@ class LastWriteReader:
         now, pace = self._state.monotonic(), max(1.0, self._state.pace)
         return frozenset(
             name
-            for name in self._still
-            if now - self._asked_at.get(name, -inf) >= pace * (PERIOD_S if name in self._known else AGAIN_S)
+            for name in self._idle
+            if now - self._requested_at.get(name, -inf)
+            >= pace * (PERIOD_S if name in self._known else AGAIN_S)
         )
 
-    def _take(self) -> None:
+    def _handle_result(self) -> None:
         """Cache the fetched times, or suspend polling if the brokers do not support the request."""
         if isinstance(self._reader.error, NotSupported):
-            self._rests_until = self._state.monotonic() + OLD_S
+            self._suspended_until = self._state.monotonic() + OLD_S
         if self._reader.error is not None:
             return
         if len(self._known) >= MOST_KEPT:
-            self._known, self._asked_at = {}, {}
+            self._known, self._requested_at = {}, {}
         self._known = {**self._known, **(self._reader.value or {})}
         self._changed()
 
-    async def _ask(self, cluster: Cluster) -> Mapping[str, int | None]:
+    async def _fetch_pending(self, cluster: Cluster) -> Mapping[str, int | None]:
         """Fetch the last write times of the pending topics, or of all idle topics if none is pending."""
         from ktui.adapters.polling.last_writes import fetch_last_writes
 
         known = self._state.newest.topics
-        wanted, self._wanted = self._wanted or self._still, frozenset()
-        topics = [topic for name in sorted(wanted) if (topic := known.get(name)) is not None]
+        names, self._pending = self._pending or self._idle, frozenset()
+        topics = [topic for name in sorted(names) if (topic := known.get(name)) is not None]
         return await fetch_last_writes(cluster.pool, topics, timeout_s=ANSWER_S)

@@ -27,20 +27,20 @@ def spec_of(typed: Mapping[str, str], *, default_min_isr: int | None = None) -> 
     """
     if typed["min_isr"].strip() == str(default_min_isr):
         typed = {**typed, "min_isr": ""}
-    return _CREATE.asked(values_typed(_CREATE, _meant(typed), _NO_TIME))
+    return _CREATE.asked(values_typed(_CREATE, _effective_values(typed), _NO_TIME))
 
 
 def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]:
     """Validate the form's values against the cluster, and return an error message for each invalid field."""
-    values, unread = read_all(_CREATE.fields, _meant(typed), _NO_TIME)
+    values, parse_errors = read_all(_CREATE.fields, _effective_values(typed), _NO_TIME)
     try:
-        faults = _CREATE.faults(snapshot, _CREATE.asked(values))
+        errors = _CREATE.faults(snapshot, _CREATE.asked(values))
     except ConfigError as error:
-        faults = {"configs": str(error)}
-    return {**{name: safe(fault) for name, fault in faults.items()}, **unread}
+        errors = {"configs": str(error)}
+    return {**{name: safe(message) for name, message in errors.items()}, **parse_errors}
 
 
-def _meant(typed: Mapping[str, str]) -> Mapping[str, str]:
+def _effective_values(typed: Mapping[str, str]) -> Mapping[str, str]:
     """Clear the prefilled partition count and replication factor if a manual replica assignment was typed."""
     return {**typed, "partitions": "", "replication_factor": ""} if typed["assignment"].strip() else typed
 

@@ -28,13 +28,13 @@ class ConfigurationTab(TopicTab):
             return
         details = self.context.details.details
         if details is None or details.configs is None:
-            self.table.empty_text = self._why_unknown()
+            self.table.empty_text = self._unavailable_message()
             self.table.show(EMPTY_MODEL)
             return
         self.table.empty_text = self.name_filter.nothing_text
         self.table.show(TupleModel(configuration.rows(details.configs, self.name_filter.matches)))
 
-    def _why_unknown(self) -> str:
+    def _unavailable_message(self) -> str:
         """Return the message that explains why the configs cannot be shown."""
         if self.state.player is not None:
             return "The configuration is not recorded."

@@ -24,27 +24,27 @@ class GroupsTab(TopicTab):
 
     def draw(self, topic: Topic | None) -> None:
         """Show the consumer groups of the topic that have been found so far and match the filter."""
-        view = self.state.groups
-        readers = view.readers
+        groups = self.state.groups
+        consumers = groups.readers
         if topic is None:
             self.table.empty_text = self.absent_sentence()
             self.table.show(EMPTY_MODEL)
             return
         self.table.empty_text = self._empty_text()
-        if readers is None or readers.topic != topic.name:
+        if consumers is None or consumers.topic != topic.name:
             self.table.show(EMPTY_MODEL)
             return
-        names = sorted(name for name in readers.names if self.name_filter.matches(name))
-        self.table.show(TupleModel([rows.row(name, topic.name, view) for name in names]))
+        names = sorted(name for name in consumers.names if self.name_filter.matches(name))
+        self.table.show(TupleModel([rows.row(name, topic.name, groups) for name in names]))
 
     def _empty_text(self) -> str:
         """Return the message that explains why the table has no rows."""
-        readers = self.state.groups.readers
+        consumers = self.state.groups.readers
         if self.state.player is not None and self.state.groups is EMPTY_GROUPS:
             return "Groups are not in this recording."
-        if self.state.player is not None and readers is not None and not readers.is_complete:
+        if self.state.player is not None and consumers is not None and not consumers.is_complete:
             return "None of the groups recorded up to this point consumes this topic."
-        if readers is None or not readers.is_complete:
+        if consumers is None or not consumers.is_complete:
             return "Checking consumer groups…"
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
@@ -53,15 +53,15 @@ class GroupsTab(TopicTab):
     def wanted_groups(self) -> Wanted:
         """Return the group data to poll: the topic's consumers, and the details of the visible groups."""
         model = self.table.model
-        seen = (model.row(row).key for row in self.table.visible_rows)
-        return Wanted(True, frozenset(key for key in seen if isinstance(key, str)), self.topic_name)
+        visible_keys = (model.row(row).key for row in self.table.visible_rows)
+        return Wanted(True, frozenset(key for key in visible_keys if isinstance(key, str)), self.topic_name)
 
     def note(self) -> Line:
         """Return the progress of the search for the topic's consumers while it is running."""
-        readers = self.state.groups.readers
-        if readers is None or readers.is_complete:
+        consumers = self.state.groups.readers
+        if consumers is None or consumers.is_complete:
             return ()
-        return (Run(f"{number(readers.asked)} of {number(readers.of)} groups checked", Tone.MUTED),)
+        return (Run(f"{number(consumers.asked)} of {number(consumers.of)} groups checked", Tone.MUTED),)
 
     def faults(self) -> Sequence[Fault]:
         """Return the failures to read consumer groups."""

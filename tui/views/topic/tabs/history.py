@@ -27,7 +27,7 @@ class HistoryTab(TopicTab):
         self._search = topic_history.HistorySearch("", NameFilter())
         self._searched_for = ("", "")
         self._rebuild: Rebuild[tuple[topic_history.FoundStory, ...]] = Rebuild(
-            context.view, self._find, self._show
+            context.view, self._find_entries, self._show_entries
         )
 
     def begin(self, topic_name: str) -> None:
@@ -37,22 +37,22 @@ class HistoryTab(TopicTab):
 
     def draw(self, topic: Topic | None) -> None:
         """Schedule a search for the topic's events, starting over if the topic or the filter changed."""
-        wanted = (self.topic_name, self.name_filter.text)
-        is_other = wanted != self._searched_for
-        if is_other:
+        search_key = (self.topic_name, self.name_filter.text)
+        has_changed = search_key != self._searched_for
+        if has_changed:
             self._search = topic_history.HistorySearch(self.topic_name, self.name_filter)
-            self._searched_for = wanted
-        self._rebuild.ask(from_start=is_other)
+            self._searched_for = search_key
+        self._rebuild.ask(from_start=has_changed)
 
-    def _find(self) -> Steps[tuple[topic_history.FoundStory, ...]]:
+    def _find_entries(self) -> Steps[tuple[topic_history.FoundStory, ...]]:
         """Incrementally search the timeline for the topic's entries."""
         return self._search.find(self.state.timeline)
 
-    def _show(self, found: tuple[topic_history.FoundStory, ...]) -> None:
+    def _show_entries(self, found: tuple[topic_history.FoundStory, ...]) -> None:
         """Fill the table with the entries that were found."""
         self.table.empty_text = self._empty_text()
-        look = EventLook(self.state.times, self.state.now())
-        self.table.show(topic_history.HistoryRows(found, look))
+        context = EventLook(self.state.times, self.state.now())
+        self.table.show(topic_history.HistoryRows(found, context))
 
     def _empty_text(self) -> str:
         """Return the message that explains why the table has no rows."""
@@ -72,15 +72,15 @@ class HistoryTab(TopicTab):
 
     def offers(self) -> frozenset[str]:
         """Return the `open` command if a broker caused the selected event."""
-        return frozenset({"open"}) if self._broker_here() is not None else frozenset()
+        return frozenset({"open"}) if self._selected_event_broker() is not None else frozenset()
 
     def open_row(self) -> None:
         """Open the page of the broker that caused the selected event."""
-        broker = self._broker_here()
+        broker = self._selected_event_broker()
         if broker is not None:
             self.context.view.post_message(Go(Place(ScreenName.BROKER, broker)))
 
-    def _broker_here(self) -> int | None:
+    def _selected_event_broker(self) -> int | None:
         """Return the ID of the broker that caused the selected event, or None if there is none."""
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, topic_history.HistoryRows) or not 0 <= index < model.count:

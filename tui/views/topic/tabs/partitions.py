@@ -27,7 +27,7 @@ class PartitionsTab(TopicTab):
 
     def __init__(self, context: TabContext) -> None:
         super().__init__(context)
-        self._marks = ChangeMarks(self.state.monotonic)
+        self._change_marks = ChangeMarks(self.state.monotonic)
 
     def begin(self, topic_name: str) -> None:
         """Switch to another topic, clear the table and move the cursor to the top."""
@@ -44,24 +44,24 @@ class PartitionsTab(TopicTab):
         snapshot = self.state.snapshot
         model = self.table.model
         if isinstance(model, topic_partitions.TopicPartitionRows):
-            seen = ((model.topic, row) for row in self.table.visible_rows)
-            self._marks.compare(seen, snapshot.topics)
+            visible = ((model.topic, row) for row in self.table.visible_rows)
+            self._change_marks.compare(visible, snapshot.topics)
         spark_width = OF_PARTITIONS.at(self.context.view.room)
         columns = topic_partitions.columns(spark_width)
         if columns != self.table.columns:
             self.table.set_columns(columns)
-        seen_keys = [(topic.name, row) for row in self.table.visible_rows]
-        rates = self.state.rate_look(spark_width, lambda: seen_keys)
+        visible_keys = [(topic.name, row) for row in self.table.visible_rows]
+        rates = self.state.rate_look(spark_width, lambda: visible_keys)
         states = BrokerStates.in_snapshot(snapshot)
-        look = PartitionLook(
+        context = PartitionLook(
             states,
-            self._marks.current(),
+            self._change_marks.current(),
             with_topic=False,
             rates=rates,
             marks=self.marks,
             sizes=snapshot.sizes,
         )
-        self.table.show(topic_partitions.TopicPartitionRows(topic, look, self.context.details.details))
+        self.table.show(topic_partitions.TopicPartitionRows(topic, context, self.context.details.details))
 
     def offers(self) -> frozenset[str]:
         """Return the names of the commands that elect leaders and reassign partitions."""

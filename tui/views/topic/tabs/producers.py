@@ -33,7 +33,7 @@ class ProducersTab(TopicTab):
         super().begin(topic_name)
         self._topic: Topic | None = None
         self._reader: FreshReader[TopicProducers] = FreshReader(
-            self.state, self.context.view, self.context.changed, self._fetch, period_s=PERIOD_S
+            self.state, self.context.view, self.context.changed, self._fetch_producers, period_s=PERIOD_S
         )
 
     def draw(self, topic: Topic | None) -> None:
@@ -45,19 +45,21 @@ class ProducersTab(TopicTab):
             return
         self._reader.keep_fresh()
         self.table.empty_text = self._empty_text()
-        told = self._reader.value
-        producers = () if told is None else told.producers
+        result = self._reader.value
+        producers = () if result is None else result.producers
         rows = producer_rows.rows(producers, self.state.times, self.state.now(), self.name_filter.matches)
         self.table.show(TupleModel(rows))
 
-    async def _fetch(self, cluster: Cluster) -> TopicProducers:
+    async def _fetch_producers(self, cluster: Cluster) -> TopicProducers:
         """Fetch the producers of the displayed topic and their transactions."""
         from ktui.adapters.polling.topic_producers import TopicProducers, fetch_topic_producers
 
         topic = self._topic
         if topic is None:
             return TopicProducers()
-        brokers = [one.id for one in self.state.newest.brokers if one.state is not BrokerState.MISSING]
+        brokers = [
+            broker.id for broker in self.state.newest.brokers if broker.state is not BrokerState.MISSING
+        ]
         return await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=ANSWER_S)
 
     def _empty_text(self) -> str:
@@ -76,8 +78,11 @@ class ProducersTab(TopicTab):
 
     def faults(self) -> Sequence[Fault]:
         """Return the failures to read the producers, including partial ones."""
-        told = self._reader.value
-        return (*self._reader.faults("producers", self.topic_name), *(() if told is None else told.faults))
+        result = self._reader.value
+        return (
+            *self._reader.faults("producers", self.topic_name),
+            *(() if result is None else result.faults),
+        )
 
     def note(self) -> Line:
         """Return a reminder that only idempotent producers are listed."""

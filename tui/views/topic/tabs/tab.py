@@ -107,12 +107,12 @@ class TopicTab:
         """Return the message to show when the topic is not in the snapshot."""
         if not self.state.snapshot.is_loaded:
             return "Nothing has been loaded yet."
-        where = (
+        suffix = (
             ", or you are not authorized to describe it"
             if lacks_rights(self.state.snapshot)
             else " in this cluster"
         )
-        return f"Topic {safe(self.topic_name)} does not exist{where}."
+        return f"Topic {safe(self.topic_name)} does not exist{suffix}."
 
 
 def age_note(what: str, held_s: float | None) -> Line:
