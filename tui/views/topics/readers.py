@@ -1,4 +1,4 @@
-"""Who reads a topic, and what is wrong with them: from what is known of all groups and connectors, nothing is asked."""
+"""Finds the consumers of each topic and their problems in the loaded group and connector data, without any requests."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ from ktui.widgets.text.cells import Cell, Run, Tone
 NO_GROUP: Final = "none"
 MOST_NAMED: Final = 4
 AT_ONCE: Final = 2_000
-"""Partitions of groups."""
+"""The number of group partitions to process before yielding to the event loop."""
 _OF_WORKERS: Final = ("connect", "sr")
-"""Protocols of groups that only elect a leader: those of Kafka Connect and of a schema registry."""
+"""The protocols of groups that only elect a leader: Kafka Connect and Schema Registry."""
 _ORDER: Final = {severity: place for place, severity in enumerate(Severity)}
 _WORDS: Final = {
     Kind.GROUP_LOSING_RECORDS: " losing records",
@@ -36,7 +36,7 @@ _WORDS: Final = {
 
 
 class Reader(NamedTuple):
-    """A group that reads a topic, or a connector that should. `problem`: what is wrong with it there."""
+    """A group that consumes a topic, or a failed sink connector that should. `problem` is its problem on that topic."""
 
     name: str
     problem: Problem | None = None
@@ -47,13 +47,14 @@ class Reader(NamedTuple):
 
     @property
     def sign(self) -> Run:
+        """Return the severity symbol of the consumer's problem, which is empty if it has none."""
         if self.problem is None:
             return Run("")
         return Run(SEVERITY_SIGN[self.problem.severity], SEVERITY_TONE[self.problem.severity])
 
 
 class Readers:
-    """Of all topics, by what was known at one moment."""
+    """A point-in-time index of the consumers of every topic, with their problems."""
 
     def __init__(
         self,
@@ -78,12 +79,14 @@ class Readers:
             for connector in connectors.in_trouble
             if connector.kind == SINK and connector.key in wrong
         ]
-        """Those that have failed: their groups may never have read anything."""
+        """The failed sink connectors. They are tracked separately, because their groups may never have consumed
+        anything.
+        """
         self.is_complete = is_complete
-        """Whether a group that is not here does not read."""
+        """Whether all groups are known, so that a group that is not listed for a topic does not consume it."""
 
     def of(self, topic: str) -> list[Reader]:
-        """The worst first, else by name."""
+        """Return the consumers of a topic, sorted by the severity of their problems and then by name."""
         sinks = [each for each in self._sinks if each[0].has(topic) and topic != each[0].dead_letters]
         theirs = {connector.group for connector, _ in sinks}
         found = [Reader(connector.key, problem) for connector, problem in sinks]
@@ -95,12 +98,15 @@ class Readers:
         return sorted(found, key=_weight)
 
     def _problem(self, group: str, topic: str) -> Problem | None:
-        """None also where it is wrong with other topics only."""
+        """Return the group's worst problem, or None if it has none or lags only on other topics."""
         late = self._late.get(group)
         return self._problems.get(group) if not late or topic in late else None
 
     def cell(self, topic: Topic) -> Cell:
-        """`✕ reports stuck, billing`; `no group` only where all groups are known."""
+        """Format the topic's consumers as a table cell, such as `✕ reports stuck, billing`.
+
+        The cell says `none` only if all groups are known.
+        """
         found = self.of(topic.name)
         if not found:
             nobody = "" if topic.is_internal else NO_GROUP if self.is_complete else UNKNOWN
@@ -120,6 +126,7 @@ class Readers:
 
 
 def _weight(reader: Reader) -> tuple[int, str]:
+    """Return a sort key that puts consumers with the worst problems first, and then sorts by name."""
     return len(_ORDER) if reader.problem is None else _ORDER[reader.problem.severity], reader.name
 
 
@@ -127,7 +134,7 @@ NOT_KNOWN: Final = Readers({}, {}, NOT_LOOKED, is_complete=False)
 
 
 class _Read(NamedTuple):
-    """The topics that one group reads, and those that it does not keep up with."""
+    """The topics that one group consumes, and those on which it lags (`late`)."""
 
     detail: GroupDetail
     topics: tuple[str, ...]
@@ -135,7 +142,7 @@ class _Read(NamedTuple):
 
 
 class ReaderBook:
-    """Looks again only at groups of which something new is known."""
+    """A builder of `ConsumerIndex` objects that re-examines only the groups whose details have changed."""
 
     def __init__(self) -> None:
         self._read: dict[str, _Read] = {}
@@ -146,6 +153,7 @@ class ReaderBook:
     def look(
         self, groups: GroupsView, problems: ProblemsView, connectors: ConnectorsView = NOT_ASKED
     ) -> Steps[Readers]:
+        """Incrementally update and return the consumer index. It is reused if no input has changed."""
         if groups is not self._seen[0]:
             yield from self._take(groups)
         new = (groups, problems, connectors)
@@ -156,6 +164,7 @@ class ReaderBook:
         return self._readers
 
     def _take(self, groups: GroupsView) -> Steps[None]:
+        """Incrementally rebuild the mapping from each topic to the groups that consume it."""
         by_topic: dict[str, list[str]] = {}
         looked_at = 0
         for name, detail in groups.details.items():
@@ -173,6 +182,7 @@ class ReaderBook:
 
 
 def _read(detail: GroupDetail) -> _Read:
+    """Return the topics that a group consumes and those on which it lags or has lost records."""
     parts = detail.parts or ()
     late = frozenset(
         part.topic for part in parts if part.status not in (None, LagStatus.OK) or part.lost or is_late(part)
@@ -181,7 +191,7 @@ def _read(detail: GroupDetail) -> _Read:
 
 
 def knows_all(groups: GroupsView) -> bool:
-    """Whether a group that is not known to read a topic does not."""
+    """Return whether the offsets of all consumer groups are loaded, so that no topic has unknown consumers."""
     if not groups.is_listed or groups.stale_coordinators or groups.faults:
         return False
     details = groups.details

@@ -1,4 +1,4 @@
-"""The rows of the topic table."""
+"""The columns, rows and sort orders of the topic table."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line
 NAME_LEAST: Final = 18
 ONE_COPY: Final = "RF 1"
 WRITTEN: Final = "written"
-"""The column of last writes: they are asked for only while it is shown."""
+"""The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
 _OK: Final = Run("ok", Tone.MUTED)
 _STOPPED_FIRST: Final = 1 << 60
 _MORE_WITH_ONE_COPY: Final = key_of(Kind.ONE_COPY, About(place="others"))
 
 
 class Held(NamedTuple):
-    """How wide some columns have to be for what they hold."""
+    """The widths that the name, health and size columns need for their contents."""
 
     name: int = 60
     health: int = 18
@@ -52,6 +52,7 @@ class Held(NamedTuple):
 
     @staticmethod
     def by(snapshot: ClusterSnapshot) -> Held:
+        """Compute the column widths for the topics in a snapshot."""
         topics = snapshot.topics
         health = topics.health
         is_calm = health.worst is PartitionClass.OK and not (
@@ -67,7 +68,7 @@ ANYTHING: Final = Held()
 
 
 def columns(spark_width: int, held: Held = ANYTHING) -> tuple[ColumnSpec, ...]:
-    """Close together: none is wider than what it holds."""
+    """Return the columns of the topic table, each no wider than its contents need."""
     return (
         ColumnSpec("name", "NAME", held.name, min_width=min(NAME_LEAST, held.name), holds_names=True),
         ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=5),
@@ -88,32 +89,32 @@ COLUMNS: Final = columns(rates.IN_TABLES.narrow)
 
 
 def title(shown: int, total: int | None) -> Line:
-    """`total`: None where the others are counted apart."""
+    """Format the title with the number of listed topics. `total` is None if the hidden topics are counted separately."""
     count = number(shown) if total is None else f"{number(shown)} of {number(total)}"
     return (Run("Topics", Tone.TITLE), Run(f"  {count}", Tone.MUTED))
 
 
 @frozen
 class TopicLook:
-    """What the rows say besides the topics themselves."""
+    """The data needed to render topic rows, besides the topics themselves."""
 
     sizes: Mapping[str, int] = field(default_factory=dict)
     size_unknown: str = UNKNOWN
-    """What stands for a size that is not known: `?`, or that there is no right to ask."""
+    """The placeholder for an unknown size: `?`, or a label that says that access was denied."""
     rates: RateLook = field(default_factory=RateLook)
     deletions: Mapping[str, str] = field(default_factory=dict)
-    """How far topics are with their end, by name."""
+    """The deletion status of each topic that is being deleted, by name."""
     marks: Collection[Hashable] = frozenset()
-    """Names of the marked topics."""
+    """The names of the marked topics."""
     problems: ProblemsView = NOT_LOOKED
     readers: Readers = NOT_KNOWN
     written: LastWrites = LastWrites()
     has_more_brokers: bool = False
-    """Whether a topic could have more than one copy."""
+    """Whether the cluster has several brokers, so that a topic could have more than one replica."""
 
     @staticmethod
     def at(snapshot: ClusterSnapshot, problems: ProblemsView) -> TopicLook:
-        """What the cluster as a whole says to them."""
+        """Create a context with the sizes, deletions and broker count of a snapshot, and the given problems."""
         return TopicLook(
             snapshot.sizes.by_topic,
             mark_for(snapshot, LOG_DIRECTORIES),
@@ -123,26 +124,32 @@ class TopicLook:
         )
 
     def warns_of_one_copy(self, name: str) -> bool:
-        """Of many such topics the list tells some by name."""
+        """Return whether the problem list warns that the topic has a single replica.
+
+        If there are many such topics, the list names only some, and one problem covers the rest.
+        """
         known = self.problems.by_key
         return key_of(Kind.ONE_COPY, About(topic=name)) in known or _MORE_WITH_ONE_COPY in known
 
 
 class TopicIndex(Protocol):
-    """Topics by row and rows by name; an unchanging list."""
+    """An immutable list of topics that can be accessed by row or by name."""
 
     @property
     def count(self) -> int: ...
 
-    def at(self, row: int) -> Topic | None: ...
+    def at(self, row: int) -> Topic | None:
+        """Return the topic at a row, or None if it has been deleted."""
 
-    def name_at(self, row: int) -> str: ...
+    def name_at(self, row: int) -> str:
+        """Return the name of the topic at a row, even if it has been deleted."""
 
-    def row_of(self, name: str) -> int | None: ...
+    def row_of(self, name: str) -> int | None:
+        """Return the row of the named topic, or None if it is not listed."""
 
 
 class TopicsByName:
-    """All topics of a map, without a list of them."""
+    """A `TopicIndex` that presents a topic map in name order without copying it into a list."""
 
     def __init__(self, topics: TopicMap, *, is_reversed: bool = False) -> None:
         self._topics = topics
@@ -154,15 +161,18 @@ class TopicsByName:
         return len(self._topics)
 
     def _turned(self, row: int) -> int:
+        """Return the row counted from the end if the order is reversed, and unchanged otherwise."""
         return self.count - 1 - row if self._is_reversed else row
 
     def at(self, row: int) -> Topic:
+        """Return the topic at a row."""
         return self._topics.topic_at(self._order.place(self._turned(row)))
 
     def name_at(self, row: int) -> str:
         return self.at(row).name
 
     def row_of(self, name: str) -> int | None:
+        """Return the row of the named topic, or None if it is not listed."""
         place = names_before(self._topics, name)
         if place == self.count or self._topics.topic_at(place).name != name:
             return None
@@ -170,7 +180,7 @@ class TopicsByName:
 
 
 class TopicRows:
-    """A model over an index of topics."""
+    """A table model that builds topic rows on demand from a topic index."""
 
     def __init__(self, index: TopicIndex, look: TopicLook) -> None:
         self.index = index
@@ -191,6 +201,7 @@ class TopicRows:
 
 
 def topic_row(topic: Topic, look: TopicLook) -> Row:
+    """Build the table row for one topic."""
     bytes_on_disk, coming = look.sizes.get(topic.name), look.rates.rates.bytes_per_s(topic.name)
     partitions, copies, least, health, kept = _fixed_cells(topic)
     warning = Run("")
@@ -202,7 +213,7 @@ def topic_row(topic: Topic, look: TopicLook) -> Row:
         partitions,
         (copies, warning),
         least,
-        Run(f" {health.text}", health.tone),  # Keeps its count apart from the number in the column before.
+        Run(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
         look.rates.cell(topic.name),
         bytes_cell(coming),
         Run(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
@@ -215,7 +226,7 @@ def topic_row(topic: Topic, look: TopicLook) -> Row:
 
 
 def _a_day(coming: BytesRate | None) -> Run:
-    """What a day brings at the rate of now, before retention and compaction take any away."""
+    """Format the bytes written per day at the current rate, before retention and compaction."""
     if coming is None or not coming.per_s:
         return Run(UNKNOWN if coming is None else "0", Tone.MUTED)
     return Run(f"+{size(round(coming.per_s * 86_400))}")
@@ -223,9 +234,10 @@ def _a_day(coming: BytesRate | None) -> Run:
 
 @lru_cache(maxsize=1_024)
 def _fixed_cells(topic: Topic) -> tuple[Run, ...]:
-    """What stays until something in the topic changes, which is then another object.
+    """Return the cells that depend only on the topic: partition count, RF, min ISR, health and retention.
 
-    Its name is not among it: how that is written depends on the terminal.
+    They can be cached, because a changed topic is a new object. The name is excluded, because its rendering
+    depends on the terminal.
     """
     return (
         Run(number(topic.partition_count)),
@@ -237,19 +249,20 @@ def _fixed_cells(topic: Topic) -> tuple[Run, ...]:
 
 
 def retention(topic: Topic) -> str:
-    """How long records are kept; a topic that is only compacted keeps the newest of each key."""
+    """Format the topic's retention time, or its cleanup policy if it is only compacted."""
     if topic.settings.is_only_compacted:
         return safe(topic.settings.cleanup_policy or "")
     return duration_ms(topic.settings.retention_ms)
 
 
 def kept(topic: Topic) -> str:
-    """`7d`, `compact`, or `7d compact` where old records go and of the others the newest of each key stays."""
+    """Format the topic's retention and cleanup policy as `7d`, `compact`, or `7d compact` if both apply."""
     is_both = not topic.settings.is_only_compacted and "compact" in (topic.settings.cleanup_policy or "")
     return retention(topic) + (" compact" if is_both else "")
 
 
 def gone_row(name: str) -> Row:
+    """Build the placeholder row for a topic that has been deleted."""
     blank = Run("", Tone.MUTED)
     gone = Run(" deleted", Tone.MUTED)
     cells = (Run(safe(name), Tone.MUTED), blank, blank, blank, gone, *(blank,) * 7)
@@ -257,6 +270,7 @@ def gone_row(name: str) -> Row:
 
 
 def _marks(topic: Topic, look: TopicLook) -> Iterable[Run]:
+    """Yield the labels that follow a topic's name: `internal`, and the reason why its deletion is blocked."""
     if topic.is_internal:
         yield Run(" internal", Tone.MUTED, is_spare=True)
     deletion = look.deletions.get(topic.name, BEING_DELETED)
@@ -265,7 +279,7 @@ def _marks(topic: Topic, look: TopicLook) -> Iterable[Run]:
 
 
 def sort_key(column: str, sizes: Mapping[str, int], of_now: RatesView = EMPTY_VIEW) -> SortKey:
-    """What an order goes by, the least first."""
+    """Return the ascending sort key for a column. `of_now` holds the current message rates."""
     orders: dict[str, SortKey] = {
         "partitions": lambda topic: -topic.partition_count,
         "rf": lambda topic: topic.replication_factor or 0,
@@ -277,12 +291,15 @@ def sort_key(column: str, sizes: Mapping[str, int], of_now: RatesView = EMPTY_VI
 
 
 def first_order(topics: TopicMap) -> str:
-    """The first sort column. Every order but that by name shows a limited number of topics, and none may be missing."""
+    """Return the initial sort column: the message rate, or the name if there are very many topics.
+
+    Every order except by name lists a limited number of topics, and none may be missing at first.
+    """
     return rates.RATE if len(topics) <= LIMIT else "name"
 
 
 def first_topics(topics: TopicMap) -> TopicIndex:
-    """All that is listed at the start, before any rate is known."""
+    """Return the topics to list at startup in the default order, before any rate is known."""
     listed = at_once(TopicsKept(is_listed).select(topics))
     if first_order(topics) == "name":
         return TopicsByName(listed)
@@ -290,16 +307,23 @@ def first_topics(topics: TopicMap) -> TopicIndex:
 
 
 def is_listed(topic: Topic) -> bool:
-    """Kafka's own topics only while nobody can write to them: then groups cannot commit."""
+    """Return whether a topic is listed by default.
+
+    Internal topics are listed only while they reject writes, because groups then cannot commit.
+    """
     return not topic.is_internal or _refuses_writes(topic)
 
 
 def _refuses_writes(topic: Topic) -> bool:
+    """Return whether the topic has a partition that is offline or under min ISR."""
     return bool(topic.health.offline or topic.health.under_min_isr)
 
 
 def _busiest(topic: Topic, of_now: RatesView) -> int:
-    """What nobody can write to would come last, and is looked for first. Of equal ones Kafka's own come last."""
+    """Return a sort key that puts the busiest topics first, and internal topics last among equals.
+
+    Unwritable topics go to the very top. Their rate would put them last, but users look for them first.
+    """
     order = 2 * rates.rates_order(of_now, topic.name) + topic.is_internal
     return order - (_STOPPED_FIRST if _refuses_writes(topic) else 0)
 

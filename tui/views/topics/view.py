@@ -1,4 +1,4 @@
-"""Which topics, how big, how healthy."""
+"""The view of the Topics screen."""
 
 from __future__ import annotations
 
@@ -38,17 +38,19 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 
 CHANGES: Final = frozenset({"add-partitions", "edit-config", "elect", "move"})
-"""Commands about the topics that are chosen."""
+"""The commands that change the selected topics."""
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 OF_LATE: Final = {
     STOPPED: "went idle in the last five minutes",
     "began": "became active in the last five minutes",
 }
-"""Aspects of the place: what is in the title."""
+"""The title text for each location aspect that lists only topics whose activity changed recently."""
 
 
 class TopicsView(DetailedTableView):
+    """The Topics screen, which lists topics with their health, throughput, size and consumers."""
+
     ABOUT = HelpPage(
         "Topics with their health, throughput, size and consumer groups.",
         (
@@ -83,13 +85,13 @@ class TopicsView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._hides_internal = True
-        """As long as nobody looks for a name or for problems."""
+        """Whether internal topics are hidden. They are still shown while filtering by name or for problems."""
         self._hidden = 0
         self._troubled_only = False
         self._has_own_order = False
-        """Whether somebody chose one."""
+        """Whether the user has chosen a sort order."""
         self._of_late: str | None = None
-        """Only topics that began or stopped."""
+        """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
         self._readers = ReaderBook()
         self._written = LastWriteReader(state, self, self.update_view)
         self._newest = NewestRecords(state, self, self._tell)
@@ -97,9 +99,10 @@ class TopicsView(DetailedTableView):
         self._kept_for: Hashable = None
         self._order: KeptOrder[OrderedTopics] = KeptOrder(state.monotonic)
         self._ordered_by = (state.rates, state.snapshot.sizes.by_topic)
-        """The numbers of the moment when the order was made."""
+        """The rates and sizes at the time of the last sort."""
 
     def build(self) -> Steps[RowModel]:
+        """Incrementally filter and sort the topics, and return the table model."""
         snapshot = self.state.snapshot
         if not self._has_own_order:
             self.sort = (self.first_order(snapshot.topics), False)
@@ -116,24 +119,28 @@ class TopicsView(DetailedTableView):
         return rows.TopicRows(index, look)
 
     def first_order(self, topics: TopicMap) -> str:
-        """The column at the start."""
+        """Return the column to sort by until the user chooses one."""
         return rows.first_order(topics)
 
     def show_model(self, model: RowModel) -> None:
-        self._fit_columns()  # They are as wide as what they hold.
+        self._fit_columns()  # Column widths depend on the contents.
         if self._of_late is None:
             self.table.sort = self.shown_sort
         super().show_model(model)
         self._ask_for_last_writes()
 
     def tick(self) -> None:
+        """Refresh the view once per second, and poll the last writes and newest records if they are due."""
         super().tick()
         self._ask_for_last_writes()
         if self._choose_newest():
             self._newest.keep_fresh()
 
     def _choose_newest(self) -> bool:
-        """Whether records are in sight. Kafka's own topics are not read, and one in trouble tells of that."""
+        """Point the record preview at the selected topic, and return whether the preview is shown.
+
+        Internal topics are not read, and unhealthy topics show their partitions instead.
+        """
         topic = self.state.snapshot.topics.get(self.topic_here() or "")
         is_shown = self.detail_panel.display and self.state.player is None
         is_read = is_shown and topic is not None and not (topic.is_internal or topic.health.troubled)
@@ -141,7 +148,7 @@ class TopicsView(DetailedTableView):
         return is_read
 
     def _ask_for_last_writes(self) -> None:
-        """In a narrow window only the selected topic tells."""
+        """Poll the last writes of the visible topics, or only of the selected topic if that column does not fit."""
         here = self.topic_here()
         if rows.WRITTEN in self.table.shown_columns:
             self._written.look(self.looked_at())
@@ -150,9 +157,11 @@ class TopicsView(DetailedTableView):
 
     @property
     def rows_tell_time(self) -> bool:
+        """Return whether the rows depend on the current time, as they do when listing recent activity changes."""
         return self._of_late is not None
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Return the lines of the details pane for the selected topic."""
         yield from ()
         snapshot, name = self.state.snapshot, self.topic_here()
         topic = None if name is None else snapshot.topics.get(name)
@@ -174,11 +183,14 @@ class TopicsView(DetailedTableView):
         return topic_lines(topic, around, self.size.width, self.detail_height)
 
     def _sharing_a_scale(self) -> Collection[str]:
-        """What is in sight, and what is busiest, so that the scale does not change with every step."""
+        """Return the topics that determine the shared sparkline scale.
+
+        These are the visible topics plus the busiest ones, so that the scale does not change while scrolling.
+        """
         return {*self.looked_at(), *self.state.rates.busiest(BUSIEST_LOOKED_AT)}
 
     def _changed(self) -> Steps[rows.TopicIndex]:
-        """The topics that began or stopped, the newest change first."""
+        """Return the topics that recently became active or went idle, newest change first."""
         yield from ()
         topics, matches = self.state.snapshot.topics, self.name_filter.matches
         changes = changes_of_late(self.state.rates, self._of_late, self.state.now())
@@ -188,6 +200,7 @@ class TopicsView(DetailedTableView):
         return OrderedTopics(KeyOrder(list(dict.fromkeys(names))), topics)
 
     def _all(self) -> Steps[rows.TopicIndex]:
+        """Incrementally select the topics that pass the filters, and sort them by the current column."""
         snapshot = self.state.snapshot
         topics = snapshot.topics
         condition = self._condition()
@@ -199,6 +212,7 @@ class TopicsView(DetailedTableView):
             return rows.TopicsByName(topics, is_reversed=is_descending)
 
         def sort() -> Steps[OrderedTopics]:
+            """Sort the topics, and remember the rates and sizes that the order is based on."""
             self._ordered_by = (self.state.rates, snapshot.sizes.by_topic)
             key = rows.sort_key(column, snapshot.sizes.by_topic, self.state.rates)
             return ordered(topics, key, is_reversed=is_descending)
@@ -208,6 +222,7 @@ class TopicsView(DetailedTableView):
         return (yield from self._order.order(wish, topics, data, sort))
 
     def show_place(self, place: Place) -> None:
+        """Show the screen with the activity filter or the busiest-first order that `place` asks for."""
         self._of_late = place.aspect if place.aspect in OF_LATE else None
         if place.aspect == BUSIEST:
             self.sort, self._has_own_order = (RATE, False), True
@@ -216,11 +231,12 @@ class TopicsView(DetailedTableView):
             self.table.sort = None
 
     def set_sort(self, column: str, is_descending: bool) -> None:
-        """Another order is one of all topics."""
+        """Change the sort order, and clear the activity filter so that all topics are listed."""
         self._of_late, self._has_own_order = None, True
         super().set_sort(column, is_descending)
 
     def sort_remark(self) -> Line:
+        """Return the note that describes the current sort order."""
         if self._of_late is not None:
             return ()
         if self._has_own_order or self.sort[0] != RATE:
@@ -231,6 +247,7 @@ class TopicsView(DetailedTableView):
         return rows.columns(spark_width, rows.Held.by(self.state.snapshot))
 
     def _condition(self) -> TopicsKept | None:
+        """Return the cached selector for the current filters, or None if no filter is active."""
         wish = (self.name_filter.text, self._is_without_internal, self._troubled_only)
         if wish != self._kept_for:
             self._kept_for = wish
@@ -239,14 +256,17 @@ class TopicsView(DetailedTableView):
 
     @property
     def _is_without_internal(self) -> bool:
+        """Return whether internal topics are currently left out of the list."""
         return self._hides_internal and self.name_filter.is_empty and not self._troubled_only
 
     def _holds(self) -> Callable[[Topic], bool]:
+        """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
         matches = self.name_filter.matches
         hides_internal, troubled_only = self._is_without_internal, self._troubled_only
         fine = PartitionClass.OK
 
         def holds(topic: Topic) -> bool:
+            """Return whether the topic passes all the active filters."""
             if hides_internal and not rows.is_listed(topic):
                 return False
             if troubled_only and topic.health.worst is fine and not topic.is_deleting:
@@ -286,12 +306,14 @@ class TopicsView(DetailedTableView):
         return super().empty_text(model)
 
     def first_keys(self) -> Mapping[str, str]:
+        """Return the key bar's labels, with the schema command moved forward if a Schema Registry is configured."""
         if self.state.settings.schema_registry is None or "schema-here" not in self.KEYS:
             return self.KEYS
         up_to_delete = takewhile(lambda entry: entry[0] != "open", self.KEYS.items())
         return {**dict(up_to_delete), "schema-here": "schema", "command": "go", **self.KEYS}
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the available commands, including those for the topic under the cursor."""
         offered = super().offers() | {"internal", "problems-only"}
         if self.table.cursor_key is not None:
             offered |= {"open", "describe", "schema-here", "create-like", "delete", *CHANGES}
@@ -313,19 +335,22 @@ class TopicsView(DetailedTableView):
     @on(BigTable.Highlighted)
     @on(BigTable.MarkToggled)
     def _hold_order(self) -> None:
+        """Delay re-sorting while the user moves the cursor or marks rows."""
         self._order.hold()
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Open the page of the selected topic."""
         event.stop()
         self.post_message(Go(Place(ScreenName.TOPIC, str(event.key))))
 
     def topic_here(self) -> str | None:
+        """Return the name of the topic under the cursor, or None if there is no row."""
         key = self.table.cursor_key
         return key if isinstance(key, str) else None
 
     def chosen(self) -> Selection:
-        """The marked topics that are still there; else the one under the cursor."""
+        """Return the marked topics that still exist, or the topic under the cursor if there are none."""
         topics = self.state.newest.topics
         marked = sorted(
             key for key in self.shown_marks if isinstance(key, str) and topics.get(key) is not None
@@ -333,6 +358,7 @@ class TopicsView(DetailedTableView):
         return Selection(topics=tuple(marked), is_marked=True) if marked else super().chosen()
 
     def looked_at(self) -> Collection[str]:
+        """Return the names of the topics in the visible rows."""
         model = self.table.model
         if not isinstance(model, rows.TopicRows):
             return ()

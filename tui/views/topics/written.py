@@ -1,4 +1,4 @@
-"""When topics were written to last, as far as that was asked for."""
+"""The known last write times of topics, and their table cells."""
 
 from __future__ import annotations
 
@@ -17,12 +17,15 @@ NO_RECORD: Final = "no records"
 
 @frozen
 class LastWrites:
+    """The last write times of the topics that have been queried."""
+
     at_ms: Mapping[str, int | None] = field(default_factory=dict)
-    """None: no record is kept."""
+    """The timestamp of each topic's newest record, or None if the topic has no records."""
     times: Times = Times()
     now: float = 0.0
 
     def cell(self, topic: str, rate: float | None) -> Run:
+        """Format a topic's last write time, or `now` if it currently has traffic."""
         if rate:
             return Run(NOW)
         if topic not in self.at_ms:

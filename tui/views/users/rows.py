@@ -1,4 +1,4 @@
-"""SCRAM users as rows."""
+"""The columns and rows of the SCRAM user table."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ USER_COLUMNS: Final = (
 
 
 def user_rows(users: Iterable[ScramUser], matches: Callable[[str], bool]) -> list[Row]:
+    """Build a row for each user whose name matches the filter."""
     return [
         Row(user.name, (Run(safe(exact(user.name))), Run(mechanisms_text(user), Tone.MUTED)))
         for user in users
@@ -26,4 +27,5 @@ def user_rows(users: Iterable[ScramUser], matches: Callable[[str], bool]) -> lis
 
 
 def mechanisms_text(user: ScramUser) -> str:
+    """Format a user's SCRAM mechanisms with their iteration counts."""
     return ", ".join(f"{safe(name)} ({number(count)})" for name, count in sorted(user.mechanisms.items()))

@@ -1,4 +1,4 @@
-"""Who can log in by SCRAM. It is asked for while it is on screen."""
+"""The view of the SCRAM users screen."""
 
 from __future__ import annotations
 
@@ -21,6 +21,8 @@ _ON_USER: Final = frozenset({"edit-config", "set-password", "delete", "delete-us
 
 
 class UsersView(AccessView[ScramUser]):
+    """The screen that lists users with SCRAM credentials. It polls only while it is visible."""
+
     ABOUT = HelpPage(
         "Users that have SCRAM credentials.",
         (("MECHANISMS", "with iteration counts; brokers never return passwords"),),
@@ -40,15 +42,19 @@ class UsersView(AccessView[ScramUser]):
     }
 
     async def fetch(self, cluster: Cluster) -> tuple[ScramUser, ...]:
+        """Fetch the SCRAM users from the cluster."""
         return await fetch_users(cluster.pool)
 
     def rows(self, values: tuple[ScramUser, ...]) -> list[Row]:
+        """Build a row for each user that matches the filter."""
         return rows.user_rows(values, self.name_filter.matches)
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the available commands, including those for the selected user."""
         on_user = _ON_USER if self.table.cursor_key is not None else frozenset()
         return super().offers() | {"add-rule", "add-user"} | on_user
 
     def chosen(self) -> Selection:
+        """Return the user under the cursor."""
         name = self.table.cursor_key
         return Selection(thing=None if name is None else UserHere(str(name)), listed=UserHere.kind)
