@@ -22,10 +22,10 @@ NO_GROUP: Final = "none"
 MOST_NAMED: Final = 4
 AT_ONCE: Final = 2_000
 """The number of group partitions to process before yielding to the event loop."""
-_OF_WORKERS: Final = ("connect", "sr")
+_ELECTION_PROTOCOLS: Final = ("connect", "sr")
 """The protocols of groups that only elect a leader: Kafka Connect and Schema Registry."""
-_ORDER: Final = {severity: place for place, severity in enumerate(Severity)}
-_WORDS: Final = {
+_SEVERITY_RANK: Final = {severity: rank for rank, severity in enumerate(Severity)}
+_PROBLEM_LABELS: Final = {
     Kind.GROUP_LOSING_RECORDS: " losing records",
     Kind.GROUP_STUCK: " stuck",
     Kind.GROUP_BEHIND: " falling behind",
@@ -66,18 +66,20 @@ class Readers:
         is_complete: bool,
     ) -> None:
         self._by_topic = by_topic
-        self._late = late
+        self._lagging_topics = late
         self._problems: dict[str, Problem] = {}
         for problem in problems.problems:
             group = problem.about.group
             if group is not None and problem.severity is not Severity.NOTE:
                 known = self._problems.get(group, problem)
-                self._problems[group] = min(known, problem, key=lambda one: _ORDER[one.severity])
-        wrong = {problem.about.connector: problem for problem in problems.problems}
+                self._problems[group] = min(
+                    known, problem, key=lambda candidate: _SEVERITY_RANK[candidate.severity]
+                )
+        connector_problems = {problem.about.connector: problem for problem in problems.problems}
         self._sinks = [
-            (connector, wrong[connector.key])
+            (connector, connector_problems[connector.key])
             for connector in connectors.in_trouble
-            if connector.kind == SINK and connector.key in wrong
+            if connector.kind == SINK and connector.key in connector_problems
         ]
         """The failed sink connectors. They are tracked separately, because their groups may never have consumed
         anything.
@@ -87,53 +89,59 @@ class Readers:
 
     def of(self, topic: str) -> list[Reader]:
         """Return the consumers of a topic, sorted by the severity of their problems and then by name."""
-        sinks = [each for each in self._sinks if each[0].has(topic) and topic != each[0].dead_letters]
-        theirs = {connector.group for connector, _ in sinks}
-        found = [Reader(connector.key, problem) for connector, problem in sinks]
-        found += [
-            Reader(name, self._problem(name, topic))
+        sinks = [sink for sink in self._sinks if sink[0].has(topic) and topic != sink[0].dead_letters]
+        sink_groups = {connector.group for connector, _ in sinks}
+        consumers = [Reader(connector.key, problem) for connector, problem in sinks]
+        consumers += [
+            Reader(name, self._group_problem(name, topic))
             for name in self._by_topic.get(topic, ())
-            if name not in theirs
+            if name not in sink_groups
         ]
-        return sorted(found, key=_weight)
+        return sorted(consumers, key=_consumer_sort_key)
 
-    def _problem(self, group: str, topic: str) -> Problem | None:
+    def _group_problem(self, group: str, topic: str) -> Problem | None:
         """Return the group's worst problem, or None if it has none or lags only on other topics."""
-        late = self._late.get(group)
-        return self._problems.get(group) if not late or topic in late else None
+        lagging = self._lagging_topics.get(group)
+        return self._problems.get(group) if not lagging or topic in lagging else None
 
     def cell(self, topic: Topic) -> Cell:
         """Format the topic's consumers as a table cell, such as `✕ reports stuck, billing`.
 
         The cell says `none` only if all groups are known.
         """
-        found = self.of(topic.name)
-        if not found:
-            nobody = "" if topic.is_internal else NO_GROUP if self.is_complete else UNKNOWN
-            return Run(nobody, Tone.MUTED)
+        consumers = self.of(topic.name)
+        if not consumers:
+            placeholder = "" if topic.is_internal else NO_GROUP if self.is_complete else UNKNOWN
+            return Run(placeholder, Tone.MUTED)
         runs: list[Run] = []
-        for reader in found[:MOST_NAMED]:
+        for consumer in consumers[:MOST_NAMED]:
             runs.append(Run(", " if runs else ""))
-            if reader.problem is None:
-                runs.append(Run(safe(reader.name)))
+            if consumer.problem is None:
+                runs.append(Run(safe(consumer.name)))
                 continue
-            sign, tone = reader.sign.text, reader.sign.tone
-            runs.append(Run(f"{sign} {safe(reader.name)}", tone))
-            words = " stopped" if reader.problem.effect.members == 0 else _WORDS.get(reader.problem.kind, "")
-            runs.append(Run(words, tone, is_spare=True))
-        left = len(found) - MOST_NAMED
-        return (*runs, Run(f" and {left:,} more")) if left > 0 else tuple(runs)
+            symbol, tone = consumer.sign.text, consumer.sign.tone
+            runs.append(Run(f"{symbol} {safe(consumer.name)}", tone))
+            label = (
+                " stopped"
+                if consumer.problem.effect.members == 0
+                else _PROBLEM_LABELS.get(consumer.problem.kind, "")
+            )
+            runs.append(Run(label, tone, is_spare=True))
+        omitted = len(consumers) - MOST_NAMED
+        return (*runs, Run(f" and {omitted:,} more")) if omitted > 0 else tuple(runs)
 
 
-def _weight(reader: Reader) -> tuple[int, str]:
+def _consumer_sort_key(consumer: Reader) -> tuple[int, str]:
     """Return a sort key that puts consumers with the worst problems first, and then sorts by name."""
-    return len(_ORDER) if reader.problem is None else _ORDER[reader.problem.severity], reader.name
+    return len(_SEVERITY_RANK) if consumer.problem is None else _SEVERITY_RANK[
+        consumer.problem.severity
+    ], consumer.name
 
 
 NOT_KNOWN: Final = Readers({}, {}, NOT_LOOKED, is_complete=False)
 
 
-class _Read(NamedTuple):
+class _GroupTopics(NamedTuple):
     """The topics that one group consumes, and those on which it lags (`late`)."""
 
     detail: GroupDetail
@@ -145,7 +153,7 @@ class ReaderBook:
     """A builder of `ConsumerIndex` objects that re-examines only the groups whose details have changed."""
 
     def __init__(self) -> None:
-        self._read: dict[str, _Read] = {}
+        self._group_topics: dict[str, _GroupTopics] = {}
         self._by_topic: dict[str, list[str]] = {}
         self._seen: tuple[GroupsView, ProblemsView, ConnectorsView] = (EMPTY_GROUPS, NOT_LOOKED, NOT_ASKED)
         self._readers = NOT_KNOWN
@@ -155,39 +163,43 @@ class ReaderBook:
     ) -> Steps[Readers]:
         """Incrementally update and return the consumer index. It is reused if no input has changed."""
         if groups is not self._seen[0]:
-            yield from self._take(groups)
-        new = (groups, problems, connectors)
-        if any(one is not seen for one, seen in zip(new, self._seen, strict=True)):
-            self._seen = new
-            late = {name: read.late for name, read in self._read.items() if read.late}
-            self._readers = Readers(self._by_topic, late, problems, connectors, is_complete=knows_all(groups))
+            yield from self._index_groups(groups)
+        inputs = (groups, problems, connectors)
+        if any(current is not previous for current, previous in zip(inputs, self._seen, strict=True)):
+            self._seen = inputs
+            lagging = {name: entry.late for name, entry in self._group_topics.items() if entry.late}
+            self._readers = Readers(
+                self._by_topic, lagging, problems, connectors, is_complete=knows_all(groups)
+            )
         return self._readers
 
-    def _take(self, groups: GroupsView) -> Steps[None]:
+    def _index_groups(self, groups: GroupsView) -> Steps[None]:
         """Incrementally rebuild the mapping from each topic to the groups that consume it."""
         by_topic: dict[str, list[str]] = {}
-        looked_at = 0
+        processed = 0
         for name, detail in groups.details.items():
-            read = self._read.get(name)
-            if read is None or read.detail is not detail:
-                read = self._read[name] = _read(detail)
-                looked_at += len(detail.parts or ())
-                if looked_at >= AT_ONCE:
-                    looked_at = 0
+            entry = self._group_topics.get(name)
+            if entry is None or entry.detail is not detail:
+                entry = self._group_topics[name] = _group_topics(detail)
+                processed += len(detail.parts or ())
+                if processed >= AT_ONCE:
+                    processed = 0
                     yield
-            for topic in read.topics:
+            for topic in entry.topics:
                 by_topic.setdefault(topic, []).append(name)
         self._by_topic = by_topic
-        self._read = {name: read for name, read in self._read.items() if name in groups.details}
+        self._group_topics = {
+            name: entry for name, entry in self._group_topics.items() if name in groups.details
+        }
 
 
-def _read(detail: GroupDetail) -> _Read:
+def _group_topics(detail: GroupDetail) -> _GroupTopics:
     """Return the topics that a group consumes and those on which it lags or has lost records."""
     parts = detail.parts or ()
-    late = frozenset(
+    lagging = frozenset(
         part.topic for part in parts if part.status not in (None, LagStatus.OK) or part.lost or is_late(part)
     )
-    return _Read(detail, tuple(dict.fromkeys(part.topic for part in parts)), late)
+    return _GroupTopics(detail, tuple(dict.fromkeys(part.topic for part in parts)), lagging)
 
 
 def knows_all(groups: GroupsView) -> bool:
@@ -198,5 +210,5 @@ def knows_all(groups: GroupsView) -> bool:
     return all(
         (detail := details.get(name)) is not None and detail.parts is not None and not detail.is_partial
         for name, group in groups.by_name.items()
-        if group.protocol not in _OF_WORKERS
+        if group.protocol not in _ELECTION_PROTOCOLS
     )

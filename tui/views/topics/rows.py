@@ -39,8 +39,8 @@ ONE_COPY: Final = "RF 1"
 WRITTEN: Final = "written"
 """The key of the last write column. Last writes are requested for all visible rows only while it is shown."""
 _OK: Final = Run("ok", Tone.MUTED)
-_STOPPED_FIRST: Final = 1 << 60
-_MORE_WITH_ONE_COPY: Final = key_of(Kind.ONE_COPY, About(place="others"))
+_UNWRITABLE_PRIORITY: Final = 1 << 60
+_OTHER_SINGLE_REPLICA_KEY: Final = key_of(Kind.ONE_COPY, About(place="others"))
 
 
 class Held(NamedTuple):
@@ -55,12 +55,12 @@ class Held(NamedTuple):
         """Compute the column widths for the topics in a snapshot."""
         topics = snapshot.topics
         health = topics.health
-        is_calm = health.worst is PartitionClass.OK and not (
+        is_healthy = health.worst is PartitionClass.OK and not (
             health.moving or health.not_loaded or topics.deleting
         )
         size_width = max(6, len(mark_for(snapshot, LOG_DIRECTORIES)))
         return Held(
-            max([8, *(chunk.longest_name for chunk in topics.chunks)]), 8 if is_calm else 18, size_width
+            max([8, *(chunk.longest_name for chunk in topics.chunks)]), 8 if is_healthy else 18, size_width
         )
 
 
@@ -129,7 +129,7 @@ class TopicLook:
         If there are many such topics, the list names only some, and one problem covers the rest.
         """
         known = self.problems.by_key
-        return key_of(Kind.ONE_COPY, About(topic=name)) in known or _MORE_WITH_ONE_COPY in known
+        return key_of(Kind.ONE_COPY, About(topic=name)) in known or _OTHER_SINGLE_REPLICA_KEY in known
 
 
 class TopicIndex(Protocol):
@@ -160,23 +160,23 @@ class TopicsByName:
     def count(self) -> int:
         return len(self._topics)
 
-    def _turned(self, row: int) -> int:
+    def _apply_direction(self, row: int) -> int:
         """Return the row counted from the end if the order is reversed, and unchanged otherwise."""
         return self.count - 1 - row if self._is_reversed else row
 
     def at(self, row: int) -> Topic:
         """Return the topic at a row."""
-        return self._topics.topic_at(self._order.place(self._turned(row)))
+        return self._topics.topic_at(self._order.place(self._apply_direction(row)))
 
     def name_at(self, row: int) -> str:
         return self.at(row).name
 
     def row_of(self, name: str) -> int | None:
         """Return the row of the named topic, or None if it is not listed."""
-        place = names_before(self._topics, name)
-        if place == self.count or self._topics.topic_at(place).name != name:
+        position = names_before(self._topics, name)
+        if position == self.count or self._topics.topic_at(position).name != name:
             return None
-        return self._turned(self._order.row(place))
+        return self._apply_direction(self._order.row(position))
 
 
 class TopicRows:
@@ -184,7 +184,7 @@ class TopicRows:
 
     def __init__(self, index: TopicIndex, look: TopicLook) -> None:
         self.index = index
-        self._look = look
+        self._context = look
 
     @property
     def count(self) -> int:
@@ -194,7 +194,7 @@ class TopicRows:
         topic = self.index.at(index)
         if topic is None:
             return gone_row(self.index.name_at(index))
-        return topic_row(topic, self._look)
+        return topic_row(topic, self._context)
 
     def index_of(self, key: Hashable) -> int | None:
         return self.index.row_of(key) if isinstance(key, str) else None
@@ -202,34 +202,34 @@ class TopicRows:
 
 def topic_row(topic: Topic, look: TopicLook) -> Row:
     """Build the table row for one topic."""
-    bytes_on_disk, coming = look.sizes.get(topic.name), look.rates.rates.bytes_per_s(topic.name)
-    partitions, copies, least, health, kept = _fixed_cells(topic)
+    bytes_on_disk, bytes_in = look.sizes.get(topic.name), look.rates.rates.bytes_per_s(topic.name)
+    partitions, replication_factor, min_isr, health, retention_cell = _fixed_cells(topic)
     warning = Run("")
     if topic.replication_factor == 1 and look.has_more_brokers:
         warning = Run(" ▲", Tone.WARN) if look.warns_of_one_copy(topic.name) else warning
         health = Run(ONE_COPY) if health == _OK else health
     cells = (
-        line(Run(safe(topic.name)), *_marks(topic, look)),
+        line(Run(safe(topic.name)), *_name_suffixes(topic, look)),
         partitions,
-        (copies, warning),
-        least,
+        (replication_factor, warning),
+        min_isr,
         Run(f" {health.text}", health.tone),  # The space separates it from the previous column's number.
         look.rates.cell(topic.name),
-        bytes_cell(coming),
+        bytes_cell(bytes_in),
         Run(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
-        _a_day(coming),
-        kept,
+        _daily_growth_cell(bytes_in),
+        retention_cell,
         look.written.cell(topic.name, look.rates.rates.per_s(topic.name)),
         look.readers.cell(topic),
     )
     return Row(topic.name, cells, marked=topic.name in look.marks)
 
 
-def _a_day(coming: BytesRate | None) -> Run:
+def _daily_growth_cell(bytes_in: BytesRate | None) -> Run:
     """Format the bytes written per day at the current rate, before retention and compaction."""
-    if coming is None or not coming.per_s:
-        return Run(UNKNOWN if coming is None else "0", Tone.MUTED)
-    return Run(f"+{size(round(coming.per_s * 86_400))}")
+    if bytes_in is None or not bytes_in.per_s:
+        return Run(UNKNOWN if bytes_in is None else "0", Tone.MUTED)
+    return Run(f"+{size(round(bytes_in.per_s * 86_400))}")
 
 
 @lru_cache(maxsize=1_024)
@@ -269,11 +269,11 @@ def gone_row(name: str) -> Row:
     return Row(name, cells, Tone.MUTED)
 
 
-def _marks(topic: Topic, look: TopicLook) -> Iterable[Run]:
+def _name_suffixes(topic: Topic, context: TopicLook) -> Iterable[Run]:
     """Yield the labels that follow a topic's name: `internal`, and the reason why its deletion is blocked."""
     if topic.is_internal:
         yield Run(" internal", Tone.MUTED, is_spare=True)
-    deletion = look.deletions.get(topic.name, BEING_DELETED)
+    deletion = context.deletions.get(topic.name, BEING_DELETED)
     if topic.is_deleting and deletion != BEING_DELETED:
         yield Run(f" {deletion}", Tone.WARN)
 
@@ -285,7 +285,7 @@ def sort_key(column: str, sizes: Mapping[str, int], of_now: RatesView = EMPTY_VI
         "rf": lambda topic: topic.replication_factor or 0,
         "health": health_order,
         "size": lambda topic: -sizes.get(topic.name, -1),
-        rates.RATE: lambda topic: _busiest(topic, of_now),
+        rates.RATE: lambda topic: _busiest_first_key(topic, of_now),
     }
     return orders[column]
 
@@ -311,21 +311,21 @@ def is_listed(topic: Topic) -> bool:
 
     Internal topics are listed only while they reject writes, because groups then cannot commit.
     """
-    return not topic.is_internal or _refuses_writes(topic)
+    return not topic.is_internal or _is_unwritable(topic)
 
 
-def _refuses_writes(topic: Topic) -> bool:
+def _is_unwritable(topic: Topic) -> bool:
     """Return whether the topic has a partition that is offline or under min ISR."""
     return bool(topic.health.offline or topic.health.under_min_isr)
 
 
-def _busiest(topic: Topic, of_now: RatesView) -> int:
+def _busiest_first_key(topic: Topic, current_rates: RatesView) -> int:
     """Return a sort key that puts the busiest topics first, and internal topics last among equals.
 
     Unwritable topics go to the very top. Their rate would put them last, but users look for them first.
     """
-    order = 2 * rates.rates_order(of_now, topic.name) + topic.is_internal
-    return order - (_STOPPED_FIRST if _refuses_writes(topic) else 0)
+    order = 2 * rates.rates_order(current_rates, topic.name) + topic.is_internal
+    return order - (_UNWRITABLE_PRIORITY if _is_unwritable(topic) else 0)
 
 
 SORTS: Final = (rates.RATE, "name", "health", "size", "partitions", "rf")

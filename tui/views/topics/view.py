@@ -86,16 +86,16 @@ class TopicsView(DetailedTableView):
         super().__init__(state)
         self._hides_internal = True
         """Whether internal topics are hidden. They are still shown while filtering by name or for problems."""
-        self._hidden = 0
-        self._troubled_only = False
-        self._has_own_order = False
+        self._hidden_count = 0
+        self._problems_only = False
+        self._has_user_sort = False
         """Whether the user has chosen a sort order."""
-        self._of_late: str | None = None
+        self._activity_filter: str | None = None
         """The key in `ACTIVITY_FILTERS` that limits the list, or None to list all topics."""
-        self._readers = ReaderBook()
-        self._written = LastWriteReader(state, self, self.update_view)
+        self._consumers = ReaderBook()
+        self._last_writes = LastWriteReader(state, self, self.update_view)
         self._newest = NewestRecords(state, self, self._tell)
-        self._kept: TopicsKept | None = None
+        self._selector: TopicsKept | None = None
         self._kept_for: Hashable = None
         self._order: KeptOrder[OrderedTopics] = KeptOrder(state.monotonic)
         self._ordered_by = (state.rates, state.snapshot.sizes.by_topic)
@@ -104,19 +104,25 @@ class TopicsView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Incrementally filter and sort the topics, and return the table model."""
         snapshot = self.state.snapshot
-        if not self._has_own_order:
+        if not self._has_user_sort:
             self.sort = (self.first_order(snapshot.topics), False)
-        index = yield from self._changed() if self._of_late else self._all()
-        rates = self.state.rate_look(self.spark_width, self._sharing_a_scale)
-        look = rows.TopicLook.at(snapshot, self.state.problems)
-        column = None if self._of_late else self.sort[0]
-        if column == RATE and self._has_own_order:
+        index = (
+            yield from self._activity_change_index() if self._activity_filter else self._sorted_topic_index()
+        )
+        rates = self.state.rate_look(self.spark_width, self._shared_scale_topics)
+        context = rows.TopicLook.at(snapshot, self.state.problems)
+        column = None if self._activity_filter else self.sort[0]
+        if column == RATE and self._has_user_sort:
             rates = replace(rates, ordered_by=self._ordered_by[0])
         elif column == "size":
-            look = replace(look, sizes=self._ordered_by[1])
-        readers = yield from self._readers.look(self.state.groups, self.state.problems, self.state.connectors)
-        look = replace(look, rates=rates, marks=self.marks, readers=readers, written=self._written.told)
-        return rows.TopicRows(index, look)
+            context = replace(context, sizes=self._ordered_by[1])
+        readers = yield from self._consumers.look(
+            self.state.groups, self.state.problems, self.state.connectors
+        )
+        context = replace(
+            context, rates=rates, marks=self.marks, readers=readers, written=self._last_writes.told
+        )
+        return rows.TopicRows(index, context)
 
     def first_order(self, topics: TopicMap) -> str:
         """Return the column to sort by until the user chooses one."""
@@ -124,19 +130,19 @@ class TopicsView(DetailedTableView):
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # Column widths depend on the contents.
-        if self._of_late is None:
+        if self._activity_filter is None:
             self.table.sort = self.shown_sort
         super().show_model(model)
-        self._ask_for_last_writes()
+        self._poll_last_writes()
 
     def tick(self) -> None:
         """Refresh the view once per second, and poll the last writes and newest records if they are due."""
         super().tick()
-        self._ask_for_last_writes()
-        if self._choose_newest():
+        self._poll_last_writes()
+        if self._update_preview_topic():
             self._newest.keep_fresh()
 
-    def _choose_newest(self) -> bool:
+    def _update_preview_topic(self) -> bool:
         """Point the record preview at the selected topic, and return whether the preview is shown.
 
         Internal topics are not read, and unhealthy topics show their partitions instead.
@@ -147,18 +153,18 @@ class TopicsView(DetailedTableView):
         self._newest.choose(topic if is_read else None)
         return is_read
 
-    def _ask_for_last_writes(self) -> None:
+    def _poll_last_writes(self) -> None:
         """Poll the last writes of the visible topics, or only of the selected topic if that column does not fit."""
-        here = self.topic_here()
+        selected = self.topic_here()
         if rows.WRITTEN in self.table.shown_columns:
-            self._written.look(self.looked_at())
-        elif here is not None and self.detail_panel.display:
-            self._written.look((here,))
+            self._last_writes.look(self.looked_at())
+        elif selected is not None and self.detail_panel.display:
+            self._last_writes.look((selected,))
 
     @property
     def rows_tell_time(self) -> bool:
         """Return whether the rows depend on the current time, as they do when listing recent activity changes."""
-        return self._of_late is not None
+        return self._activity_filter is not None
 
     def details(self) -> Steps[Sequence[Line]]:
         """Return the lines of the details pane for the selected topic."""
@@ -168,45 +174,45 @@ class TopicsView(DetailedTableView):
         if topic is None:
             return ()
         state = self.state
-        around = Surroundings(
+        context = Surroundings(
             BrokerStates.in_snapshot(snapshot),
-            (yield from self._readers.look(state.groups, state.problems, state.connectors)),
+            (yield from self._consumers.look(state.groups, state.problems, state.connectors)),
             state.groups,
             RateLook(state.rates),
             state.times.shown_zone,
             state.glyphs,
-            self._written.told,
+            self._last_writes.told,
             state.connectors,
             snapshot.sizes,
-            self._newest.lines if self._choose_newest() else None,
+            self._newest.lines if self._update_preview_topic() else None,
         )
-        return topic_lines(topic, around, self.size.width, self.detail_height)
+        return topic_lines(topic, context, self.size.width, self.detail_height)
 
-    def _sharing_a_scale(self) -> Collection[str]:
+    def _shared_scale_topics(self) -> Collection[str]:
         """Return the topics that determine the shared sparkline scale.
 
         These are the visible topics plus the busiest ones, so that the scale does not change while scrolling.
         """
         return {*self.looked_at(), *self.state.rates.busiest(BUSIEST_LOOKED_AT)}
 
-    def _changed(self) -> Steps[rows.TopicIndex]:
+    def _activity_change_index(self) -> Steps[rows.TopicIndex]:
         """Return the topics that recently became active or went idle, newest change first."""
         yield from ()
         topics, matches = self.state.snapshot.topics, self.name_filter.matches
-        changes = changes_of_late(self.state.rates, self._of_late, self.state.now())
-        if self._of_late == STOPPED:
-            changes = sorted([*changes, *cut_off(topics, self.state.rates)], key=lambda each: -each.at)
+        changes = changes_of_late(self.state.rates, self._activity_filter, self.state.now())
+        if self._activity_filter == STOPPED:
+            changes = sorted([*changes, *cut_off(topics, self.state.rates)], key=lambda entry: -entry.at)
         names = [name for change in changes if topics.get(name := change.topic) is not None and matches(name)]
         return OrderedTopics(KeyOrder(list(dict.fromkeys(names))), topics)
 
-    def _all(self) -> Steps[rows.TopicIndex]:
+    def _sorted_topic_index(self) -> Steps[rows.TopicIndex]:
         """Incrementally select the topics that pass the filters, and sort them by the current column."""
         snapshot = self.state.snapshot
         topics = snapshot.topics
-        condition = self._condition()
-        if condition is not None:
-            topics = yield from condition.select(topics)
-        self._hidden = len(snapshot.topics) - len(topics) if self._is_without_internal else 0
+        selector = self._topic_selector()
+        if selector is not None:
+            topics = yield from selector.select(topics)
+        self._hidden_count = len(snapshot.topics) - len(topics) if self._is_hiding_internal else 0
         column, is_descending = self.sort
         if column == "name":
             return rows.TopicsByName(topics, is_reversed=is_descending)
@@ -217,63 +223,63 @@ class TopicsView(DetailedTableView):
             key = rows.sort_key(column, snapshot.sizes.by_topic, self.state.rates)
             return ordered(topics, key, is_reversed=is_descending)
 
-        data = {"size": snapshot.sizes.revision, RATE: self.state.rates.revision}.get(column, 0)
-        wish = (self.sort, self._kept_for, self.state.rates.revision > 0)
-        return (yield from self._order.order(wish, topics, data, sort))
+        revision = {"size": snapshot.sizes.revision, RATE: self.state.rates.revision}.get(column, 0)
+        cache_key = (self.sort, self._kept_for, self.state.rates.revision > 0)
+        return (yield from self._order.order(cache_key, topics, revision, sort))
 
     def show_place(self, place: Place) -> None:
         """Show the screen with the activity filter or the busiest-first order that `place` asks for."""
-        self._of_late = place.aspect if place.aspect in OF_LATE else None
+        self._activity_filter = place.aspect if place.aspect in OF_LATE else None
         if place.aspect == BUSIEST:
-            self.sort, self._has_own_order = (RATE, False), True
+            self.sort, self._has_user_sort = (RATE, False), True
         super().show_place(place)
-        if self._of_late is not None:
+        if self._activity_filter is not None:
             self.table.sort = None
 
     def set_sort(self, column: str, is_descending: bool) -> None:
         """Change the sort order, and clear the activity filter so that all topics are listed."""
-        self._of_late, self._has_own_order = None, True
+        self._activity_filter, self._has_user_sort = None, True
         super().set_sort(column, is_descending)
 
     def sort_remark(self) -> Line:
         """Return the note that describes the current sort order."""
-        if self._of_late is not None:
+        if self._activity_filter is not None:
             return ()
-        if self._has_own_order or self.sort[0] != RATE:
+        if self._has_user_sort or self.sort[0] != RATE:
             return super().sort_remark()
         return (Run("busiest first", Tone.MUTED),) if self.state.rates.revision else ()
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         return rows.columns(spark_width, rows.Held.by(self.state.snapshot))
 
-    def _condition(self) -> TopicsKept | None:
+    def _topic_selector(self) -> TopicsKept | None:
         """Return the cached selector for the current filters, or None if no filter is active."""
-        wish = (self.name_filter.text, self._is_without_internal, self._troubled_only)
-        if wish != self._kept_for:
-            self._kept_for = wish
-            self._kept = None if wish == ("", False, False) else TopicsKept(self._holds())
-        return self._kept
+        cache_key = (self.name_filter.text, self._is_hiding_internal, self._problems_only)
+        if cache_key != self._kept_for:
+            self._kept_for = cache_key
+            self._selector = None if cache_key == ("", False, False) else TopicsKept(self._holds())
+        return self._selector
 
     @property
-    def _is_without_internal(self) -> bool:
+    def _is_hiding_internal(self) -> bool:
         """Return whether internal topics are currently left out of the list."""
-        return self._hides_internal and self.name_filter.is_empty and not self._troubled_only
+        return self._hides_internal and self.name_filter.is_empty and not self._problems_only
 
     def _holds(self) -> Callable[[Topic], bool]:
         """Return a function that tests whether a topic passes the name, internal and problems-only filters."""
         matches = self.name_filter.matches
-        hides_internal, troubled_only = self._is_without_internal, self._troubled_only
-        fine = PartitionClass.OK
+        hides_internal, problems_only = self._is_hiding_internal, self._problems_only
+        healthy = PartitionClass.OK
 
-        def holds(topic: Topic) -> bool:
+        def passes_filters(topic: Topic) -> bool:
             """Return whether the topic passes all the active filters."""
             if hides_internal and not rows.is_listed(topic):
                 return False
-            if troubled_only and topic.health.worst is fine and not topic.is_deleting:
+            if problems_only and topic.health.worst is healthy and not topic.is_deleting:
                 return False
             return matches(topic.name)
 
-        return holds
+        return passes_filters
 
     def title(self) -> Line:
         topics = self.state.snapshot.topics
@@ -281,25 +287,29 @@ class TopicsView(DetailedTableView):
         if not self.state.snapshot.is_loaded:
             return (name, Run("  not loaded", Tone.MUTED))
         shown = self.table.model.count
-        if self._of_late is not None:
-            late = Run(f"  {number(shown)} {OF_LATE[self._of_late]}, newest first", Tone.ACCENT)
-            return (name, late)
+        if self._activity_filter is not None:
+            activity = Run(f"  {number(shown)} {OF_LATE[self._activity_filter]}, newest first", Tone.ACCENT)
+            return (name, activity)
         runs = [*rows.title(shown, len(topics))]
         if shown == LIMIT and self.sort[0] != "name":
-            words = f"  the first {number(LIMIT)} of {number(len(topics))} in this order"
-            runs = [name, Run(words, Tone.MUTED)]
-        if self._troubled_only:
+            text = f"  the first {number(LIMIT)} of {number(len(topics))} in this order"
+            runs = [name, Run(text, Tone.MUTED)]
+        if self._problems_only:
             runs.append(Run("  problems only", Tone.ACCENT))
-        elif self._hidden and shown != LIMIT:
-            words = f"({self.state.key('internal')} to show)"
-            hidden = Run(f"   {number(self._hidden)} internal hidden {words}", Tone.MUTED)
+        elif self._hidden_count and shown != LIMIT:
+            text = f"({self.state.key('internal')} to show)"
+            hidden = Run(f"   {number(self._hidden_count)} internal hidden {text}", Tone.MUTED)
             runs = [*rows.title(shown, None), hidden]
         return tuple(runs)
 
     def empty_text(self, model: RowModel) -> str:
-        if self.state.snapshot.knows_topics and self._of_late is not None and self.name_filter.is_empty:
-            return f"No topic {OF_LATE[self._of_late]}."
-        if self.state.snapshot.knows_topics and self._troubled_only and self.name_filter.is_empty:
+        if (
+            self.state.snapshot.knows_topics
+            and self._activity_filter is not None
+            and self.name_filter.is_empty
+        ):
+            return f"No topic {OF_LATE[self._activity_filter]}."
+        if self.state.snapshot.knows_topics and self._problems_only and self.name_filter.is_empty:
             return "No topics have problems."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
@@ -325,7 +335,7 @@ class TopicsView(DetailedTableView):
                 self._hides_internal = not self._hides_internal
                 self.rebuild_from_start()
             case "problems-only":
-                self._troubled_only = not self._troubled_only
+                self._problems_only = not self._problems_only
                 self.rebuild_from_start()
             case "describe":
                 self.post_message(Go(Place(ScreenName.TOPIC, self.topic_here(), "configuration")))

@@ -17,7 +17,7 @@ from ktui.widgets.tables.rows import Row
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
 
-_ON_USER: Final = frozenset({"edit-config", "set-password", "delete", "delete-user"})
+_USER_COMMANDS: Final = frozenset({"edit-config", "set-password", "delete", "delete-user"})
 
 
 class UsersView(AccessView[ScramUser]):
@@ -51,8 +51,8 @@ class UsersView(AccessView[ScramUser]):
 
     def offers(self) -> frozenset[str]:
         """Return the names of the available commands, including those for the selected user."""
-        on_user = _ON_USER if self.table.cursor_key is not None else frozenset()
-        return super().offers() | {"add-rule", "add-user"} | on_user
+        user_commands = _USER_COMMANDS if self.table.cursor_key is not None else frozenset()
+        return super().offers() | {"add-rule", "add-user"} | user_commands
 
     def chosen(self) -> Selection:
         """Return the user under the cursor."""
