@@ -90,7 +90,8 @@ def _describe_clients(problem: Problem, topics: Sequence[str], readers: Readers)
         return listing(internal_uses, "and")
     # The heading already names the problem's own topic.
     producers = f"producers to {_join_names(others)}" if problem.about.topic is None else "its producers"
-    return f"{', '.join([*internal_uses, 'and ']) if internal_uses else ''}{producers} ({_describe_consumers(others, readers)})"
+    prefix = ", ".join([*internal_uses, "and "]) if internal_uses else ""
+    return f"{prefix}{producers} ({_describe_consumers(others, readers)})"
 
 
 def _describe_consumers(topics: Sequence[str], readers: Readers) -> str:

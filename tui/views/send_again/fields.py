@@ -54,7 +54,7 @@ class MarkedLines(LinesInput):
         return self._snap_to_value_end(super().get_cursor_up_location())
 
     def _snap_to_value_end(self, target: Location) -> Location:
-        """Move a cursor target to the end of its line's JSON value, if the cursor is currently at the end of a value."""
+        """Move a cursor target to the end of its line's JSON value, if the cursor is now at the end of a value."""
         is_at_end = self.text.startswith("{\n") and self.cursor_location == self._value_end(
             self.cursor_location[0]
         )

@@ -81,7 +81,7 @@ class SendAgainForm(FormScreen):
         may_move = not any(decoder.is_masked(record.topic, part, record.headers) for part in RecordPart)
         super().__init__(
             "Resend a record",
-            tuple(_fields(draft, may_move=may_move)),
+            tuple(_field_specs(draft, may_move=may_move)),
             check=self._validation_errors,
             submit=self._produce_record,
             preview=self._preview_lines,
@@ -154,7 +154,7 @@ class SendAgainForm(FormScreen):
             await asyncio.sleep(AGAIN_S)
 
     def _apply_edits(self, values: Mapping[str, str]) -> Edited:
-        """Apply the form values to the draft. The result is cached, because the form needs it several times per edit."""
+        """Apply the form values to the draft. The result is cached, because it is needed several times per edit."""
         if self._edit_cache is None or self._edit_cache[0] != values:
             self._edit_cache = values, self._draft.edited(values)
         return self._edit_cache[1]
@@ -223,7 +223,7 @@ class SendAgainForm(FormScreen):
         return FormOutcome(True)
 
 
-def _fields(draft: Draft, *, may_move: bool) -> Iterator[FieldSpec]:
+def _field_specs(draft: Draft, *, may_move: bool) -> Iterator[FieldSpec]:
     """Yield the form fields for a draft, omitting the parts that cannot be edited.
 
     The topic field is included only if `may_move` is true.

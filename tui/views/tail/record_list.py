@@ -83,7 +83,7 @@ class RecordList:
         return look is not None and not look.suits(state.times, self._panes.line_width, state.now())
 
     def show(self, view: TailSnapshot) -> None:
-        """Display the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
+        """Show the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""
         window, lines = view.window, self._lines
         formatter = self.look or self._reset_formatter()
         layout = formatter.layout

@@ -97,7 +97,7 @@ def record_lines(record: Record, look: RecordLook, why: str) -> tuple[Line, ...]
 
 
 def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ...]:
-    """Return the lines for the pane next to the list: time, partition, offset, size, the first headers and the value."""
+    """Return the lines for the pane beside the list: time, partition, offset, size, the first headers and the value."""
     headers = look.decoder.headers_of(record)[:_MAX_PANE_HEADERS]
     lines = [
         (_label("time"), *_timestamp_and_age(record, look, now)),

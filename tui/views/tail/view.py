@@ -181,7 +181,7 @@ class TailView(View):
             self._pacing.ask()
 
     def _schema_loaded(self) -> None:
-        """Discard the formatted lines and schedule a redraw, because a new schema may change how records are decoded."""
+        """Discard the formatted lines and schedule a redraw, because a new schema may change how records look."""
         self._list.look = self._list.revision = self._list.in_full = None
         if self.is_shown:
             self._pacing.ask()

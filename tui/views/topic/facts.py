@@ -89,7 +89,7 @@ def _health_summary(topic: Topic) -> Iterator[Run]:
 
 
 def _describe_healthy_topic(topic: Topic) -> str:
-    """Describe the replication of a topic with no unhealthy partitions, noting any partitions whose state is unknown."""
+    """Describe the replication of a topic with no unhealthy partitions, noting partitions whose state is unknown."""
     health = topic.health
     if health.not_loaded:
         return f"{counted(health.not_loaded, 'partition')} not loaded yet"

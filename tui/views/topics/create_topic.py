@@ -97,7 +97,7 @@ class CreateTopicForm(FormScreen):
         intro = Run("ctrl+y copies the shell command. ctrl+n completes a config name.", Tone.MUTED)
         if like is not None and like.overrides is None:
             intro = Run("▲ Its configs could not be read, so they are not copied.", Tone.WARN)
-        initial = _InitialValues.of(
+        initial = _InitialValues.choose(
             defaults, _count_up_brokers(state.newest), like, again, len(state.newest.brokers)
         )
         super().__init__(
@@ -116,7 +116,7 @@ class CreateTopicForm(FormScreen):
         return new_topic.spec_of(values, default_min_isr=self._defaults.min_isr)
 
     def _command_and_warnings(self, values: Mapping[str, str]) -> str | Sequence[Line]:
-        """Return the preview: help for the config under the cursor, or any warnings and the equivalent shell command."""
+        """Return the preview: help for the config under the cursor, or warnings and the equivalent shell command."""
         field = self.focused
         if isinstance(field, LinesInput):
             help_text = about(field.line_here.partition("=")[0].strip(), self._known)
@@ -197,7 +197,7 @@ class _InitialValues:
     """The explanation of the replication factor, if it does not come from `origin`."""
 
     @staticmethod
-    def of(
+    def choose(
         defaults: Defaults, up: int, like: Model | None, again: CreateTopic | None, brokers: int = 0
     ) -> _InitialValues:
         """Choose the initial values from a deleted topic, a source topic or the broker defaults.

@@ -97,7 +97,7 @@ class EditConfigForm(FormScreen):
         return {**values, "key": setting_meant(values["key"].strip(), self._known)}
 
     def faults(self, values: Values) -> Values:
-        """Return the first validation error as a mapping from field to message, or an empty mapping if there is none."""
+        """Return the first validation error keyed by its field, or an empty mapping if there is none."""
         key = values["key"].strip()
         text = plain_value(key, values["value"].strip())
         known = self._known.get(key)

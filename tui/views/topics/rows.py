@@ -89,7 +89,7 @@ COLUMNS: Final = columns(rates.IN_TABLES.narrow)
 
 
 def title(shown: int, total: int | None) -> Line:
-    """Format the title with the number of listed topics. `total` is None if the hidden topics are counted separately."""
+    """Format the title with the number of listed topics. `total` is None if hidden topics are counted separately."""
     count = number(shown) if total is None else f"{number(shown)} of {number(total)}"
     return (Run("Topics", Tone.TITLE), Run(f"  {count}", Tone.MUTED))
 

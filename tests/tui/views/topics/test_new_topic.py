@@ -129,7 +129,7 @@ def test_replicas_by_hand_take_the_place_of_both_numbers() -> None:
 
 def test_two_copies_need_no_other_minimum_than_the_brokers_have() -> None:
     defaults = Defaults(partitions=1, replication_factor=1, min_isr=1)
-    offered = {up: create_topic._InitialValues.of(defaults, up, None, None) for up in (1, 2, 3)}
+    offered = {up: create_topic._InitialValues.choose(defaults, up, None, None) for up in (1, 2, 3)}
     assert [(offer.replicas, dict(offer.overrides)) for offer in offered.values()] == [
         (1, {}),
         (2, {}),
