@@ -210,9 +210,11 @@ class PartitionsView(PartitionTableView):
         self._problems_only = False
 
     def question(self) -> Hashable:
+        """Return a key for the problems-only filter if it is on, or None to list all partitions."""
         return "troubled" if self._problems_only else None
 
     def picker(self) -> PartitionsKept:
+        """Create a selector for the unhealthy partitions."""
         return partition_questions.troubled_only()
 
     def title(self) -> Line:
@@ -287,9 +289,11 @@ class BrokerView(PartitionTableView):
         return self._broker
 
     def question(self) -> Hashable:
+        """Return the broker ID and the active filter, which together determine the listed partitions."""
         return (self._broker, self._partition_filter)
 
     def picker(self) -> PartitionsKept:
+        """Create a selector for the broker's partitions that pass the active filter."""
         return partition_questions.on_broker(self._broker, self._partition_filter)
 
     def history_here(self) -> Place | None:
