@@ -56,16 +56,16 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     If partitions are selected, the form does not ask for topics.
     """
 
-    async def finish(asked: Reassign) -> Change:
+    async def finish(request: Reassign) -> Change:
         """Resolve the form's request into concrete partition reassignments."""
-        moves = await asyncio.to_thread(asked.wanted.told, notes.append)
+        moves = await asyncio.to_thread(request.wanted.told, notes.append)
         if moves is None:
-            moves = asked.wanted.chosen(
+            moves = request.wanted.chosen(
                 app.state.newest, await on_feed(app.state.feed, _fetch_running_reassignments)
             )
         if notes:
             app.say(safe(notes.pop()))
-        return Reassign(moves, asked.throttle, drained=asked.wanted.drained)
+        return Reassign(moves, request.throttle, drained=request.wanted.drained)
 
     notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}

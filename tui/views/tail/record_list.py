@@ -79,8 +79,8 @@ class RecordList:
     @property
     def is_outdated(self) -> bool:
         """Return whether the lines must be formatted again because the width, time settings or date changed."""
-        look, state = self.look, self._state
-        return look is not None and not look.suits(state.times, self._panes.line_width, state.now())
+        formatter, state = self.look, self._state
+        return formatter is not None and not formatter.suits(state.times, self._panes.line_width, state.now())
 
     def show(self, view: TailSnapshot) -> None:
         """Show the records of a tail snapshot, reusing the formatted lines if the filter and layout are unchanged."""

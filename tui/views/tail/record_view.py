@@ -92,7 +92,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         self._run = run
         self._snapshot = view
         self.record = record
-        self._look = RecordLook(decoder, state.times)
+        self._display_options = RecordLook(decoder, state.times)
         self._remark = ""
         self._header = StatusLine(id="header")
         self._tabs = ScreenTabs()
@@ -148,29 +148,31 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         """Draw the title and the record at the current width."""
         remark: Line = (Run(safe(self._remark), Tone.WARN),) if self._remark else ()
         self._title.show([StatusSegment(record_title(self.record)), StatusSegment(remark, grow_right=True)])
-        self._look = replace(self._look, width=max(20, self.size.width - MARGINS))
-        self._panel.show(record_lines(self.record, self._look, why_partition(self.record, self._snapshot)))
+        self._display_options = replace(self._display_options, width=max(20, self.size.width - MARGINS))
+        self._panel.show(
+            record_lines(self.record, self._display_options, why_partition(self.record, self._snapshot))
+        )
 
     def action_mode(self) -> None:
         """Switch to the next display mode of the value, skipping hex if the raw bytes cannot be shown."""
         modes = list(ValueMode)
-        next_mode = modes[(modes.index(self._look.mode) + 1) % len(modes)]
-        if next_mode is ValueMode.HEX and not self._look.value_of(self.record).shows_bytes:
+        next_mode = modes[(modes.index(self._display_options.mode) + 1) % len(modes)]
+        if next_mode is ValueMode.HEX and not self._display_options.value_of(self.record).shows_bytes:
             next_mode = ValueMode.PRETTY
-        self._look = replace(self._look, mode=next_mode)
+        self._display_options = replace(self._display_options, mode=next_mode)
         self._draw_record()
 
     def action_all(self) -> None:
         """Show the value up to the maximum size. It is formatted in a thread, because it may be long."""
-        self._look = replace(self._look, most_bytes=MOST_BYTES)
+        self._display_options = replace(self._display_options, most_bytes=MOST_BYTES)
         self.run_worker(self._draw_full_value(), group="record", exclusive=True, exit_on_error=False)
 
     async def _draw_full_value(self) -> None:
         """Format the record in a thread and show it, unless the record or the display options changed meanwhile."""
-        record, options = self.record, self._look
+        record, options = self.record, self._display_options
         await self._decoder.prepare([record])  # Schemas cannot be fetched from the thread.
         lines = await asyncio.to_thread(record_lines, record, options, why_partition(record, self._snapshot))
-        if (record, options) == (self.record, self._look):
+        if (record, options) == (self.record, self._display_options):
             self._panel.show(lines)
 
     def action_neighbour(self, step: int) -> None:
@@ -199,7 +201,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             self._remark = ""
             self.record = matching[0]
             if step:
-                self._look = replace(self._look, most_bytes=FIRST_BYTES)
+                self._display_options = replace(self._display_options, most_bytes=FIRST_BYTES)
                 self._panel.scroll_to(y=0, animate=False)
         self._draw_record()
 
@@ -216,7 +218,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
 
     def action_copy(self) -> None:
         """Copy the value to the clipboard, unless it is too large."""
-        text = copied_value(self.record, self._look)
+        text = copied_value(self.record, self._display_options)
         if len(text) > MOST_COPIED:
             self._remark = "Too large to copy. Press ctrl+e to export it."
         else:

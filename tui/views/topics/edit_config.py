@@ -65,7 +65,7 @@ class EditConfigForm(FormScreen):
         self._known = {name: value for name, value in known.items() if not value.is_read_only}
         value = self._known.get(key or "")
         text = "" if value is None or value.is_sensitive or value.value is None else value.value
-        self._offered = text
+        self._prefilled_value = text
         names = _sort_suggestions(self._known)
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(
@@ -109,7 +109,7 @@ class EditConfigForm(FormScreen):
         except ConfigError as error:
             return {SETTINGS.name: safe(str(error))}
         if values["what"] == RESET:
-            is_typed = values["value"].strip() not in ("", self._offered)
+            is_typed = values["value"].strip() not in ("", self._prefilled_value)
             return {"value": f'leave empty to reset, or choose the action "{SET}"'} if is_typed else {}
         if known is None:
             return {}
