@@ -121,9 +121,9 @@ class TopicChoice(TopicsView):
         if self._is_exact_name and self.is_shown:
             self._open_records(self.filter_text)
         elif self._record_filter and self.is_shown:
-            self._search()
+            self._search_if_unique()
 
-    def _search(self) -> None:
+    def _search_if_unique(self) -> None:
         """Start the search if exactly one topic matches. Otherwise the user must pick a row with `enter`."""
         topic = self.topic_here()
         if topic is not None and self.table.model.count == 1:
