@@ -68,7 +68,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "group list": ("ktui group list --lag -p prod",),
     "group describe": (
         "ktui group describe billing -p prod",
-        "# Measure for 30 seconds whether the group is catching up",
+        "# Observe for 30 seconds to see if the group is catching up",
         "ktui group describe billing --rates 30 -p prod",
     ),
     "group why": ("ktui group why billing -p prod",),
@@ -161,7 +161,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     "tail": (
         "# Follow new records",
         "ktui tail orders -f -p prod",
-        "# Find the records with a key in the last hour",
+        "# Find records by key in the last hour",
         "ktui tail orders --key c42 --from -1h -p prod",
         "# Filter on a field of the value",
         "ktui tail orders --where '.amount > 100' --max 20 -p prod",
@@ -218,7 +218,7 @@ EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
     ),
     "sandbox down": (
         "ktui sandbox down",
-        "# Also delete its data",
+        "# Also delete the sandbox's data",
         "ktui sandbox down --delete",
     ),
     "sandbox status": ("ktui sandbox status --json",),

@@ -112,9 +112,9 @@ _OPTIONS = (
     click.option(
         "--live-log/--no-live-log",
         default=None,
-        help="Follow the KRaft metadata log. Requires ClusterAction on Cluster, which lets a principal "
-        "act as any user. Use it only on hosts that you trust with broker credentials.  [default: "
-        "off]",
+        help="Follow the KRaft metadata log. Requires ClusterAction on Cluster, a permission that lets a "
+        "principal act as any user. Use this option only on hosts that you trust with broker credentials.  "
+        "[default: off]",
     ),
     click.option(
         "--expect-cluster-id",

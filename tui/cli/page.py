@@ -58,9 +58,9 @@ class Page(Server):
         """
         if missing := [method for method in _GUARDED_METHODS if not hasattr(Server, method)]:
             raise ConfigError(
-                f"textual-serve {version('textual-serve')} is not supported: it has no {missing[0]}, "
-                "which ktui needs to check incoming requests. Install a supported version: pipx "
-                "inject --force kafka-ktui textual-serve==1.1.3"
+                f"textual-serve {version('textual-serve')} is not supported, because ktui needs its "
+                f"{missing[0]} method to check incoming requests. Install a supported version: pipx inject "
+                "--force kafka-ktui textual-serve==1.1.3"
             )
         os.environ.update(_TERMINAL_ENV)
         os.environ.pop("NO_COLOR", None)
@@ -83,8 +83,8 @@ class Page(Server):
         if not is_name_of(self.host, request.host):
             host = self.host if ":" not in self.host else f"[{self.host}]"
             raise web.HTTPForbidden(
-                text=f"ktui serve does not accept this hostname. Open http://{host}:{self.port}, "
-                "or restart it with --host set to this hostname.\n"
+                text=f"ktui serve does not accept this hostname. Open http://{host}:{self.port}, or restart the "
+                "server with --host set to this hostname.\n"
             )
         token = _is_host_verified.set(True)
         try:

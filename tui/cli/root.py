@@ -190,8 +190,8 @@ def _forward_console_options(context: click.Context, command: click.Command, res
             forwarded += [flag] if value is True else [flag, value]
         elif option == _NARROWING_OPTION:
             message = (
-                f"{flag} before the command name applies only to the console. If {name} accepts it, put "
-                "it after the command name."
+                f"{flag} applies only to the console when it comes before the command name. If {name} accepts "
+                "this option, put it after the command name."
             )
             raise click.UsageError(message)
         else:

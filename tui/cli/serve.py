@@ -72,12 +72,13 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
     for name in _FILE_OPTIONS:
         if connection[name] and Path(connection[name]).is_fifo():
             raise ConfigError(
-                f"--{name.replace('_', '-')}: must be a file, not a pipe, because each visitor's console reads it"
+                f"--{name.replace('_', '-')}: must be a file, not a pipe, because the file is read again for "
+                "each visitor"
             )
     if not allow_remote and not is_loopback(host):
         raise ConfigError(
             f"--host {host} would expose the console to other machines without authentication. Add "
-            "--allow-remote if you intend that."
+            "--allow-remote to allow remote access."
         )
     try:
         from ktui.tui.cli.page import Page

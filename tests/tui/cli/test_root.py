@@ -214,7 +214,7 @@ def test_no_more_is_changed_than_the_topic_that_was_named(command: list[str]) ->
     assert done.returncode == 2
     name = " ".join(command[:2])
     assert (
-        f"--topic before the command name applies only to the console. If ktui {name} accepts it"
+        f"--topic applies only to the console when it comes before the command name. If ktui {name} accepts this"
         in done.stderr
     )
 

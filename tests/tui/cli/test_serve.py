@@ -317,7 +317,7 @@ async def test_a_name_of_another_site_that_leads_here_shows_nothing() -> None:
         for path in ("/", "/ws", "/static/js/textual.js"):
             answer = await client.get(path, headers=other)
             assert answer.status == 403
-            assert "Open http://127.0.0.1:8000, or restart it with --host" in await answer.text()
+            assert "Open http://127.0.0.1:8000, or restart the server with --host" in await answer.text()
         assert (await client.get("/")).status == 200
 
 

@@ -23,7 +23,7 @@ unregister = ChangeCommand(
     "unregister-broker",
     """Unregister a decommissioned broker (KRaft only).
 
-    The broker must already be down. Use this only if it will not come back.
+    The broker must already be down. Use this command only if the broker will not come back.
     """,
 )
 broker.add_command(unregister)
@@ -32,7 +32,9 @@ broker.aliases["may-stop"] = "safe-to-stop"
 
 @broker.command("safe-to-stop", cls=StrictCommand, strict_options={"--rack"})
 @click.argument("ids", metavar="[ID]...", nargs=-1, type=click.IntRange(min=0))
-@click.option("--rack", metavar="RACK", help="Check stopping all brokers in this rack at once.")
+@click.option(
+    "--rack", metavar="RACK", help="Check if all brokers in this rack are safe to stop at the same time."
+)
 @click.option(
     "--margin",
     type=click.IntRange(min=0),

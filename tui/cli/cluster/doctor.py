@@ -43,7 +43,7 @@ Tell = Callable[[str], None]
 @click.option(
     "--retry-zookeeper",
     is_flag=True,
-    help="Resume requests that need ZooKeeper after such a request timed out. Use this only when "
+    help="Resume requests that need ZooKeeper, which are suspended after a timeout. Use this option only when "
     "ZooKeeper is up. Otherwise, each retry can block another thread on every broker.",
 )
 @connection_options

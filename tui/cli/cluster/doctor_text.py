@@ -65,7 +65,7 @@ def guard_lines(target: ConnectionConfig) -> Iterator[str]:
     change_mode = (
         "disabled (read-only mode)"
         if target.is_read_only
-        else f"locked until you unlock them ({environment})"
+        else f"locked until explicitly unlocked ({environment})"
         if target.is_locked
         else f"not locked ({'allow_writes' if target.allows_writes else environment})"
     )

@@ -69,7 +69,8 @@ def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[s
             if missed:
                 more = f" and {len(missed) - 1:,} more" if len(missed) > 1 else ""
                 line += (
-                    f". Patterns are not regular expressions, so this does not match {safe(missed[0])}{more}"
+                    ". Patterns are not regular expressions, so this pattern does not match "
+                    f"{safe(missed[0])}{more}"
                 )
             tone = Tone.WARN if missed or not matched else Tone.NORMAL
             yield toned(line, tone, is_coloured=takes_colour())

@@ -73,8 +73,7 @@ def _handle_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     is_flag=False,
     flag_value=GROUPS_S,
     metavar="[DURATION]",
-    help="Also check consumer groups. Lagging groups are observed for this long, which should be at least "
-    "20s.  [default: 30s]",
+    help="Also check consumer groups, and observe lagging groups for this long. Use at least 20s.  [default: 30s]",
 )
 @click.option("--strict", "is_strict", is_flag=True, help="Exit 1 for any critical (red) problem.")
 @click.option(

@@ -132,7 +132,8 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
                 code = Exit.REFUSED
             elif not only and await may_have_more(admin, description):
                 note(
-                    f"if {group} has offsets on topics that you are not authorized to describe, they are not included"
+                    f"the export for {group} omits any offsets on topics that you are not authorized to "
+                    "describe"
                 )
             by_group[group] = {
                 (topic, index): offset

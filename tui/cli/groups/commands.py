@@ -44,8 +44,8 @@ def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> N
     "over_s",
     type=Seconds(min=1, max=3_600),
     metavar="DURATION",
-    help="Observe the groups for this long, and also show the lag trend and the time to catch up. The "
-    "status is shown if you observe for at least 20s.",
+    help="Observe the groups for this long, and also show the lag trend and the time to catch up. Use at least "
+    "20s to also show each group's status.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options

@@ -59,7 +59,7 @@ async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
             else not_preferred(snapshot)
         )
         if not chosen and snapshot.sees_no_topic:
-            complain("No topics are visible. Requires Describe on Topic.")
+            complain("No topics are visible. Listing topics requires Describe on Topic.")
             return Exit.REFUSED
         if not chosen:
             say("No election is needed: every preferred replica that is in sync is already the leader.")

@@ -43,7 +43,7 @@ quota.add_command(
         "delete-quota",
         """Delete quotas for a user, client ID or IP address.
 
-    Deletes all of its quotas unless you select some with --quota.
+    Deletes all quotas of the entity unless you select specific quotas with --quota.
     """,
     )
 )

@@ -15,8 +15,8 @@ from ktui.tui.cli.options import ascii_option
 from ktui.tui.cli.screens import RECORDED
 
 WORDS: Final = (
-    "Recorded incident: in 5s broker 2 is killed, then a controller. Broker 3 hangs, then all "
-    "recover. Keys: ! next problem, p pause, < > speed, ? help, q quit."
+    "Recorded incident: broker 2 dies in 5s, then a controller dies. Broker 3 hangs, then all recover. Keys: "
+    "! next problem, p pause, < > speed, ? help, q quit."
 )
 SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "connectors"))
 """The screens that the demo has data for. Its cluster has no groups or connectors."""

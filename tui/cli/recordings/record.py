@@ -115,8 +115,8 @@ def _create_store(destination: str, name: str, limit_bytes: int | None, keep_s: 
         )
     if keep_s is not None:
         raise click.UsageError(
-            f"--keep requires a directory. Use {shlex.quote(destination + os.sep)} "
-            "(with the trailing slash) to create it"
+            f"--keep requires a directory. To create a directory, use {shlex.quote(destination + os.sep)} "
+            "(with the trailing slash)"
         )
     return RecordingFile(Path(destination), limit_bytes=limit_bytes or size_bytes(FILE_BYTES))
 

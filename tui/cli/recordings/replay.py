@@ -42,15 +42,15 @@ OLD_S: Final = 5.0
     "folder",
     metavar="DIR",
     type=click.Path(path_type=Path),
-    help="Replay a __cluster_metadata-0 directory of a controller or broker instead of a recording. It "
-    "can be live or a copy.",
+    help="Replay the __cluster_metadata-0 directory of a controller or broker instead of a recording. The "
+    "directory can be in use or a copy.",
 )
 @click.option(
     "--from",
     "begin",
     metavar="TIME",
-    help="Start at this time: 14:02, '2026-11-24 14:02', +5m (from the start), -5m (from the end) or 50%. "
-    "The default time zone is local, or UTC with --utc or without a terminal.",
+    help="Start at this time: 14:02, '2026-11-24 14:02', +5m (from the start), -5m (from the end) or 50%. Times "
+    "are local by default. With --utc or without a terminal, the default is UTC.",
 )
 @click.option(
     "--speed",

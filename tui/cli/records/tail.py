@@ -31,7 +31,7 @@ T = TypeVar("T")
 @click.option(
     "--key-regex",
     metavar="REGEX",
-    help="Show only records whose key contains a match for this regular expression.",
+    help="Show only records whose key matches this regular expression anywhere.",
 )
 @click.option(
     "--key-format",
@@ -49,10 +49,9 @@ T = TypeVar("T")
     "--where",
     metavar="FILTER",
     multiple=True,
-    help="Show only records that match this filter (repeatable). Examples: key^=c4, value*=error, "
-    "value~REGEX, header.trace=abc, time<-5m, tombstone, '.amount > 100', or plain text to search "
-    "for. Combine terms with and, or and parentheses, and negate a term with !. Quote text that "
-    "contains operators: '\"a = b\"'.",
+    help="Show only records that match this filter (repeatable). Examples: key^=c4, value*=error, value~REGEX, "
+    "header.trace=abc, time<-5m, tombstone, '.amount > 100', or plain text to search for. Combine terms with "
+    "'and', 'or' and parentheses. Negate a term with '!'. Quote text that contains operators: '\"a = b\"'.",
 )
 @click.option(
     "--from",
@@ -88,7 +87,7 @@ T = TypeVar("T")
     type=click.Choice([str(level) for level in Isolation]),
     default=str(Isolation.READ_COMMITTED),
     show_default=True,
-    help="Whether to hide or show records from open and aborted transactions.",
+    help="Hide or show records from open and aborted transactions.",
 )
 @click.option(
     "--schema-registry",

@@ -102,7 +102,7 @@ def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
         raise click.UsageError("no sandbox found. Start one with `ktui sandbox up`")
     if len(candidates) > 1:
         raise click.UsageError(
-            f"two sandboxes have a node named {node}. Choose with --mode kraft or --mode zookeeper"
+            f"two sandboxes have a node named {node}. Select a sandbox with --mode kraft or --mode zookeeper"
         )
     return candidates[0]
 

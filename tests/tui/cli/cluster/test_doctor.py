@@ -109,7 +109,7 @@ def test_what_guards_a_profile_is_told_and_what_guards_less_than_it_seems() -> N
         name="a", environment="Prod", protected_topics=("audit*", "payments.*"), mask_rules=rules
     )
     assert list(guard_lines(target)) == [
-        "  changes    locked until you unlock them (environment Prod)",
+        "  changes    locked until explicitly unlocked (environment Prod)",
         "  protected  audit*, payments.*",
         "             payments.* matches only names that start with 'payments.' (including the dot). "
         "Use payments* to match all names that start with 'payments'",
@@ -126,8 +126,8 @@ def test_each_pattern_shows_how_many_topics_it_matches(tmp_path: Path) -> None:
         config = profile("a", server.address, 'protected_topics = ["orders.*", "ord*"]')
         printed = run_with_config(tmp_path, config, "doctor", "-p", "a").stdout
     assert (
-        "orders.* matches 0 of 1 visible topic. Patterns are not regular expressions, so this does not match orders"
-        in printed
+        "orders.* matches 0 of 1 visible topic. Patterns are not regular expressions, so this pattern does "
+        "not match orders" in printed
     )
     assert "ord* matches 1 of 1 visible topic\n" in printed
 

@@ -102,7 +102,9 @@ async def test_that_some_offsets_may_not_be_told_is_said(
     assert await export_offsets(ConnectionConfig(), ["audit"], []) == 0
     told = capsys.readouterr()
     assert told.out == "orders,0,3\norders,1,4\n"
-    assert "if audit has offsets on topics that you are not authorized to describe, they are not" in told.err
+    assert (
+        "the export for audit omits any offsets on topics that you are not authorized to describe" in told.err
+    )
     changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
     assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err

@@ -86,7 +86,10 @@ async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
     assert await partition_changing.elect(ConnectionConfig(), ()) == 1
-    assert capsys.readouterr() == ("", "ktui: No topics are visible. Requires Describe on Topic.\n")
+    assert capsys.readouterr() == (
+        "",
+        "ktui: No topics are visible. Listing topics requires Describe on Topic.\n",
+    )
 
 
 @pytest.mark.parametrize("is_in_a_file", [True, False])
