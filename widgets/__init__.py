@@ -1,1 +1,5 @@
-"""Widgets for any terminal application: plain values in, messages out. They know nothing of Kafka."""
+"""General-purpose Textual widgets that know nothing about Kafka.
+
+Widgets take plain values and post messages. Start with `text/cells.py`, which defines the values that they
+draw, then `tables/big_table.py`. Run `python -m ktui.widgets` to see a gallery.
+"""

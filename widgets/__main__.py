@@ -1,4 +1,4 @@
-"""Shows every widget with made-up numbers: `python -m ktui.widgets`."""
+"""Run the widget gallery with sample data: `python -m ktui.widgets`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The line in which a command is typed, with completion and the commands typed before."""
+"""The command line, with completion and history."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Suggest = Callable[[str], list[str]]
 
 
 class FirstCompletion(Suggester):
-    """Shows the rest of the first completion behind the cursor."""
+    """A suggester that shows the rest of the first matching completion after the cursor."""
 
     def __init__(self, suggest: Suggest) -> None:
         super().__init__(use_cache=False, case_sensitive=True)
@@ -32,7 +32,10 @@ class FirstCompletion(Suggester):
 
 
 class CommandBar(PromptBar):
-    """`suggest` gives whole texts that complete what is typed; they are also offered for an empty text."""
+    """A prompt for entering commands, with tab completion and history.
+
+    `suggest` returns the full command lines that complete the typed text. It is also called for empty text.
+    """
 
     PROMPT: ClassVar[str] = ":"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -50,6 +53,8 @@ class CommandBar(PromptBar):
     ]
 
     class BarMessage(Message):
+        """The base class of messages posted by a `CommandBar`."""
+
         def __init__(self, bar: CommandBar) -> None:
             super().__init__()
             self.bar = bar
@@ -59,12 +64,14 @@ class CommandBar(PromptBar):
             return self.bar
 
     class CommandEntered(BarMessage):
+        """Posted when the user submits a non-empty command."""
+
         def __init__(self, bar: CommandBar, text: str) -> None:
             super().__init__(bar)
             self.text = text
 
     class CommandClosed(BarMessage):
-        """The line was left, with or without a command."""
+        """Posted when the bar closes, whether or not a command was entered."""
 
     def __init__(self, suggest: Suggest, *, id: str | None = None, classes: str | None = None) -> None:
         self._suggest = suggest
@@ -76,26 +83,31 @@ class CommandBar(PromptBar):
         self._completed = -1
 
     def make_input(self) -> LineInput:
+        """Create an input that suggests the first completion inline."""
         return LineInput(suggester=FirstCompletion(self._suggest))
 
     def open(self, text: str = "") -> None:
+        """Show the bar with `text` filled in, and list its completions."""
         super().open(text)
         self._recalled = len(self._history)
         self._draft = text
         self._look_up(text)
 
     def close(self) -> None:
+        """Hide the bar and post `CommandClosed`, unless the bar is already closed."""
         if self.is_open:
             self.hide()
             self.post_message(self.CommandClosed(self))
 
     def leave(self) -> None:
+        """Close the bar without running a command when it loses focus."""
         self.close()
 
     def action_cancel(self) -> None:
         self.close()
 
     def action_complete(self, step: int) -> None:
+        """Fill in the next completion, or the previous one if `step` is negative."""
         if not self._completions:
             return
         start = -1 if step > 0 else 0
@@ -104,6 +116,7 @@ class CommandBar(PromptBar):
         self._input.put(self._completions[self._completed])
 
     def action_recall(self, step: int) -> None:
+        """Move `step` entries through the command history, preserving the unsubmitted text."""
         at = self._recalled + step
         if not 0 <= at <= len(self._history):
             return
@@ -114,6 +127,7 @@ class CommandBar(PromptBar):
         self._look_up(self.text)
 
     def _look_up(self, text: str) -> None:
+        """Compute the completions of `text` and list the first few beside the input."""
         self._completions = self._suggest(text)
         self._completed = -1
         shown = self._completions[:NOTED_COMPLETIONS]
@@ -121,6 +135,7 @@ class CommandBar(PromptBar):
         self.set_note(line(Run("  ".join(shown) + more, Tone.MUTED)) if shown else ())
 
     def _remember(self, command: str) -> None:
+        """Append a command to the history, dropping any duplicate and the oldest entries."""
         if command in self._history:
             self._history.remove(command)
         self._history.append(command)
@@ -128,12 +143,14 @@ class CommandBar(PromptBar):
 
     @on(LineInput.Changed)
     def _typed(self, event: LineInput.Changed) -> None:
+        """Update the completions as the user types."""
         event.stop()
         if self.is_open:
             self._look_up(event.value)
 
     @on(LineInput.Submitted)
     def _entered(self, event: LineInput.Submitted) -> None:
+        """Close the bar and post `CommandEntered` unless the command is empty."""
         event.stop()
         command = event.value.strip()
         self.close()

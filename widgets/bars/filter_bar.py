@@ -1,4 +1,4 @@
-"""The line in which a filter is typed."""
+"""The prompt for entering a filter."""
 
 from __future__ import annotations
 
@@ -12,11 +12,13 @@ from ktui.widgets.forms.line_input import LineInput
 
 
 class FilterBar(PromptBar):
-    """Tells every change of the text; enter keeps the filter, escape does not."""
+    """A filter prompt that reports every edit. Enter keeps the filter and escape discards it."""
 
     PROMPT: ClassVar[str] = "/"
 
     class BarMessage(Message):
+        """The base class of messages posted by a `FilterBar`."""
+
         def __init__(self, bar: FilterBar) -> None:
             super().__init__()
             self.bar = bar
@@ -26,38 +28,47 @@ class FilterBar(PromptBar):
             return self.bar
 
     class FilterChanged(BarMessage):
+        """Posted whenever the filter text changes."""
+
         def __init__(self, bar: FilterBar, text: str) -> None:
             super().__init__(bar)
             self.text = text
 
     class FilterClosed(BarMessage):
+        """Posted when the bar closes. `kept` is False if the user discarded the filter."""
+
         def __init__(self, bar: FilterBar, *, kept: bool) -> None:
             super().__init__(bar)
             self.kept = kept
 
     def open(self, text: str = "") -> None:
-        """With the filter of before selected: what is typed takes its place."""
+        """Show the bar with the previous filter selected, so that typing replaces it."""
         super().open(text)
         self._input.select_all()
 
     def close(self, *, kept: bool) -> None:
+        """Hide the bar and post `FilterClosed`, unless the bar is already closed."""
         if self.is_open:
             self.hide()
             self.post_message(self.FilterClosed(self, kept=kept))
 
     def leave(self) -> None:
+        """Close the bar and keep the filter when the bar loses focus."""
         self.close(kept=True)
 
     def action_cancel(self) -> None:
+        """Close the bar and discard the filter."""
         self.close(kept=False)
 
     @on(LineInput.Changed)
     def _typed(self, event: LineInput.Changed) -> None:
+        """Post `FilterChanged` with the new text."""
         event.stop()
         if self.is_open:
             self.post_message(self.FilterChanged(self, event.value))
 
     @on(LineInput.Submitted)
     def _entered(self, event: LineInput.Submitted) -> None:
+        """Close the bar and keep the filter."""
         event.stop()
         self.close(kept=True)

@@ -1,4 +1,4 @@
-"""One line of keys and what they do here; those that do not fit are left out from the end."""
+"""A line of key hints for the current screen."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ GAP = 2
 
 
 def arrange(keys: Sequence[tuple[str, str]], width: int) -> Line:
+    """Lay out (key, label) hints on one line, dropping the trailing hints that do not fit."""
     runs: list[Run] = []
     for key, label in keys:
         entry = (Run(key, Tone.KEY), Run(f" {label}", Tone.MUTED))
@@ -26,13 +27,15 @@ def arrange(keys: Sequence[tuple[str, str]], width: int) -> Line:
 
 
 def _name_of(shown: str) -> str:
-    """As Textual names the key."""
+    """Convert a displayed key such as `^d` or `esc` to Textual's name for it."""
     if len(shown) == 1 and shown != ",":
         return next(iter(Binding.make_bindings([Binding(shown, "")]))).key
     return {"esc": "escape", ",": "comma"}.get(shown, shown.replace("^", "ctrl+"))
 
 
 class KeyBar(LineWidget):
+    """A single-line widget that shows clickable key hints."""
+
     def __init__(
         self,
         keys: Sequence[tuple[str, str]] = (),
@@ -44,11 +47,12 @@ class KeyBar(LineWidget):
         self._keys = tuple(keys)
 
     def show(self, keys: Sequence[tuple[str, str]]) -> None:
+        """Replace the (key, label) hints."""
         self._keys = tuple(keys)
         self.repaint_changed()
 
     def on_click(self, event: Click) -> None:
-        """A click on a key or its words presses it."""
+        """Simulate a press of the key whose hint was clicked."""
         end = 0
         for key, label in self._keys:
             start, end = end, end + text_width(f"{key} {label}") + GAP
@@ -56,4 +60,5 @@ class KeyBar(LineWidget):
                 self.app.simulate_key(_name_of(key))
 
     def arranged(self, width: int) -> Line:
+        """Return the key hints that fit in `width` cells."""
         return arrange(self._keys, width)

@@ -1,4 +1,4 @@
-"""A hidden line with a prompt and an input, shown while something is typed into it."""
+"""The base class for single-line prompts that appear only while the user is typing."""
 
 from __future__ import annotations
 
@@ -16,7 +16,11 @@ from ktui.widgets.text.cells import Run as TextRun
 
 
 class PromptBar(Horizontal):
-    """Takes the focus when opened and gives it back when closed. Whoever takes the focus closes it."""
+    """A single-line prompt and input that is hidden until opened.
+
+    The bar takes focus when it opens and restores the previous focus when it closes. Focusing another widget
+    closes it.
+    """
 
     PROMPT: ClassVar[str] = ""
     DEFAULT_CSS = """
@@ -36,6 +40,7 @@ class PromptBar(Horizontal):
         self._focused_before: Widget | None = None
 
     def make_input(self) -> LineInput:
+        """Create the input widget. Subclasses override this to customise it."""
         return LineInput()
 
     def compose(self) -> ComposeResult:
@@ -52,10 +57,11 @@ class PromptBar(Horizontal):
         return self._input.value
 
     def set_note(self, note: Line) -> None:
-        """A short remark at the right, such as a count or what is wrong with the text."""
+        """Show a short note on the right, such as a match count or a syntax error."""
         self._note.show(note)
 
     def open(self, text: str = "") -> None:
+        """Show the bar with `text` filled in, and focus its input."""
         if not self.is_open:
             self._focused_before = self.screen.focused
             self.add_class("-open")
@@ -63,15 +69,17 @@ class PromptBar(Horizontal):
         self._input.focus()
 
     def leave(self) -> None:
-        """Close it with what was typed: the user goes on elsewhere, by a click for one."""
+        """Close the bar because the user moved the focus elsewhere, for example by clicking."""
         self.hide()
 
     def on_descendant_blur(self) -> None:
-        # A terminal in the background takes the focus too, and gives it back.
+        """Close the bar if the focus has moved to another widget."""
+        # The input also loses focus, temporarily, while the terminal is in the background.
         if self.is_open and self.app.app_focus and self.screen.focused is not self._input:
             self.leave()
 
     def hide(self) -> None:
+        """Hide the bar and restore the previous focus."""
         before = self._focused_before
         self._focused_before = None
         self.remove_class("-open")

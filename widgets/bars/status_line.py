@@ -1,4 +1,4 @@
-"""The widget for a line of segments."""
+"""The status line widget."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from ktui.widgets.text.tones import badge_css
 
 
 class StatusLine(LineWidget):
+    """A single-line widget that shows status segments, dropping the least important when space is short."""
+
     DEFAULT_CSS = badge_css("StatusLine")
 
     def __init__(
@@ -24,9 +26,11 @@ class StatusLine(LineWidget):
         self._segments = tuple(segments)
 
     def show(self, segments: Sequence[StatusSegment]) -> None:
+        """Replace the segments, repainting only if they changed."""
         if (now := tuple(segments)) != self._segments:
             self._segments = now
             self.repaint_changed()
 
     def arranged(self, width: int) -> Line:
+        """Return the segments laid out in `width` cells."""
         return arrange(self._segments, width)

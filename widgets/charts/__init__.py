@@ -1,1 +1,4 @@
-"""Charts and sparklines. Only `plotting.py` imports plotext."""
+"""Line charts, area charts and sparklines drawn as text.
+
+Start with `chart_data.py` for the input and `chart.py` for the widget. Only `plotting.py` imports plotext.
+"""

@@ -1,4 +1,4 @@
-"""A filled curve over time with a scale, times, and marks where something happened."""
+"""A filled time-series chart with a value scale, a time axis and event markers."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from ktui.widgets.text.cells import Align, Line, Run, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 Points = Sequence[tuple[float, float | None]]
-"""Seconds since the epoch at the end of a second, and the value in it; oldest first."""
+"""Pairs of a Unix timestamp and the value in the second that ends then, oldest first."""
 ROWS_PER_SCALE_MARK: Final = 4
 CELLS_PER_TIME: Final = 14
 NEWEST_PART: Final = 0.1
-"""The share of the curve that is bright."""
+"""The fraction of the curve, at its newest end, that is drawn brightly."""
 DOTS: Final = 4
-"""Of a cell of Braille, above each other; there are two columns of them."""
+"""The number of dot rows in a Braille cell. Each cell has two dot columns."""
 _LEFT: Final = (0x00, 0x40, 0x44, 0x46, 0x47)
 _RIGHT: Final = (0x00, 0x80, 0xA0, 0xB0, 0xB8)
 BRAILLE: Final = 0x2800
@@ -30,7 +30,10 @@ BRAILLE: Final = 0x2800
 
 @frozen
 class AreaData:
-    """The curve from `end - span_s` to `end`."""
+    """The data of an area chart that covers `end - span_s` to `end`.
+
+    `number` formats the labels of the value scale.
+    """
 
     points: Points
     end: float
@@ -38,11 +41,15 @@ class AreaData:
     number: Callable[[float], str]
     zone: tzinfo | None = None
     happened: tuple[Happening, ...] = ()
-    """Oldest first."""
+    """The events to mark, oldest first."""
 
 
 def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.BLOCKS) -> tuple[Line, ...]:
-    """`height` lines of `width` cells, the last with times. It moves by whole cells, and only when one is full."""
+    """Render an area chart as `height` lines of `width` cells, with the time axis last.
+
+    The chart scrolls by whole cells, and only once a cell is full. The result is empty if there is too little
+    space.
+    """
     rows = height - 1
     highest = max((value for _, value in data.points if value is not None), default=0.0)
     scale = value_marks(0.0, highest, max(2, rows // ROWS_PER_SCALE_MARK + 1))
@@ -70,7 +77,10 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
 
 
 def _columns(points: Points, start: float, column_s: float, count: int) -> list[float | None]:
-    """The mean of each column; where there are more columns than seconds, several show the same one."""
+    """Return the mean value of each of `count` columns, or None for a column without samples.
+
+    If there are more columns than seconds, several columns show the same sample.
+    """
     sums, counts = [0.0] * count, [0] * count
     before = points[0][0] - 1.0 if points else 0.0
     for at, value in points:
@@ -85,30 +95,34 @@ def _columns(points: Points, start: float, column_s: float, count: int) -> list[
 
 
 def _dots(value: float | None, top: float, rows: int) -> int:
-    """The height of a column; whatever is more than nothing can be seen."""
+    """Return the height of a column in Braille dots. Any non-zero value gets at least one dot."""
     return max(1, round(value / top * rows * DOTS)) if value else 0
 
 
 @lru_cache(maxsize=4_096)
 def _stack(left: int, right: int, rows: int, glyphs: Glyphs) -> str:
-    """The cells of two columns above each other, from the top: most are alike, and stand there for minutes."""
+    """Return the characters, top to bottom, that draw two adjacent dot columns of the given heights.
+
+    The result is cached because most columns are alike and stay on screen for minutes.
+    """
     floors = range((rows - 1) * DOTS, -1, -DOTS)
     return "".join(_cell(_part(left, floor), _part(right, floor), glyphs) for floor in floors)
 
 
 def _part(height: int, floor: int) -> int:
-    """What of a column is in a cell that begins so high."""
+    """Return how many dots of a column fall in the cell that starts `floor` dots up."""
     return min(DOTS, max(0, height - floor))
 
 
 def _cell(left: int, right: int, glyphs: Glyphs) -> str:
+    """Return the Braille or ASCII character whose two dot columns are filled to the given heights."""
     if glyphs is Glyphs.ASCII:
         return " .:##"[max(left, right)]
     return chr(BRAILLE + _LEFT[left] + _RIGHT[right]) if left or right else " "
 
 
 def _times(start: float, end: float, cells: int, zone: tzinfo | None) -> str:
-    """Each under its moment, and at the right the end to the second."""
+    """Return the time axis: labels under their ticks, and the exact end time on the right."""
     last = f"{clock(end, zone):%H:%M:%S}"
     line = ""
     for tick in time_ticks(start, end, cells // CELLS_PER_TIME, zone=zone):

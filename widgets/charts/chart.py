@@ -1,4 +1,4 @@
-"""A chart of series over time that is drawn anew at most once a second."""
+"""A time-series chart widget with rate-limited redraws and export to text and SVG."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from ktui.widgets.text.tones import OWN_COLOURS, SERIES_COLOURS, ToneStyles, ton
 SERIES_CLASS: Final = "chart--series-{}"
 SERIES_COUNT: Final = len(SERIES_COLOURS[""])
 DEFAULT_SIZE: Final = Size(80, 24)
-"""Of an exported chart that is not on a screen."""
+"""The size used to export a chart that is not on screen."""
 CELL_WIDTH: Final = 8.4
 LINE_HEIGHT: Final = 18
 FONT_SIZE: Final = 14
@@ -42,6 +42,7 @@ FONTS: Final = "'DejaVu Sans Mono', 'Fira Code', Menlo, Consolas, monospace"
 
 
 def _series_css() -> str:
+    """Return the CSS rules that colour each series in each kind of theme."""
     return "\n".join(
         f"Chart{theme} > .{SERIES_CLASS.format(number)} {{ color: {colour}; }}"
         for theme, colours in SERIES_COLOURS.items()
@@ -50,7 +51,10 @@ def _series_css() -> str:
 
 
 class Chart(Widget):
-    """Shows `ChartData`. New data waits until `pace_s` after the last drawing; only lines that differ are sent."""
+    """A widget that plots `ChartData` as a line chart.
+
+    New data is drawn no sooner than `pace_s` after the previous draw, and only changed lines are repainted.
+    """
 
     ALLOW_SELECT = False
     COMPONENT_CLASSES: ClassVar[set[str]] = {SERIES_CLASS.format(number) for number in range(SERIES_COUNT)}
@@ -87,12 +91,15 @@ class Chart(Widget):
         return self._data
 
     def show(self, data: ChartData, *, at_once: bool = False) -> None:
-        """Draws equal data not again, and other data when it is time; `at_once`: what a key has asked for."""
+        """Replace the data and schedule a redraw, unless the data is unchanged.
+
+        `at_once` skips the rate limit, for changes that the user requested with a key.
+        """
         if data == self._data:
             return
         self._data = data
         if not self.size:
-            # Out of sight: what was drawn for the same size is no longer it.
+            # The widget is hidden. Discard the cached chart, which would be stale at the same size.
             self._picture = ChartPicture(0, 0, ())
             return
         if self._waiting is not None and not at_once:
@@ -104,11 +111,11 @@ class Chart(Widget):
             self._waiting = self.set_timer(wait_s, self._redraw_changed)
 
     def export_text(self) -> str:
-        """The chart as it is shown, without colours."""
+        """Return the displayed chart as plain text."""
         return self._picture_of(self.size or DEFAULT_SIZE).text()
 
     def export_svg(self) -> str:
-        """The chart as it is shown, in the colours of the theme."""
+        """Return the displayed chart as an SVG document in the theme's colours."""
         ink, page = OWN_COLOURS[self.app.current_theme.dark]
         picture = self._picture_of(self.size or DEFAULT_SIZE)
         return svg_text(
@@ -127,12 +134,14 @@ class Chart(Widget):
         return self._strips[y] if y < len(self._strips) else Strip.blank(self.size.width, self.rich_style)
 
     def notify_style_update(self) -> None:
+        """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
         self._tones.forget()
         self._series_styles.clear()
         self._strips = ()
 
     def _redraw_changed(self) -> None:
+        """Redraw the chart and refresh only the lines that changed."""
         before = self._strips
         self._draw()
         pairs = zip_longest(before, self._strips)
@@ -141,6 +150,7 @@ class Chart(Widget):
             self.refresh(*line_regions(changed, self.size.width))
 
     def _draw(self) -> None:
+        """Render the current data into the cached strips, cancelling any scheduled redraw."""
         if self._waiting is not None:
             self._waiting.stop()
             self._waiting = None
@@ -150,19 +160,23 @@ class Chart(Widget):
             self._drawn_at = time.monotonic()
 
     def _picture_of(self, size: Size) -> ChartPicture:
+        """Render the current data at the given size, or return an empty chart if there is no data."""
         if self._data is None:
             return ChartPicture(size.width, size.height, ())
         return chart_picture(self._data, size.width, size.height, glyphs=self._glyphs)
 
     def _painted(self) -> tuple[Strip, ...]:
+        """Convert each line of the rendered chart to a strip."""
         return tuple(self._strip(line) for line in self._picture.lines)
 
     def _strip(self, line: PictureLine) -> Strip:
+        """Convert a chart line to a styled strip, padded to the chart's width."""
         missing = self._picture.width - sum(text_width(text) for text, _ in line)
         pieces = [(text, self._style(ink)) for text, ink in line]
         return strip_of([*pieces, (" " * missing, self._style(Tone.MUTED))], self._picture.width)
 
     def _style(self, ink: Ink) -> Style:
+        """Return the style of a tone or a series number."""
         if isinstance(ink, Tone):
             return self._tones[ink]
         number = ink % SERIES_COUNT
@@ -174,12 +188,16 @@ class Chart(Widget):
 
 
 def _css_colour(colour: Color | None, own: str) -> str:
+    """Return a colour as a CSS hex string, or `fallback` if it is unset or the terminal's default."""
     return own if colour is None or colour.is_default else colour.get_truecolor(SVG_EXPORT_THEME).hex
 
 
-# A picture as an SVG document of text in a grid of cells.
+# SVG export
 def svg_text(picture: ChartPicture, colour: Callable[[Ink], str], *, background: str) -> str:
-    """A document that needs nothing from elsewhere; colours are written as CSS understands them."""
+    """Return a rendered chart as a self-contained SVG document.
+
+    `colour` maps each ink to a CSS colour.
+    """
     width = picture.width * CELL_WIDTH + 2 * MARGIN
     height = len(picture.lines) * LINE_HEIGHT + 2 * MARGIN
     texts = "\n".join(_texts(picture, colour))
@@ -192,7 +210,10 @@ def svg_text(picture: ChartPicture, colour: Callable[[Ink], str], *, background:
 
 
 def _texts(picture: ChartPicture, colour: Callable[[Ink], str]) -> Iterator[str]:
-    """One element for words in a row; each character is placed, so that columns stay whatever the font."""
+    """Yield an SVG `<text>` element for each group of adjacent words in the chart.
+
+    Every character is positioned explicitly, so columns line up in any font.
+    """
     for row, line in enumerate(picture.lines):
         column = 0
         for text, ink in line:
@@ -205,5 +226,6 @@ def _texts(picture: ChartPicture, colour: Callable[[Ink], str]) -> Iterator[str]
 
 
 def _places(words: str, column: int) -> str:
+    """Return the SVG x coordinates of the characters of a text that starts at `column`."""
     columns = accumulate((text_width(character) for character in words[:-1]), initial=column)
     return " ".join(f"{MARGIN + at * CELL_WIDTH:g}" for at in columns)

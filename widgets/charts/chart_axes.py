@@ -1,4 +1,4 @@
-"""Round numbers and round times for the axes of a chart."""
+"""Tick positions and labels for chart axes, at round numbers and round times."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ MINUTE: Final = 60
 HOUR: Final = 3_600
 DAY: Final = 86_400
 OFFSETS_S: Final = 900
-"""Offsets of zones are multiples of this."""
+"""Time zone offsets are multiples of this many seconds."""
 TIME_STEPS_S: Final = (
     *(1, 2, 5, 10, 15, 30),
     *(MINUTE * step for step in (1, 2, 5, 10, 15, 30)),
@@ -27,12 +27,14 @@ TIME_STEPS_S: Final = (
 
 @frozen
 class AxisTick:
+    """A labelled position on a chart axis."""
+
     at: float
     label: str
 
 
 def short_number(value: float) -> str:
-    """At most three digits and a prefix: 0, 0.25, 12, 8.1k, 20M."""
+    """Format a number with at most three digits and an SI prefix: 0, 0.25, 12, 8.1k, 20M."""
     size = abs(value)
     for unit, prefix in PREFIXES:
         if size >= unit * 0.9995:
@@ -41,7 +43,10 @@ def short_number(value: float) -> str:
 
 
 def value_marks(lowest: float, highest: float, most: int) -> tuple[float, ...]:
-    """Ascending multiples of a round step, at most `most` where that is possible, that enclose zero and the values."""
+    """Return round, ascending tick values that span both zero and the given range.
+
+    There are no more than `most` ticks where that is possible.
+    """
     low, high = min(0.0, lowest), max(0.0, highest)
     if high <= low:
         high = 1.0
@@ -53,12 +58,13 @@ def value_marks(lowest: float, highest: float, most: int) -> tuple[float, ...]:
 
 
 def _round_step(least: float) -> float:
+    """Return the smallest round step (1, 2, 2.5 or 5 times a power of ten) that is at least `minimum`."""
     unit = 10.0 ** floor(log10(least))
     return next(unit * mantissa for mantissa in MANTISSAS if unit * mantissa >= least * (1 - 1e-9))
 
 
 def time_ticks(start: float, end: float, most: int, *, zone: tzinfo | None) -> tuple[AxisTick, ...]:
-    """At most `most` times that are round on the clock of the zone (None: local)."""
+    """Return up to `most` ticks at round clock times in `zone`, or in local time if `zone` is None."""
     least = (end - start) / max(1, most)
     step = next((step for step in TIME_STEPS_S if step >= least), TIME_STEPS_S[-1])
     marks = _day_marks(start, end, step // DAY, zone) if step >= DAY else _clock_marks(start, end, step, zone)
@@ -66,7 +72,10 @@ def time_ticks(start: float, end: float, most: int, *, zone: tzinfo | None) -> t
 
 
 def _clock_marks(start: float, end: float, step: int, zone: tzinfo | None) -> list[float]:
-    """Multiples of the step counted from midnight, also where the clock was changed in between."""
+    """Return the timestamps in a range whose local time of day is a multiple of `step` seconds.
+
+    This also holds across a daylight saving change.
+    """
     marks: list[float] = []
     seconds = gcd(step, OFFSETS_S)
     at = ceil(start / seconds) * float(seconds)
@@ -79,7 +88,7 @@ def _clock_marks(start: float, end: float, step: int, zone: tzinfo | None) -> li
 
 
 def _day_marks(start: float, end: float, days: int, zone: tzinfo | None) -> list[float]:
-    """Midnights, each this many days after the one before."""
+    """Return the timestamps of the local midnights in a range, `days` days apart."""
     midnight = clock(start, zone).replace(hour=0, minute=0, second=0, microsecond=0, tzinfo=zone, fold=0)
     first = midnight.toordinal()
     later = ((midnight + timedelta(days=day)).timestamp() for day in count((-first) % days, days))
@@ -87,6 +96,7 @@ def _day_marks(start: float, end: float, days: int, zone: tzinfo | None) -> list
 
 
 def _time_label(at: float, step: int, zone: tzinfo | None) -> str:
+    """Format a tick as a date or a time of day, with the precision that the tick interval needs."""
     local = clock(at, zone)
     if step >= DAY or (local.hour, local.minute, local.second) == (0, 0, 0):
         return f"{local:%m-%d}"
@@ -94,7 +104,7 @@ def _time_label(at: float, step: int, zone: tzinfo | None) -> str:
 
 
 def span_words(start: float, end: float, zone: tzinfo | None) -> tuple[str, ...]:
-    """From when to when, in fewer and fewer words, each with the name of the zone."""
+    """Return labels for a time range from longest to shortest, each with the time zone's name."""
     first, last = clock(start, zone), clock(end, zone)
     dates = f"{first:%Y-%m-%d %H:%M:%S} to {last:%Y-%m-%d %H:%M:%S}"
     shorter = (f"{first:%m-%d %H:%M} to {last:%m-%d %H:%M}", f"{first:%m-%d} to {last:%m-%d}")
@@ -105,4 +115,5 @@ def span_words(start: float, end: float, zone: tzinfo | None) -> tuple[str, ...]
 
 
 def clock(at: float, zone: tzinfo | None) -> datetime:
+    """Convert a Unix timestamp to a datetime in `zone`, or in local time if `zone` is None."""
     return datetime.fromtimestamp(at, UTC).astimezone(zone)

@@ -1,4 +1,4 @@
-"""From samples to curves between axes of round numbers and times."""
+"""The plot area of a line chart: curves, axes and event markers."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ from ktui.widgets.text.fitting import text_width
 
 AXIS_LINES: Final = 2
 CELLS_PER_LETTER: Final = 18
-"""A line repeats its letter at this distance, so that one is always near."""
+"""The interval at which a curve repeats its letter, so that a letter is always nearby."""
 ROWS_PER_MARK: Final = 4
 CELLS_PER_TIME: Final = 12
 MOST_ROWS_OF_WORDS: Final = 2
-"""Above the curves, for what the marks say."""
+"""The maximum number of rows for event labels above the curves."""
 
 
 def letter_of(number: int, count: int) -> str:
-    """What tells a series from the others where there are no colours; nothing for one alone."""
+    """Return the letter that identifies a series without colour, or "" if it is the only series."""
     return ascii_lowercase[number % len(ascii_lowercase)] if count > 1 else ""
 
 
@@ -37,7 +37,10 @@ def canvas(
     size: tuple[int, int],
     glyphs: Glyphs,
 ) -> list[list[InkPiece]]:
-    """Lines of pieces; `shown` has the stretches of every series in the span and at least one sample."""
+    """Render the event labels, curves and axes of a chart as lines of coloured text.
+
+    `shown` holds each series' gap-free stretches within `span`, and must contain at least one sample.
+    """
     width, height = size
     rows = min(sum(span[0] <= each.at for each in data.happened), MOST_ROWS_OF_WORDS)
     y_ticks = _value_ticks(data, shown, height - rows)
@@ -61,12 +64,13 @@ def canvas(
 
 
 def _words_line(words: Words, marks: Sequence[Mark], left: int, columns: int) -> list[InkPiece]:
+    """Return a line of event labels and markers, indented by `left` cells to clear the y axis."""
     runs = marked(" " * columns, [Tone.MUTED] * columns, marks, words)
     return [(" " * left, Tone.MUTED), *((run.text, run.tone) for run in runs)]
 
 
 def _behind_curves(line: Sequence[InkPiece], marks: Sequence[Mark], left: int) -> Iterator[InkPiece]:
-    """The line of each mark where no curve is."""
+    """Yield a plotted line with event markers drawn in the cells that no curve occupies."""
     tones = {left + mark.column: mark.of.tone for mark in marks}
     begin = 0
     for text, ink in line:
@@ -81,20 +85,21 @@ def _behind_curves(line: Sequence[InkPiece], marks: Sequence[Mark], left: int) -
 
 
 def _value_ticks(data: ChartData, shown: Sequence[Sequence[Stretch]], height: int) -> list[AxisTick]:
+    """Return labelled y-axis ticks that span all the visible samples."""
     values = [value for stretches in shown for stretch in stretches for _, value in stretch]
     most = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
     return [AxisTick(mark, data.number(mark)) for mark in value_marks(min(values), max(values), most)]
 
 
 def _still_span(start: float, end: float, columns: int) -> tuple[float, float]:
-    """A little more than the span, so that a chart that follows the time moves by whole columns only."""
+    """Widen a time range to column boundaries, so that a live chart scrolls only by whole columns."""
     column = (end - start) / max(1, columns - 2)
     last = ceil(end / column) * column
     return last - column * (columns - 1), last
 
 
 def _thinned(stretch: Stretch, column_s: float) -> Stretch:
-    """Of points too many to be told apart the lowest and the highest of each column."""
+    """Reduce a dense stretch of samples to the lowest and highest point in each column."""
     columns: dict[int, Stretch] = {}
     for point in stretch:
         columns.setdefault(int(point[0] / column_s), []).append(point)
@@ -109,7 +114,10 @@ def _thinned(stretch: Stretch, column_s: float) -> Stretch:
 
 
 def _curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: float) -> list[Curve]:
-    """Times are counted from the start of the axis: none is too large to be told from its neighbours."""
+    """Build a downsampled, lettered curve for each series.
+
+    Times are relative to the start of the axis, so that neighbouring points do not lose precision.
+    """
     curves, count = [], len(shown)
     for number, stretches in enumerate(shown):
         thinned = [_thinned(stretch, column_s) for stretch in stretches]
@@ -122,11 +130,15 @@ def _curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: float) -
 
 
 def _spread(points: Stretch, step_s: float, part: float) -> Stretch:
-    """One point for each step of the time, those of other series between them; they stay on the curve as it moves."""
+    """Pick the points of a curve that carry its letter, one every `step_s` seconds.
+
+    `phase` staggers the letters of different series. The letters stay on the same points as the chart scrolls.
+    """
     by_step = {floor(time / step_s - part): (time, value) for time, value in reversed(points)}
-    # The oldest begins where all lines begin.
+    # Skip the oldest point, which is where all curves begin.
     return list(by_step.values())[:-1] or points[int(part * len(points)) :][:1]
 
 
 def _moved(stretch: Stretch, start: float) -> Stretch:
+    """Return the points with `start` subtracted from their times."""
     return [(time - start, value) for time, value in stretch]

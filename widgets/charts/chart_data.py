@@ -1,4 +1,4 @@
-"""What a chart shows: series over time, with the words around them."""
+"""The input of a line chart: time series with a title, unit and events."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from ktui.widgets.charts.marks import Happening
 from ktui.widgets.charts.sparklines import Values
 
 Stretch = list[tuple[float, float]]
-"""Times and values with no gap between them."""
+"""A sequence of (time, value) samples without gaps."""
 
 SHORTEST_SPAN_S: Final = 60.0
-"""What a single sample is given, so that it has a time axis."""
+"""The length of the time axis when there is only one sample."""
 
 
 @frozen
 class ChartSeries:
-    """Samples at ascending times in seconds since the epoch.
+    """A named series of samples at ascending Unix timestamps.
 
-    None as a value and a step longer than `joined_s` are gaps: no line is drawn over them.
+    A None value, or an interval longer than `joined_s`, is a gap. No line is drawn across a gap.
     """
 
     name: str
@@ -34,7 +34,7 @@ class ChartSeries:
     joined_s: float = inf
 
     def stretches(self, start: float, end: float) -> Iterator[Stretch]:
-        """The samples from `start` to `end`, broken at gaps."""
+        """Yield the samples from `start` to `end`, split at gaps."""
         stretch: Stretch = []
         for time, value in zip(self.times, self.values, strict=False):
             is_gap = value is None or not isfinite(value)
@@ -48,13 +48,16 @@ class ChartSeries:
 
     @property
     def newest(self) -> float | None:
-        """The value of the last sample; None when it is a gap, or when there is none."""
+        """Return the last sample's value, or None if it is a gap or the series is empty."""
         return self.values[-1] if self.values else None
 
 
 @frozen
 class ChartData:
-    """Several series under one title. Without `start` and `end` the axis runs from the first to the last sample."""
+    """The series, title and display options of a line chart.
+
+    Without `start` and `end`, the time axis runs from the first sample to the last.
+    """
 
     title: str
     series: tuple[ChartSeries, ...] = ()
@@ -63,16 +66,16 @@ class ChartData:
     start: float | None = None
     end: float | None = None
     zone: tzinfo | None = None
-    """Of the times on the axis; None: local time."""
+    """The time zone of the axis labels, or None for local time."""
     number: Callable[[float], str] = short_number
-    """Writes the numbers on the axis and in the legend."""
+    """The formatter for numbers on the axis and in the legend."""
     note: str = ""
     empty_text: str = "No samples yet."
     happened: tuple[Happening, ...] = ()
-    """What may explain the curves, oldest first."""
+    """Events that may explain the curves, oldest first."""
 
     def span(self) -> tuple[float, float] | None:
-        """First and last time of the axis; None without a sample and without given times."""
+        """Return the start and end of the time axis, or None if neither samples nor explicit bounds define them."""
         times = [time for series in self.series for time in (*series.times[:1], *series.times[-1:])]
         end = self.end if self.end is not None else max(times, default=None)
         start = self.start if self.start is not None else min(times, default=None)

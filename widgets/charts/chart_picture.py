@@ -1,4 +1,4 @@
-"""A chart as lines of text with inks: title, legend, curves between axes."""
+"""Render a line chart as coloured text: title, legend, event markers, curves and axes."""
 
 from __future__ import annotations
 
@@ -29,21 +29,21 @@ PictureLine = tuple[InkPiece, ...]
 
 @frozen
 class ChartPicture:
-    """At most `height` lines, none wider than `width`."""
+    """A chart rendered as at most `height` lines of coloured text, none wider than `width`."""
 
     width: int
     height: int
     lines: tuple[PictureLine, ...]
 
     def text(self) -> str:
-        """Plain lines without blanks at their ends."""
+        """Return the chart as plain text without trailing spaces."""
         return "".join("".join(text for text, _ in line).rstrip() + "\n" for line in self.lines)
 
 
 def chart_picture(
     data: ChartData, width: int, height: int, *, glyphs: Glyphs = Glyphs.BLOCKS
 ) -> ChartPicture:
-    """The chart in this many cells, or a sentence that says why there is none."""
+    """Render a chart at the given size, or a message that explains why it cannot be drawn."""
     lines = _lines(data, width, height, glyphs)[: max(0, height)]
     if glyphs is Glyphs.ASCII:
         lines = tuple(tuple((text.translate(_TO_ASCII), ink) for text, ink in line) for line in lines)
@@ -51,13 +51,14 @@ def chart_picture(
 
 
 def _lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[PictureLine, ...]:
+    """Return the title, legend and plot lines, or a message if the chart cannot be drawn."""
     if width < LEAST_WIDTH or height < LEAST_HEIGHT:
         return _sentence(data, f"The chart needs at least {LEAST_WIDTH}x{LEAST_HEIGHT} cells.", width, height)
     span = data.span()
     if span is None:
         return _sentence(data, data.empty_text, width, height)
     start, end = span
-    # The axis begins up to a column before the span, and the line enters from before that.
+    # The axis starts up to one column before the span, and the curve enters from earlier still.
     earlier = start - (end - start) * EARLIER_COLUMNS / width
     shown = [list(series.stretches(earlier, end)) for series in data.series]
     if not any(shown):
@@ -74,12 +75,14 @@ def _lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[Pi
 
 
 def _sentence(data: ChartData, sentence: str, width: int, height: int) -> tuple[PictureLine, ...]:
+    """Return the lines that show a message instead of the chart, under the title if there is space."""
     title: PictureLine = ((cut(data.title, width), Tone.TITLE),)
     words: PictureLine = ((cut(sentence, width), Tone.MUTED),)
     return (title, (), words) if height > SENTENCE_LINES else (words,)
 
 
 def _title_line(data: ChartData, span: tuple[float, float], width: int) -> PictureLine:
+    """Return the title line, with the longest time range label that fits on the right."""
     title = f"{data.title}  {data.note}" if data.note else data.title
     words = span_words(*span, data.zone)
     times = next((each for each in words if text_width(title) + APART + text_width(each) <= width), words[-1])
@@ -88,7 +91,10 @@ def _title_line(data: ChartData, span: tuple[float, float], width: int) -> Pictu
 
 
 def _legend_lines(data: ChartData, width: int, most: int, glyphs: Glyphs) -> list[PictureLine]:
-    """The unit over the y axis, then every series with its newest value; says how many there is no room for."""
+    """Return the legend: the unit, then each series with its latest value.
+
+    Series that do not fit in `max_lines` are summarised as "+N more".
+    """
     count = len(data.series)
     unit: list[InkPiece] = [(data.unit, Tone.MUTED)] if data.unit else []
     entries = [_legend_entry(data, number, glyphs) for number in range(count)]
@@ -101,6 +107,7 @@ def _legend_lines(data: ChartData, width: int, most: int, glyphs: Glyphs) -> lis
 
 
 def _legend_entry(data: ChartData, number: int, glyphs: Glyphs) -> InkPiece:
+    """Return the legend text (symbol, name and latest value) and the ink of series `number`."""
     series = data.series[number]
     newest = GAP_WORDS if series.newest is None else data.number(series.newest)
     sign = letter_of(number, len(data.series)) or SIGN[glyphs]
@@ -108,6 +115,7 @@ def _legend_entry(data: ChartData, number: int, glyphs: Glyphs) -> InkPiece:
 
 
 def _packed(pieces: Sequence[InkPiece], width: int) -> list[PictureLine]:
+    """Arrange pieces of text side by side, starting a new line when `width` is full."""
     lines: list[PictureLine] = []
     left = 0
     for text, ink in pieces:

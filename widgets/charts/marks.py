@@ -1,4 +1,4 @@
-"""Marks at moments of a chart: a line down the chart, and words beside it where there is room."""
+"""Event markers on a chart: a vertical line, with a label beside it if there is space."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ MARK: Final = "┊"
 
 
 class Happening(NamedTuple):
-    """Something that belongs to a moment of the chart."""
+    """An event to mark on a chart. `at` is its timestamp and `words` is its label."""
 
     at: float
     words: str
@@ -22,18 +22,18 @@ class Happening(NamedTuple):
 
 
 class Mark(NamedTuple):
-    """The cell in which something happened."""
+    """The chart column at which an event (`of`) is marked."""
 
     column: int
     of: Happening
 
 
 Words = list[tuple[int, Happening]]
-"""Of one row: each with the cell in which it begins."""
+"""The event labels in one row, each with its start column."""
 
 
 def marks_between(happened: Sequence[Happening], start: float, end: float, columns: int) -> Sequence[Mark]:
-    """Those that the chart reaches, by the cells in which they are."""
+    """Return a marker, with its column, for each event from `start` up to `end`."""
     cell_s = (end - start) / columns
     return [
         Mark(min(columns - 1, int((each.at - start) / cell_s)), each)
@@ -43,9 +43,9 @@ def marks_between(happened: Sequence[Happening], start: float, end: float, colum
 
 
 def placed_words(marks: Sequence[Mark], count: int, rows: int) -> list[Words]:
-    """What stands in the first rows of `count` cells; where there is not room for all, that of the newest.
+    """Position event labels in `rows` rows of `count` cells, preferring the newest if not all fit.
 
-    Words are beside their line, and over that of another only where nothing else is free.
+    Each label goes beside its marker, and covers another marker only if no other position is free.
     """
     placed: list[Words] = [[] for _ in range(rows)]
     for column, each in reversed(marks):
@@ -58,7 +58,7 @@ def placed_words(marks: Sequence[Mark], count: int, rows: int) -> list[Words]:
             if 0 <= start <= count - size
             and all(start > at + len(of.words) or at > start + size for at, of in words)
         ]
-        # Letters of two cells would move what follows.
+        # Double-width characters would shift the rest of the row.
         if free and size == text_width(each.words):
             _, row, start = min(free, key=itemgetter(0))
             placed[row].append((start, each))
@@ -66,7 +66,10 @@ def placed_words(marks: Sequence[Mark], count: int, rows: int) -> list[Words]:
 
 
 def marked(drawn: str, tones: Sequence[Tone], marks: Sequence[Mark], words: Words) -> Iterator[Run]:
-    """A row whose letters have tones, with the lines and the words over it."""
+    """Yield the text runs of a chart row with event markers and labels drawn over it.
+
+    `drawn` is the row's text, and `tones` has one tone per character.
+    """
     letters, inks = list(drawn), list(tones)
     for column, each in marks:
         letters[column], inks[column] = MARK, each.tone

@@ -1,4 +1,7 @@
-"""Lines between axes, drawn by plotext: the one module that imports it, and not before something is drawn."""
+"""Plot curves and axes with plotext.
+
+This is the only module that imports plotext, and it does so on first use.
+"""
 
 from __future__ import annotations
 
@@ -16,23 +19,24 @@ from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Tone
 
 Ink = Tone | int
-"""A tone, or the number of a series."""
+"""The colour of a piece of a chart: a tone, or the number of a series."""
 InkPiece = tuple[str, Ink]
 
 FIRST_COLOUR: Final = 16
 COLOURS: Final = 240
-"""Series n is drawn in the terminal colour 16 + n, which is how it is recognised in the answer."""
+"""The number of series colours. Series n is drawn in terminal colour 16 + n, which identifies it in plotext's output.
+"""
 DOCUMENTATION: Final = "plotext._doc.doc"
 _COLOUR_CHANGE: Final = re.compile(r"\x1b\[(?:0|38;5;(\d+))m")
 
 
 class CannotPlot(Exception):
-    """The library is not installed, or has no compiled part for this machine."""
+    """Raised when plotext is not installed or has no compiled extension for this machine."""
 
 
 @frozen
 class Curve:
-    """One series in the coordinates of the axes: stretches of joined points, and a letter here and there on them."""
+    """A series in axis coordinates: stretches of connected points, and the points that carry its letter."""
 
     stretches: Sequence[Sequence[tuple[float, float]]]
     letter: str = ""
@@ -41,7 +45,7 @@ class Curve:
 
 @frozen
 class AxesFrame:
-    """Limits and marks of both axes."""
+    """The limits and ticks of both axes."""
 
     x_limits: tuple[float, float]
     y_limits: tuple[float, float]
@@ -52,12 +56,13 @@ class AxesFrame:
 def plot(
     curves: Sequence[Curve], frame: AxesFrame, width: int, height: int, *, glyphs: Glyphs = Glyphs.BLOCKS
 ) -> list[list[InkPiece]]:
-    """`height` lines of `width` cells. Axes and their labels are muted, every curve has the number of its place.
+    """Plot curves and axes as `height` lines of `width` cells.
 
-    The ticks need the leftmost cells, as many as the longest label of the y axis, and the last line.
+    The axes and their labels are muted, and each curve's ink is its index. The tick labels take up the last
+    line and, on the left, the width of the longest y label.
     """
     plotext = _plotext()
-    # There is one figure in all, limited to the size of the terminal unless told otherwise.
+    # plotext has one global figure, which is limited to the terminal's size by default.
     plotext.terminal.limit(False, False)
     figure = plotext.figure
     figure.clear()
@@ -80,7 +85,10 @@ def plot(
 
 @cache
 def _plotext() -> ModuleType:
-    """The library without its documentation, which takes four fifths of the time that the import takes."""
+    """Import plotext without its documentation module, which accounts for 80% of the import time.
+
+    Raises `CannotPlot` if the import fails.
+    """
     is_left_out = DOCUMENTATION not in sys.modules
     if is_left_out:
         sys.modules[DOCUMENTATION] = _NoDocumentation(DOCUMENTATION)
@@ -94,19 +102,24 @@ def _plotext() -> ModuleType:
 
 
 class _NoDocumentation(ModuleType):
+    """An empty stand-in for plotext's slow documentation module."""
+
     docs: None = None
 
 
 def _set_ruler(ruler: Any, limits: tuple[float, float], ticks: Sequence[AxisTick]) -> None:
+    """Set the limits and ticks of a plotext axis."""
     ruler.lim(*limits)
     ruler.ticks([tick.at for tick in ticks], [tick.label for tick in ticks])
 
 
 def _marker(plotext: Any, symbol: str, number: int) -> Any:
+    """Return a plotext marker in the colour that identifies series `number`."""
     return plotext.marker(symbol, plotext.pixel(foreground=FIRST_COLOUR + number % COLOURS))
 
 
 def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None:
+    """Add a curve to the plotext figure, leaving gaps between its stretches."""
     points = [point for stretch in curve.stretches for point in stretch]
     if not points:
         return
@@ -121,7 +134,7 @@ def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None
 
 
 def _pieces(line: str) -> Iterable[InkPiece]:
-    """Text and colours in turns, beginning with a text."""
+    """Split a line of plotext output at its colour escapes into (text, ink) pieces."""
     parts = _COLOUR_CHANGE.split(line)
     ink: Ink = Tone.MUTED
     for at, part in enumerate(parts):

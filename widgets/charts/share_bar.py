@@ -1,4 +1,4 @@
-"""Bars of one line for shares: of a whole, of a disk."""
+"""A single-line bar that shows a proportion, such as disk usage."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ _REST = "─"
 
 
 def share_bar(share: float | None, width: int, tone: Tone = Tone.ACCENT) -> Line:
-    """Exactly `width` cells; anything above 0 fills one, and only the whole fills all. None: not known."""
+    """Return a bar of exactly `width` cells filled in proportion to `share`, or spaces if `share` is None (unknown).
+
+    Any share above 0 fills at least one cell, and only a share of 1 fills them all.
+    """
     if share is None:
         return (Run(" " * width),)
     filled = round(min(1.0, max(0.0, share)) * width)

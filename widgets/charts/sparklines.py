@@ -1,4 +1,4 @@
-"""Sparklines as text: one character a cell, zero at the bottom, gaps that are not zeros."""
+"""Text sparklines with a zero baseline, in which gaps look different from zeros."""
 
 from __future__ import annotations
 
@@ -15,21 +15,21 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
 from ktui.widgets.text.fitting import fit
 
 Values = tuple[float | None, ...]
-"""Samples, oldest first; None where there was none."""
+"""Samples, oldest first, with None for a missing sample."""
 
 NUMBER_WIDTH: Final = 7
 SPARK_WIDTH: Final = 12
 
 
 class Glyphs(StrEnum):
-    """What the terminal can show."""
+    """The character set that the terminal can display."""
 
     BLOCKS = "blocks"
     ASCII = "ascii"
 
 
 class Fold(StrEnum):
-    """What a cell says of several samples."""
+    """The way several samples are combined into one sparkline cell."""
 
     MEAN = "mean"
     MAX = "max"
@@ -37,11 +37,12 @@ class Fold(StrEnum):
 
 @frozen
 class SparkShape:
-    """How samples become cells.
+    """The settings that map samples to sparkline cells.
 
-    `per_cell` 0 squeezes all samples into the width; k gives k samples to each cell and shows the last cells.
-    `newest` is the running number of the newest sample: cells then begin at multiples of k and stand still
-    until the newest one is full, instead of all changing with every sample.
+    If `per_cell` is 0, all samples are squeezed into the width. Otherwise each cell holds that many samples,
+    and the latest cells are shown. `newest` is the sequence number of the newest sample. With it, cells start
+    at multiples of `per_cell` and stay fixed until the newest cell is full, instead of all changing with every
+    sample.
     """
 
     glyphs: Glyphs = Glyphs.BLOCKS
@@ -57,13 +58,14 @@ _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
 _NOT_YET: Final = " "
 _CALM: Final = frozenset((_NOT_YET, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
 _NEWEST: Final = 4
-"""One cell of this many is new."""
+"""One in this many cells, at the newest end, is highlighted."""
 
 
 def spark(values: Values, width: int, *, top: float | None = None, shape: SparkShape = SQUEEZED) -> str:
-    """Exactly `width` cells, the newest at the right; `top` is the value of a full cell (None: the highest cell).
+    """Return a sparkline of exactly `width` cells, with the newest on the right.
 
-    Zero is the lowest character and nothing else is; blanks stand where no sample is due yet.
+    `top` is the value of a full cell, and defaults to the highest cell. The lowest character is reserved for
+    zero. Spaces pad the left until there are enough samples.
     """
     cells = _cells(values, width, shape)
     ramp, gap = _RAMPS[shape.glyphs], _GAPS[shape.glyphs]
@@ -74,7 +76,7 @@ def spark(values: Values, width: int, *, top: float | None = None, shape: SparkS
 
 
 def coloured(drawn: str) -> Line:
-    """A sparkline whose older part is dim; one that shows nothing but zeros and gaps is muted."""
+    """Colour a sparkline, dimming its older part. A sparkline of only zeros and gaps is muted entirely."""
     if _CALM.issuperset(drawn):
         return (Run(drawn, Tone.MUTED),)
     newest = len(drawn) - max(1, len(drawn) // _NEWEST)
@@ -82,7 +84,10 @@ def coloured(drawn: str) -> Line:
 
 
 def peak(values: Values, width: int, *, shape: SparkShape = SQUEEZED) -> float:
-    """The highest cell as drawn; the highest of several sparklines is their common `top`."""
+    """Return the highest cell value of a sparkline.
+
+    Use the highest peak of several sparklines as their common `top`.
+    """
     return _highest(_cells(values, width, shape))
 
 
@@ -97,9 +102,9 @@ def rate_cell(
     tone: Tone = Tone.NORMAL,
     shape: SparkShape = SQUEEZED,
 ) -> Line:
-    """A number with its sparkline, as wide as the `rate_column` of the same widths.
+    """Return a table cell with a number and its sparkline, sized to match `rate_column`.
 
-    Most topics of most clusters are idle, and look the same.
+    The result is cached because most topics in most clusters are idle and look the same.
     """
     number_run = Run(f"{fit(number, number_width, Align.RIGHT)} ", tone)
     return number_run, *coloured(spark(values, width, top=top, shape=shape))
@@ -113,13 +118,13 @@ def rate_column(
     spark_width: int = SPARK_WIDTH,
     rank: int = 0,
 ) -> ColumnSpec:
-    """A column of rate cells with its title over the numbers."""
+    """Return the spec of a column of rate cells, with its title aligned over the numbers."""
     heading = fit(title, number_width, Align.RIGHT)
     return ColumnSpec(key, heading, number_width + 1 + spark_width, rank=rank)
 
 
 def _cells(values: Values, width: int, shape: SparkShape) -> Sequence[float | None]:
-    """At most `width` values."""
+    """Aggregate samples into at most `width` cell values, with None for gaps."""
     count = len(values)
     if width <= 0 or not count:
         return ()
@@ -133,7 +138,10 @@ def _cells(values: Values, width: int, shape: SparkShape) -> Sequence[float | No
 
 
 def _starts(count: int, width: int, shape: SparkShape) -> list[int]:
-    """Where the cells begin: at numbers that are multiples of `per_cell`, the oldest perhaps with fewer samples."""
+    """Return the index of the first sample in each cell.
+
+    Cells start at sequence numbers that are multiples of `per_cell`, so the oldest cell may have fewer samples.
+    """
     newest = count - 1 if shape.newest is None else shape.newest
     last = count - 1 - newest % shape.per_cell
     starts = range(last - shape.per_cell * (width - 1), last + 1, shape.per_cell)
@@ -141,6 +149,7 @@ def _starts(count: int, width: int, shape: SparkShape) -> list[int]:
 
 
 def _folded(samples: Iterable[float | None], fold: Fold) -> float | None:
+    """Return the mean or maximum of the finite samples, or None if there are none."""
     known = [value for value in samples if value is not None and isfinite(value)]
     if not known:
         return None
@@ -148,11 +157,12 @@ def _folded(samples: Iterable[float | None], fold: Fold) -> float | None:
 
 
 def _level(value: float, highest: float, steps: int) -> int:
-    """0 for zero only; the last for everything from `highest` on."""
+    """Scale a value to a bar height from 0 to `steps`. No positive value maps to 0."""
     if value <= 0:
         return 0
     return steps if value >= highest else max(1, ceil(value / highest * steps))
 
 
 def _highest(cells: Sequence[float | None]) -> float:
+    """Return the highest cell value, ignoring gaps, or 0 if there is none."""
     return max((value for value in cells if value is not None), default=0.0)

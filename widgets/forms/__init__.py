@@ -1,1 +1,4 @@
-"""Forms and dialogs that check what is typed while it is typed."""
+"""Forms and dialogs that validate input as it is typed.
+
+Start with `dialog.py` for the common frame, then `form.py` and `confirm.py`.
+"""

@@ -1,4 +1,4 @@
-"""Dialogs: type a name to confirm what cannot be undone, and a sentence to be read."""
+"""Dialogs that confirm an irreversible action by name, or show a notice."""
 
 from __future__ import annotations
 
@@ -25,10 +25,11 @@ _READ_FIRST = "Nothing has changed yet. Review the plan, then press enter again.
 
 
 class ConfirmName(Dialog[bool]):
-    """Acts only when the full name was typed. Its result says whether the action was confirmed.
+    """A dialog that confirms an action only after the user types the full name.
 
-    With `keep_open` it posts `Confirmed` and stays, so that `set_status` can tell how it goes on until
-    `finish` is called; leaving it earlier does not take the confirmation back.
+    Its result is whether the action was confirmed. With `keep_open`, it posts `Confirmed` and stays open, so
+    that `set_status` can show progress until `finish` is called. Closing it earlier does not withdraw the
+    confirmation.
     """
 
     DEFAULT_CSS = """
@@ -44,6 +45,8 @@ class ConfirmName(Dialog[bool]):
     ]
 
     class Confirmed(Message):
+        """Posted when the user confirms a dialog that was created with `keep_open`."""
+
         def __init__(self, dialog: ConfirmName) -> None:
             super().__init__()
             self.dialog = dialog
@@ -60,7 +63,11 @@ class ConfirmName(Dialog[bool]):
         keep_open: bool = False,
         awaits_body: bool = False,
     ) -> None:
-        """`awaits_body`: what must be read first comes by `set_body`; nothing is confirmed before."""
+        """Create the dialog.
+
+        With `awaits_body`, nothing can be confirmed until `set_body` supplies the text that the user must read
+        first. `wanted` describes the expected text in hints.
+        """
         super().__init__()
         self.expected = expected
         self._title = title
@@ -87,17 +94,21 @@ class ConfirmName(Dialog[bool]):
         self._typed_name.focus()
 
     def scrolling_part(self) -> Widget:
+        """Return the body, which scrolls if it does not fit."""
         return self._body
 
     @property
     def _locked(self) -> str:
+        """Return the reason shown on the action button until the name has been typed."""
         return f"locked: type {self._wanted}"
 
     @property
     def name_is_complete(self) -> bool:
+        """Return whether the typed name matches the expected name exactly."""
         return self._typed_name.value == self.expected
 
     def set_body(self, lines: Sequence[Line]) -> None:
+        """Replace the body text and allow confirmation, showing the name input again if `wait` hid it."""
         self._awaits_body = False
         self._show(self._body, lines)
         if self.is_attached and not (self._entry.display or self.is_refused):
@@ -106,7 +117,7 @@ class ConfirmName(Dialog[bool]):
             self._typed_name.focus()
 
     def wait(self, lines: Sequence[Line]) -> None:
-        """Say why the body is not there yet. Until it is nothing can be typed, and nothing typed counts."""
+        """Show why the body is not ready yet, and clear and hide the name input until it is."""
         self._show(self._body, lines)
         if self.is_attached and self._entry.display:
             with self.prevent(LineInput.Changed):
@@ -117,17 +128,18 @@ class ConfirmName(Dialog[bool]):
             self._body.focus()
 
     def set_status(self, lines: Sequence[Line]) -> None:
+        """Show the last few of `lines` as the status below the input."""
         self._show(self._status, lines[-MOST_STATUS_LINES:])
 
     def finish(self, lines: Sequence[Line]) -> None:
-        """The last status; from here on only closing is left."""
+        """Show the final status and turn the cancel button into a close button."""
         self.set_status(lines)
         if self.is_attached:
             self._cancel.set_label("Close")
             self._cancel.focus()
 
     def refuse(self) -> None:
-        """What stands in the body is against it: nothing is to be typed, only closing is left."""
+        """Block the action for the reason given in the body, so that the dialog can only be closed."""
         if self._was_confirmed or not self.is_attached:
             return
         self.is_refused = True
@@ -140,16 +152,18 @@ class ConfirmName(Dialog[bool]):
         self.call_after_refresh(self.fit_scrolling_part)
 
     def confirmed(self) -> None:
+        """Post `Confirmed` if the dialog stays open, or otherwise dismiss it with True."""
         if self._keep_open:
             self.post_message(self.Confirmed(self))
         else:
             self.dismiss(True)
 
     def action_leave(self) -> None:
+        """Close the dialog, reporting whether the action was confirmed."""
         self.dismiss(self._was_confirmed)
 
     def on_key(self, event: events.Key) -> None:
-        """What is typed behind the confirmation, and means nothing here, is for the screen below."""
+        """After confirmation, close the dialog on an unbound key and pass that key to the screen below."""
         is_ours = event.key in self.active_bindings or event.key in AT_ONCE
         if self._was_confirmed and self._keep_open and not is_ours and isinstance(self.app, KeysInOrder):
             event.stop()
@@ -157,19 +171,21 @@ class ConfirmName(Dialog[bool]):
             self.app.give_back(event)
 
     def make_way(self) -> None:
-        """Close, because the user goes on below."""
+        """Close the dialog because the user is already typing into the screen below."""
         self.action_leave()
 
     def action_scroll_body(self, pages: int) -> None:
-        """Also while the name is being typed."""
+        """Scroll the body by `pages`, even while the name input has focus."""
         self._body.action_scroll_page(pages)
 
     def _show(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
+        """Show lines in a panel and refit the dialog, unless the dialog has been detached."""
         if self.is_attached:
             panel.show(lines)
             self.call_after_refresh(self.fit_scrolling_part)
 
     def _confirm(self) -> None:
+        """Confirm the action if the name matches and the body is ready, or otherwise show a warning."""
         if self._was_confirmed:
             return
         if not self.name_is_complete:
@@ -187,6 +203,7 @@ class ConfirmName(Dialog[bool]):
 
     @on(LineInput.Changed)
     def _typed(self, event: LineInput.Changed) -> None:
+        """Clear the status, and enable the action button only while the typed name matches."""
         event.stop()
         self.set_status(())
         if self.name_is_complete:
@@ -196,11 +213,13 @@ class ConfirmName(Dialog[bool]):
 
     @on(LineInput.Submitted)
     def _entered(self, event: LineInput.Submitted) -> None:
+        """Try to confirm when the user presses enter in the name input."""
         event.stop()
         self._confirm()
 
     @on(PushButton.Pressed)
     def _pressed(self, event: PushButton.Pressed) -> None:
+        """Confirm or close the dialog, depending on which button was pressed."""
         event.stop()
         if event.button is self._act:
             self._confirm()
@@ -209,7 +228,7 @@ class ConfirmName(Dialog[bool]):
 
 
 class Notice(Dialog[None]):
-    """A sentence with details, until it is closed."""
+    """A dialog that shows a message with scrollable details until it is closed."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q", "leave", "Close", id="dialog.cancel")]
 
@@ -230,9 +249,11 @@ class Notice(Dialog[None]):
         self._close.focus()
 
     def scrolling_part(self) -> Widget:
+        """Return the details, which scroll if they do not fit."""
         return self._details
 
     def action_leave(self) -> None:
+        """Close the dialog."""
         self.dismiss(None)
 
     @on(PushButton.Pressed)

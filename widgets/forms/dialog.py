@@ -1,4 +1,4 @@
-"""The frame of the dialogs: a box in the middle that never grows over the screen's edges."""
+"""Base classes for dialogs: a centred box that always fits on the screen."""
 
 from __future__ import annotations
 
@@ -17,33 +17,37 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 Result = TypeVar("Result")
 LEAST_BODY_HEIGHT = 2
 WIDE_FROM = 140
-"""Columns of a terminal in which a dialog is wider, unless something stands to its left."""
+"""The terminal width from which dialogs are wider, unless another widget is to their left."""
 
 
 class ClosesOnce(ModalScreen[Result]):
-    """Textual's `dismiss` takes away whichever screen is on top; this one closes only itself, and only once."""
+    """A modal screen that dismisses only itself, and only once.
+
+    Textual's own `dismiss` pops whichever screen is on top.
+    """
 
     _close_on_top: Callable[[], object] | None = None
 
     @property
     def is_open(self) -> bool:
-        """A screen that was closed stays attached for a moment."""
+        """Return whether the screen is still on the stack. A closed screen stays attached briefly."""
         return self.is_attached and self in self.app.screen_stack
 
     def dismiss(self, result: Result | None = None) -> AwaitComplete:
-        """Below another screen it closes as soon as that one has gone."""
+        """Close this screen now, or as soon as the screens above it have closed."""
         if self.is_open and self.app.screen is self:
             return super().dismiss(result)
         self._close_on_top = self._close_on_top or partial(self.dismiss, result)
         return AwaitComplete()
 
     def on_screen_resume(self) -> None:
+        """Complete a dismissal that was deferred while another screen was on top."""
         if self._close_on_top is not None:
             self._close_on_top()
 
 
 class Dialog(ClosesOnce[Result]):
-    """Gives its one scrolling part the height that the other parts leave."""
+    """A centred modal box whose one scrolling widget gets the height that the others leave free."""
 
     DEFAULT_CSS = """
     Dialog { align: center middle; }
@@ -57,17 +61,20 @@ class Dialog(ClosesOnce[Result]):
     """
 
     def make_box(self, title: str, *parts: Widget) -> Vertical:
+        """Create the dialog's titled box around the given widgets."""
         box = Vertical(*parts, id="box", classes="wide" if self.app.size.width >= WIDE_FROM else "")
         box.border_title = Content(title)
         return box
 
     def scrolling_part(self) -> Widget:
+        """Return the widget that scrolls when the dialog is too tall. Subclasses must implement this."""
         raise NotImplementedError
 
     def on_resize(self) -> None:
         self.call_after_refresh(self.fit_scrolling_part)
 
     def fit_scrolling_part(self) -> None:
+        """Limit the scrolling widget's height so that the whole dialog fits on the screen."""
         part = self.scrolling_part()
         box = self.query_one("#box")
         others = (child for child in box.children if child is not part and child.display)
@@ -75,7 +82,10 @@ class Dialog(ClosesOnce[Result]):
         part.styles.max_height = max(LEAST_BODY_HEIGHT, self.size.height - taken - 2)
 
     def _height_of(self, child: Widget, width: int) -> int:
-        """Lines have the height of what they say now: the one on the screen may be older."""
+        """Return the height that a child widget needs.
+
+        A `LinesPanel` is measured by its current content, because its laid-out height may be out of date.
+        """
         if isinstance(child, LinesPanel) and width:
             return child.get_content_height(self.size, self.size, width)
         return child.outer_size.height
