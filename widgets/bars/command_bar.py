@@ -77,10 +77,10 @@ class CommandBar(PromptBar):
         self._suggest = suggest
         super().__init__(id=id, classes=classes)
         self._history: list[str] = []
-        self._recalled = 0
+        self._history_index = 0
         self._draft = ""
         self._completions: list[str] = []
-        self._completed = -1
+        self._completion_index = -1
 
     def make_input(self) -> LineInput:
         """Create an input that suggests the first completion inline."""
@@ -89,9 +89,9 @@ class CommandBar(PromptBar):
     def open(self, text: str = "") -> None:
         """Show the bar with `text` filled in, and list its completions."""
         super().open(text)
-        self._recalled = len(self._history)
+        self._history_index = len(self._history)
         self._draft = text
-        self._look_up(text)
+        self._update_completions(text)
 
     def close(self) -> None:
         """Hide the bar and post `CommandClosed`, unless the bar is already closed."""
@@ -111,30 +111,30 @@ class CommandBar(PromptBar):
         if not self._completions:
             return
         start = -1 if step > 0 else 0
-        at = start if self._completed < 0 else self._completed
-        self._completed = (at + step) % len(self._completions)
-        self._input.put(self._completions[self._completed])
+        index = start if self._completion_index < 0 else self._completion_index
+        self._completion_index = (index + step) % len(self._completions)
+        self._input.put(self._completions[self._completion_index])
 
     def action_recall(self, step: int) -> None:
         """Move `step` entries through the command history, preserving the unsubmitted text."""
-        at = self._recalled + step
-        if not 0 <= at <= len(self._history):
+        index = self._history_index + step
+        if not 0 <= index <= len(self._history):
             return
-        if self._recalled == len(self._history):
+        if self._history_index == len(self._history):
             self._draft = self.text
-        self._recalled = at
-        self._input.put(self._history[at] if at < len(self._history) else self._draft)
-        self._look_up(self.text)
+        self._history_index = index
+        self._input.put(self._history[index] if index < len(self._history) else self._draft)
+        self._update_completions(self.text)
 
-    def _look_up(self, text: str) -> None:
+    def _update_completions(self, text: str) -> None:
         """Compute the completions of `text` and list the first few beside the input."""
         self._completions = self._suggest(text)
-        self._completed = -1
+        self._completion_index = -1
         shown = self._completions[:NOTED_COMPLETIONS]
         more = " …" if len(self._completions) > len(shown) else ""
         self.set_note(line(Run("  ".join(shown) + more, Tone.MUTED)) if shown else ())
 
-    def _remember(self, command: str) -> None:
+    def _add_to_history(self, command: str) -> None:
         """Append a command to the history, dropping any duplicate and the oldest entries."""
         if command in self._history:
             self._history.remove(command)
@@ -142,18 +142,18 @@ class CommandBar(PromptBar):
         del self._history[:-KEPT_COMMANDS]
 
     @on(LineInput.Changed)
-    def _typed(self, event: LineInput.Changed) -> None:
+    def _handle_input_changed(self, event: LineInput.Changed) -> None:
         """Update the completions as the user types."""
         event.stop()
         if self.is_open:
-            self._look_up(event.value)
+            self._update_completions(event.value)
 
     @on(LineInput.Submitted)
-    def _entered(self, event: LineInput.Submitted) -> None:
+    def _handle_input_submitted(self, event: LineInput.Submitted) -> None:
         """Close the bar and post `CommandEntered` unless the command is empty."""
         event.stop()
         command = event.value.strip()
         self.close()
         if command:
-            self._remember(command)
+            self._add_to_history(command)
             self.post_message(self.CommandEntered(self, command))

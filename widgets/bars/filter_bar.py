@@ -61,14 +61,14 @@ class FilterBar(PromptBar):
         self.close(kept=False)
 
     @on(LineInput.Changed)
-    def _typed(self, event: LineInput.Changed) -> None:
+    def _handle_input_changed(self, event: LineInput.Changed) -> None:
         """Post `FilterChanged` with the new text."""
         event.stop()
         if self.is_open:
             self.post_message(self.FilterChanged(self, event.value))
 
     @on(LineInput.Submitted)
-    def _entered(self, event: LineInput.Submitted) -> None:
+    def _handle_input_submitted(self, event: LineInput.Submitted) -> None:
         """Close the bar and keep the filter."""
         event.stop()
         self.close(kept=True)

@@ -26,11 +26,11 @@ def arrange(keys: Sequence[tuple[str, str]], width: int) -> Line:
     return tuple(runs)
 
 
-def _name_of(shown: str) -> str:
+def _textual_key_name(displayed: str) -> str:
     """Convert a displayed key such as `^d` or `esc` to Textual's name for it."""
-    if len(shown) == 1 and shown != ",":
-        return next(iter(Binding.make_bindings([Binding(shown, "")]))).key
-    return {"esc": "escape", ",": "comma"}.get(shown, shown.replace("^", "ctrl+"))
+    if len(displayed) == 1 and displayed != ",":
+        return next(iter(Binding.make_bindings([Binding(displayed, "")]))).key
+    return {"esc": "escape", ",": "comma"}.get(displayed, displayed.replace("^", "ctrl+"))
 
 
 class KeyBar(LineWidget):
@@ -57,7 +57,7 @@ class KeyBar(LineWidget):
         for key, label in self._keys:
             start, end = end, end + text_width(f"{key} {label}") + GAP
             if start <= event.x < end - GAP <= self.size.width:
-                self.app.simulate_key(_name_of(key))
+                self.app.simulate_key(_textual_key_name(key))
 
     def arranged(self, width: int) -> Line:
         """Return the key hints that fit in `width` cells."""

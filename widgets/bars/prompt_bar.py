@@ -80,8 +80,8 @@ class PromptBar(Horizontal):
 
     def hide(self) -> None:
         """Hide the bar and restore the previous focus."""
-        before = self._focused_before
+        previous = self._focused_before
         self._focused_before = None
         self.remove_class("-open")
         if self._input.has_focus:
-            self.screen.set_focus(before if before and before.is_attached else None)
+            self.screen.set_focus(previous if previous and previous.is_attached else None)

@@ -27,8 +27,8 @@ class StatusLine(LineWidget):
 
     def show(self, segments: Sequence[StatusSegment]) -> None:
         """Replace the segments, repainting only if they changed."""
-        if (now := tuple(segments)) != self._segments:
-            self._segments = now
+        if (new_segments := tuple(segments)) != self._segments:
+            self._segments = new_segments
             self.repaint_changed()
 
     def arranged(self, width: int) -> Line:

@@ -29,7 +29,7 @@ class Tab:
 
 
 @frozen
-class _Form:
+class _TabFormat:
     """The level of detail at which tabs are drawn."""
 
     gap: int
@@ -38,55 +38,60 @@ class _Form:
     has_news: bool = True
 
 
-_FORMS = (
-    _Form(1),
-    _Form(0),
-    _Form(0, has_news=False),
-    _Form(0, is_short=True),
-    _Form(0, is_short=True, has_news=False),
-    _Form(0, is_short=True, has_title=False),
-    _Form(0, is_short=True, has_title=False, has_news=False),
+_TAB_FORMATS = (
+    _TabFormat(1),
+    _TabFormat(0),
+    _TabFormat(0, has_news=False),
+    _TabFormat(0, is_short=True),
+    _TabFormat(0, is_short=True, has_news=False),
+    _TabFormat(0, is_short=True, has_title=False),
+    _TabFormat(0, is_short=True, has_title=False, has_news=False),
 )
 """The formats from most to least detailed. The first that fits is used."""
 
 
 def arrange(tabs: Sequence[Tab], current: str | None, width: int) -> tuple[tuple[str, Line], ...]:
     """Return the name and text of each tab, left to right, in the most detailed format that fits `width`."""
-    forms = (tuple(_drawn(tab, tab.name == current, form) for tab in tabs) for form in _FORMS)
-    shown: tuple[tuple[str, Line], ...] = ()
-    for shown in forms:
-        if sum(cell_width(runs) for _, runs in shown) <= width:
+    layouts = (
+        tuple(_format_tab(tab, tab.name == current, tab_format) for tab in tabs)
+        for tab_format in _TAB_FORMATS
+    )
+    layout: tuple[tuple[str, Line], ...] = ()
+    for layout in layouts:
+        if sum(cell_width(runs) for _, runs in layout) <= width:
             break
-    return shown
+    return layout
 
 
-def _drawn(tab: Tab, is_current: bool, form: _Form) -> tuple[str, Line]:
+def _format_tab(tab: Tab, is_current: bool, tab_format: _TabFormat) -> tuple[str, Line]:
     """Return a tab's name and its text in the given format."""
-    return tab.name, tuple(_runs(tab, is_current, form))
+    return tab.name, tuple(_tab_runs(tab, is_current, tab_format))
 
 
-def _runs(tab: Tab, is_current: bool, form: _Form) -> Iterator[Run]:
+def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[Run]:
     """Yield the text runs of a tab's key, title and badge in the given format."""
-    title = tab.short if form.is_short else tab.title
+    title = tab.short if tab_format.is_short else tab.title
     key, label = (Tone.CURRENT, Tone.CURRENT) if is_current else (Tone.KEY, Tone.MUTED)
     yield Run(f" {tab.key}", key)
-    if not form.has_news and tab.news is not None:
-        yield Run(_sign(tab.news.text), tab.news.tone)  # Replaces the space, so a full line does not grow.
-    elif form.has_title or is_current:
+    if not tab_format.has_news and tab.news is not None:
+        yield Run(
+            _short_badge(tab.news.text), tab.news.tone
+        )  # Replaces the space, so a full line does not grow.
+    elif tab_format.has_title or is_current:
         yield Run(" ", label)
-    if form.has_title or is_current:
+    if tab_format.has_title or is_current:
         yield Run(title, label)
-    if form.has_news:
+    if tab_format.has_news:
         yield Run(" ", Tone.CURRENT if is_current else Tone.NORMAL)
         if tab.news is not None:
             yield tab.news
             yield Run(" ")
-    yield Run(" " * form.gap)
+    yield Run(" " * tab_format.gap)
 
 
-def _sign(news: str) -> str:
+def _short_badge(badge: str) -> str:
     """Shorten a badge to one character: `✕` for `✕1`, or `!` for a plain count."""
-    return "!" if news[:1].isalnum() else news[:1]
+    return "!" if badge[:1].isalnum() else badge[:1]
 
 
 class TabBar(LineWidget):
@@ -106,8 +111,8 @@ class TabBar(LineWidget):
 
     def show(self, tabs: Sequence[Tab], current: str | None) -> None:
         """Replace the tabs and highlight the one named `current`."""
-        if (now := tuple(tabs)) != self._tabs or current != self._current:
-            self._tabs, self._current = now, current
+        if (new_tabs := tuple(tabs)) != self._tabs or current != self._current:
+            self._tabs, self._current = new_tabs, current
             self.repaint_changed()
 
     def arranged(self, width: int) -> Line:

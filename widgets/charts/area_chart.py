@@ -60,68 +60,72 @@ def area_chart(data: AreaData, width: int, height: int, glyphs: Glyphs = Glyphs.
     cell_s = data.span_s / cells
     end = ceil(data.end / cell_s) * cell_s
     start = end - cells * cell_s
-    columns = _columns(data.points, start, cell_s / 2, 2 * cells)
+    columns = _column_means(data.points, start, cell_s / 2, 2 * cells)
     newest = round(cells * NEWEST_PART)
     labels = {round((1 - mark / scale[-1]) * (rows - 1)): data.number(mark) for mark in scale}
     tones = [Tone.PAST] * (cells - newest) + [Tone.ACCENT] * newest
     marks = marks_between(data.happened, start, end, cells)
-    words = placed_words(marks, cells, rows)
-    dots = [_dots(value, scale[-1], rows) for value in columns]
-    stacks = [_stack(left, right, rows, glyphs) for left, right in zip(dots[::2], dots[1::2], strict=True)]
+    event_labels = placed_words(marks, cells, rows)
+    dots = [_height_in_dots(value, scale[-1], rows) for value in columns]
+    stacks = [
+        _cell_column(left, right, rows, glyphs) for left, right in zip(dots[::2], dots[1::2], strict=True)
+    ]
     lines = []
-    for row, drawn in enumerate(map("".join, zip(*stacks, strict=True))):
+    for row, row_text in enumerate(map("".join, zip(*stacks, strict=True))):
         label = Run(fit(labels.get(row, ""), label_width - 1, Align.RIGHT) + " ", Tone.MUTED)
-        lines.append((label, *marked(drawn, tones, marks, words[row])))
-    ticks = _times(start, end, cells, data.zone)
+        lines.append((label, *marked(row_text, tones, marks, event_labels[row])))
+    ticks = _time_axis(start, end, cells, data.zone)
     return (*lines, (Run(" " * label_width + ticks, Tone.MUTED),))
 
 
-def _columns(points: Points, start: float, column_s: float, count: int) -> list[float | None]:
+def _column_means(points: Points, start: float, column_s: float, count: int) -> list[float | None]:
     """Return the mean value of each of `count` columns, or None for a column without samples.
 
     If there are more columns than seconds, several columns show the same sample.
     """
     sums, counts = [0.0] * count, [0] * count
-    before = points[0][0] - 1.0 if points else 0.0
-    for at, value in points:
-        first, last = (round((moment - start) / column_s) for moment in (before, at))
-        before = at
+    previous_time = points[0][0] - 1.0 if points else 0.0
+    for timestamp, value in points:
+        first, last = (round((edge - start) / column_s) for edge in (previous_time, timestamp))
+        previous_time = timestamp
         if value is None:
             continue
         for column in range(max(0, first), min(count, max(last, first + 1))):
             sums[column] += value
             counts[column] += 1
-    return [total / known if known else None for total, known in zip(sums, counts, strict=True)]
+    return [total / samples if samples else None for total, samples in zip(sums, counts, strict=True)]
 
 
-def _dots(value: float | None, top: float, rows: int) -> int:
+def _height_in_dots(value: float | None, top: float, rows: int) -> int:
     """Return the height of a column in Braille dots. Any non-zero value gets at least one dot."""
     return max(1, round(value / top * rows * DOTS)) if value else 0
 
 
 @lru_cache(maxsize=4_096)
-def _stack(left: int, right: int, rows: int, glyphs: Glyphs) -> str:
+def _cell_column(left: int, right: int, rows: int, glyphs: Glyphs) -> str:
     """Return the characters, top to bottom, that draw two adjacent dot columns of the given heights.
 
     The result is cached because most columns are alike and stay on screen for minutes.
     """
     floors = range((rows - 1) * DOTS, -1, -DOTS)
-    return "".join(_cell(_part(left, floor), _part(right, floor), glyphs) for floor in floors)
+    return "".join(
+        _cell_character(_dots_in_cell(left, floor), _dots_in_cell(right, floor), glyphs) for floor in floors
+    )
 
 
-def _part(height: int, floor: int) -> int:
+def _dots_in_cell(height: int, floor: int) -> int:
     """Return how many dots of a column fall in the cell that starts `floor` dots up."""
     return min(DOTS, max(0, height - floor))
 
 
-def _cell(left: int, right: int, glyphs: Glyphs) -> str:
+def _cell_character(left: int, right: int, glyphs: Glyphs) -> str:
     """Return the Braille or ASCII character whose two dot columns are filled to the given heights."""
     if glyphs is Glyphs.ASCII:
         return " .:##"[max(left, right)]
     return chr(BRAILLE + _LEFT[left] + _RIGHT[right]) if left or right else " "
 
 
-def _times(start: float, end: float, cells: int, zone: tzinfo | None) -> str:
+def _time_axis(start: float, end: float, cells: int, zone: tzinfo | None) -> str:
     """Return the time axis: labels under their ticks, and the exact end time on the right."""
     last = f"{clock(end, zone):%H:%M:%S}"
     line = ""

@@ -81,10 +81,10 @@ class Chart(Widget):
         self._data = data
         self._glyphs = glyphs
         self._pace_s = pace_s
-        self._picture = ChartPicture(0, 0, ())
+        self._rendered = ChartPicture(0, 0, ())
         self._strips: tuple[Strip, ...] = ()
         self._drawn_at = -inf
-        self._waiting: Timer | None = None
+        self._redraw_timer: Timer | None = None
 
     @property
     def data(self) -> ChartData | None:
@@ -100,37 +100,37 @@ class Chart(Widget):
         self._data = data
         if not self.size:
             # The widget is hidden. Discard the cached chart, which would be stale at the same size.
-            self._picture = ChartPicture(0, 0, ())
+            self._rendered = ChartPicture(0, 0, ())
             return
-        if self._waiting is not None and not at_once:
+        if self._redraw_timer is not None and not at_once:
             return
         wait_s = self._drawn_at + self._pace_s - time.monotonic()
         if at_once or wait_s <= 0:
             self._redraw_changed()
         else:
-            self._waiting = self.set_timer(wait_s, self._redraw_changed)
+            self._redraw_timer = self.set_timer(wait_s, self._redraw_changed)
 
     def export_text(self) -> str:
         """Return the displayed chart as plain text."""
-        return self._picture_of(self.size or DEFAULT_SIZE).text()
+        return self._plot_at_size(self.size or DEFAULT_SIZE).text()
 
     def export_svg(self) -> str:
         """Return the displayed chart as an SVG document in the theme's colours."""
-        ink, page = OWN_COLOURS[self.app.current_theme.dark]
-        picture = self._picture_of(self.size or DEFAULT_SIZE)
+        foreground, background = OWN_COLOURS[self.app.current_theme.dark]
+        picture = self._plot_at_size(self.size or DEFAULT_SIZE)
         return svg_text(
             picture,
-            lambda of: _css_colour(self._style(of).color, ink),
-            background=_css_colour(self.rich_style.bgcolor, page),
+            lambda piece_ink: _css_colour(self._ink_style(piece_ink).color, foreground),
+            background=_css_colour(self.rich_style.bgcolor, background),
         )
 
     # Drawing
 
     def render_line(self, y: int) -> Strip:
-        if (self._picture.width, self._picture.height) != self.size:
+        if (self._rendered.width, self._rendered.height) != self.size:
             self._draw()
         if not self._strips:
-            self._strips = self._painted()
+            self._strips = self._build_strips()
         return self._strips[y] if y < len(self._strips) else Strip.blank(self.size.width, self.rich_style)
 
     def notify_style_update(self) -> None:
@@ -151,31 +151,31 @@ class Chart(Widget):
 
     def _draw(self) -> None:
         """Render the current data into the cached strips, cancelling any scheduled redraw."""
-        if self._waiting is not None:
-            self._waiting.stop()
-            self._waiting = None
-        self._picture = self._picture_of(self.size)
-        self._strips = self._painted()
+        if self._redraw_timer is not None:
+            self._redraw_timer.stop()
+            self._redraw_timer = None
+        self._rendered = self._plot_at_size(self.size)
+        self._strips = self._build_strips()
         if self._data is not None:
             self._drawn_at = time.monotonic()
 
-    def _picture_of(self, size: Size) -> ChartPicture:
+    def _plot_at_size(self, size: Size) -> ChartPicture:
         """Render the current data at the given size, or return an empty chart if there is no data."""
         if self._data is None:
             return ChartPicture(size.width, size.height, ())
         return chart_picture(self._data, size.width, size.height, glyphs=self._glyphs)
 
-    def _painted(self) -> tuple[Strip, ...]:
+    def _build_strips(self) -> tuple[Strip, ...]:
         """Convert each line of the rendered chart to a strip."""
-        return tuple(self._strip(line) for line in self._picture.lines)
+        return tuple(self._build_strip(line) for line in self._rendered.lines)
 
-    def _strip(self, line: PictureLine) -> Strip:
+    def _build_strip(self, line: PictureLine) -> Strip:
         """Convert a chart line to a styled strip, padded to the chart's width."""
-        missing = self._picture.width - sum(text_width(text) for text, _ in line)
-        pieces = [(text, self._style(ink)) for text, ink in line]
-        return strip_of([*pieces, (" " * missing, self._style(Tone.MUTED))], self._picture.width)
+        missing = self._rendered.width - sum(text_width(text) for text, _ in line)
+        pieces = [(text, self._ink_style(ink)) for text, ink in line]
+        return strip_of([*pieces, (" " * missing, self._ink_style(Tone.MUTED))], self._rendered.width)
 
-    def _style(self, ink: Ink) -> Style:
+    def _ink_style(self, ink: Ink) -> Style:
         """Return the style of a tone or a series number."""
         if isinstance(ink, Tone):
             return self._tones[ink]
@@ -187,9 +187,9 @@ class Chart(Widget):
         return style
 
 
-def _css_colour(colour: Color | None, own: str) -> str:
+def _css_colour(colour: Color | None, fallback: str) -> str:
     """Return a colour as a CSS hex string, or `fallback` if it is unset or the terminal's default."""
-    return own if colour is None or colour.is_default else colour.get_truecolor(SVG_EXPORT_THEME).hex
+    return fallback if colour is None or colour.is_default else colour.get_truecolor(SVG_EXPORT_THEME).hex
 
 
 # SVG export
@@ -200,7 +200,7 @@ def svg_text(picture: ChartPicture, colour: Callable[[Ink], str], *, background:
     """
     width = picture.width * CELL_WIDTH + 2 * MARGIN
     height = len(picture.lines) * LINE_HEIGHT + 2 * MARGIN
-    texts = "\n".join(_texts(picture, colour))
+    texts = "\n".join(_svg_text_elements(picture, colour))
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width:g} {height:g}"'
         f' width="{width:g}" height="{height:g}">\n'
@@ -209,7 +209,7 @@ def svg_text(picture: ChartPicture, colour: Callable[[Ink], str], *, background:
     )
 
 
-def _texts(picture: ChartPicture, colour: Callable[[Ink], str]) -> Iterator[str]:
+def _svg_text_elements(picture: ChartPicture, colour: Callable[[Ink], str]) -> Iterator[str]:
     """Yield an SVG `<text>` element for each group of adjacent words in the chart.
 
     Every character is positioned explicitly, so columns line up in any font.
@@ -217,15 +217,15 @@ def _texts(picture: ChartPicture, colour: Callable[[Ink], str]) -> Iterator[str]
     for row, line in enumerate(picture.lines):
         column = 0
         for text, ink in line:
-            for words in _WORDS.finditer(text):
-                places = _places(words[0], column + text_width(text[: words.start()]))
+            for phrase in _WORDS.finditer(text):
+                positions = _x_positions(phrase[0], column + text_width(text[: phrase.start()]))
                 y = MARGIN + row * LINE_HEIGHT + BASELINE
                 weight = ' font-weight="bold"' if ink is Tone.TITLE else ""
-                yield f'<text x="{places}" y="{y:g}" fill="{colour(ink)}"{weight}>{escape(words[0])}</text>'
+                yield f'<text x="{positions}" y="{y:g}" fill="{colour(ink)}"{weight}>{escape(phrase[0])}</text>'
             column += text_width(text)
 
 
-def _places(words: str, column: int) -> str:
+def _x_positions(text: str, column: int) -> str:
     """Return the SVG x coordinates of the characters of a text that starts at `column`."""
-    columns = accumulate((text_width(character) for character in words[:-1]), initial=column)
-    return " ".join(f"{MARGIN + at * CELL_WIDTH:g}" for at in columns)
+    columns = accumulate((text_width(character) for character in text[:-1]), initial=column)
+    return " ".join(f"{MARGIN + cell * CELL_WIDTH:g}" for cell in columns)

@@ -57,37 +57,41 @@ def value_marks(lowest: float, highest: float, most: int) -> tuple[float, ...]:
     return tuple(mark * step for mark in range(floor(low / step), ceil(high / step) + 1))
 
 
-def _round_step(least: float) -> float:
+def _round_step(minimum: float) -> float:
     """Return the smallest round step (1, 2, 2.5 or 5 times a power of ten) that is at least `minimum`."""
-    unit = 10.0 ** floor(log10(least))
-    return next(unit * mantissa for mantissa in MANTISSAS if unit * mantissa >= least * (1 - 1e-9))
+    unit = 10.0 ** floor(log10(minimum))
+    return next(unit * mantissa for mantissa in MANTISSAS if unit * mantissa >= minimum * (1 - 1e-9))
 
 
 def time_ticks(start: float, end: float, most: int, *, zone: tzinfo | None) -> tuple[AxisTick, ...]:
     """Return up to `most` ticks at round clock times in `zone`, or in local time if `zone` is None."""
-    least = (end - start) / max(1, most)
-    step = next((step for step in TIME_STEPS_S if step >= least), TIME_STEPS_S[-1])
-    marks = _day_marks(start, end, step // DAY, zone) if step >= DAY else _clock_marks(start, end, step, zone)
+    min_step = (end - start) / max(1, most)
+    step = next((step for step in TIME_STEPS_S if step >= min_step), TIME_STEPS_S[-1])
+    marks = (
+        _midnight_ticks(start, end, step // DAY, zone)
+        if step >= DAY
+        else _intraday_ticks(start, end, step, zone)
+    )
     return tuple(AxisTick(mark, _time_label(mark, step, zone)) for mark in marks[: max(0, most)])
 
 
-def _clock_marks(start: float, end: float, step: int, zone: tzinfo | None) -> list[float]:
+def _intraday_ticks(start: float, end: float, step: int, zone: tzinfo | None) -> list[float]:
     """Return the timestamps in a range whose local time of day is a multiple of `step` seconds.
 
     This also holds across a daylight saving change.
     """
-    marks: list[float] = []
+    ticks: list[float] = []
     seconds = gcd(step, OFFSETS_S)
-    at = ceil(start / seconds) * float(seconds)
-    while at <= end:
-        local = clock(at, zone)
+    timestamp = ceil(start / seconds) * float(seconds)
+    while timestamp <= end:
+        local = clock(timestamp, zone)
         if (local.hour * HOUR + local.minute * MINUTE + local.second) % step == 0:
-            marks.append(at)
-        at += seconds
-    return marks
+            ticks.append(timestamp)
+        timestamp += seconds
+    return ticks
 
 
-def _day_marks(start: float, end: float, days: int, zone: tzinfo | None) -> list[float]:
+def _midnight_ticks(start: float, end: float, days: int, zone: tzinfo | None) -> list[float]:
     """Return the timestamps of the local midnights in a range, `days` days apart."""
     midnight = clock(start, zone).replace(hour=0, minute=0, second=0, microsecond=0, tzinfo=zone, fold=0)
     first = midnight.toordinal()
@@ -95,9 +99,9 @@ def _day_marks(start: float, end: float, days: int, zone: tzinfo | None) -> list
     return [mark for mark in takewhile(lambda mark: mark <= end, later) if mark >= start]
 
 
-def _time_label(at: float, step: int, zone: tzinfo | None) -> str:
+def _time_label(timestamp: float, step: int, zone: tzinfo | None) -> str:
     """Format a tick as a date or a time of day, with the precision that the tick interval needs."""
-    local = clock(at, zone)
+    local = clock(timestamp, zone)
     if step >= DAY or (local.hour, local.minute, local.second) == (0, 0, 0):
         return f"{local:%m-%d}"
     return f"{local:%H:%M}" if step >= MINUTE else f"{local:%H:%M:%S}"
@@ -111,7 +115,7 @@ def span_words(start: float, end: float, zone: tzinfo | None) -> tuple[str, ...]
     if first.date() == last.date():
         times = f"{first:%H:%M:%S} to {last:%H:%M:%S}"
         dates, shorter = f"{first:%Y-%m-%d} {times}", (times, f"{first:%H:%M} to {last:%H:%M}")
-    return tuple(f"{words} {last.tzname()}" for words in (dates, *shorter))
+    return tuple(f"{label} {last.tzname()}" for label in (dates, *shorter))
 
 
 def clock(at: float, zone: tzinfo | None) -> datetime:

@@ -42,14 +42,18 @@ def canvas(
     `shown` holds each series' gap-free stretches within `span`, and must contain at least one sample.
     """
     width, height = size
-    rows = min(sum(span[0] <= each.at for each in data.happened), MOST_ROWS_OF_WORDS)
+    rows = min(sum(span[0] <= event.at for event in data.happened), MOST_ROWS_OF_WORDS)
     y_ticks = _value_ticks(data, shown, height - rows)
     left = max(text_width(tick.label) for tick in y_ticks) + 1
     columns = width - left
-    start, end = _still_span(*span, columns)
+    start, end = _column_aligned_span(*span, columns)
     half = (end - start) / (columns - 1) / 2
     marks = marks_between(data.happened, start - half, end + half, columns)
-    words = [_words_line(each, marks, left, columns) for each in placed_words(marks, columns, rows) if each]
+    label_lines = [
+        _event_label_line(labels, marks, left, columns)
+        for labels in placed_words(marks, columns, rows)
+        if labels
+    ]
     x_ticks = time_ticks(start, end, max(1, columns // CELLS_PER_TIME), zone=data.zone)
     frame = AxesFrame(
         (0.0, end - start),
@@ -57,29 +61,29 @@ def canvas(
         [AxisTick(tick.at - start, tick.label) for tick in x_ticks],
         y_ticks,
     )
-    curves = _curves(shown, start, (end - start) / columns)
-    drawn = plot(curves, frame, width, height - len(words), glyphs=glyphs)
-    curves_drawn = [list(_behind_curves(line, marks, left)) for line in drawn[:-AXIS_LINES]]
-    return [*words, *curves_drawn, *drawn[-AXIS_LINES:]]
+    curves = _build_curves(shown, start, (end - start) / columns)
+    plotted = plot(curves, frame, width, height - len(label_lines), glyphs=glyphs)
+    curve_lines = [list(_with_event_markers(line, marks, left)) for line in plotted[:-AXIS_LINES]]
+    return [*label_lines, *curve_lines, *plotted[-AXIS_LINES:]]
 
 
-def _words_line(words: Words, marks: Sequence[Mark], left: int, columns: int) -> list[InkPiece]:
+def _event_label_line(labels: Words, marks: Sequence[Mark], left: int, columns: int) -> list[InkPiece]:
     """Return a line of event labels and markers, indented by `left` cells to clear the y axis."""
-    runs = marked(" " * columns, [Tone.MUTED] * columns, marks, words)
+    runs = marked(" " * columns, [Tone.MUTED] * columns, marks, labels)
     return [(" " * left, Tone.MUTED), *((run.text, run.tone) for run in runs)]
 
 
-def _behind_curves(line: Sequence[InkPiece], marks: Sequence[Mark], left: int) -> Iterator[InkPiece]:
+def _with_event_markers(line: Sequence[InkPiece], marks: Sequence[Mark], left: int) -> Iterator[InkPiece]:
     """Yield a plotted line with event markers drawn in the cells that no curve occupies."""
     tones = {left + mark.column: mark.of.tone for mark in marks}
     begin = 0
     for text, ink in line:
         done = 0
-        for at in sorted(tones):
-            if done <= at - begin < len(text) and text[at - begin] == " ":
-                yield text[done : at - begin], ink
-                yield MARK, tones[at]
-                done = at - begin + 1
+        for column in sorted(tones):
+            if done <= column - begin < len(text) and text[column - begin] == " ":
+                yield text[done : column - begin], ink
+                yield MARK, tones[column]
+                done = column - begin + 1
         yield text[done:], ink
         begin += len(text)
 
@@ -87,18 +91,18 @@ def _behind_curves(line: Sequence[InkPiece], marks: Sequence[Mark], left: int) -
 def _value_ticks(data: ChartData, shown: Sequence[Sequence[Stretch]], height: int) -> list[AxisTick]:
     """Return labelled y-axis ticks that span all the visible samples."""
     values = [value for stretches in shown for stretch in stretches for _, value in stretch]
-    most = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
-    return [AxisTick(mark, data.number(mark)) for mark in value_marks(min(values), max(values), most)]
+    max_ticks = max(2, (height - AXIS_LINES) // ROWS_PER_MARK + 1)
+    return [AxisTick(mark, data.number(mark)) for mark in value_marks(min(values), max(values), max_ticks)]
 
 
-def _still_span(start: float, end: float, columns: int) -> tuple[float, float]:
+def _column_aligned_span(start: float, end: float, columns: int) -> tuple[float, float]:
     """Widen a time range to column boundaries, so that a live chart scrolls only by whole columns."""
     column = (end - start) / max(1, columns - 2)
     last = ceil(end / column) * column
     return last - column * (columns - 1), last
 
 
-def _thinned(stretch: Stretch, column_s: float) -> Stretch:
+def _downsample(stretch: Stretch, column_s: float) -> Stretch:
     """Reduce a dense stretch of samples to the lowest and highest point in each column."""
     columns: dict[int, Stretch] = {}
     for point in stretch:
@@ -113,32 +117,36 @@ def _thinned(stretch: Stretch, column_s: float) -> Stretch:
     ]
 
 
-def _curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: float) -> list[Curve]:
+def _build_curves(shown: Sequence[Sequence[Stretch]], start: float, column_s: float) -> list[Curve]:
     """Build a downsampled, lettered curve for each series.
 
     Times are relative to the start of the axis, so that neighbouring points do not lose precision.
     """
     curves, count = [], len(shown)
     for number, stretches in enumerate(shown):
-        thinned = [_thinned(stretch, column_s) for stretch in stretches]
+        thinned = [_downsample(stretch, column_s) for stretch in stretches]
         points = [point for stretch in thinned for point in stretch]
-        letters = _spread(points, CELLS_PER_LETTER * column_s, number / count) if count > 1 else []
+        letters = _letter_positions(points, CELLS_PER_LETTER * column_s, number / count) if count > 1 else []
         curves.append(
-            Curve([_moved(each, start) for each in thinned], letter_of(number, count), _moved(letters, start))
+            Curve(
+                [_relative_to(stretch, start) for stretch in thinned],
+                letter_of(number, count),
+                _relative_to(letters, start),
+            )
         )
     return curves
 
 
-def _spread(points: Stretch, step_s: float, part: float) -> Stretch:
+def _letter_positions(points: Stretch, step_s: float, phase: float) -> Stretch:
     """Pick the points of a curve that carry its letter, one every `step_s` seconds.
 
     `phase` staggers the letters of different series. The letters stay on the same points as the chart scrolls.
     """
-    by_step = {floor(time / step_s - part): (time, value) for time, value in reversed(points)}
+    by_step = {floor(time / step_s - phase): (time, value) for time, value in reversed(points)}
     # Skip the oldest point, which is where all curves begin.
-    return list(by_step.values())[:-1] or points[int(part * len(points)) :][:1]
+    return list(by_step.values())[:-1] or points[int(phase * len(points)) :][:1]
 
 
-def _moved(stretch: Stretch, start: float) -> Stretch:
+def _relative_to(stretch: Stretch, start: float) -> Stretch:
     """Return the points with `start` subtracted from their times."""
     return [(time - start, value) for time, value in stretch]

@@ -44,53 +44,57 @@ def chart_picture(
     data: ChartData, width: int, height: int, *, glyphs: Glyphs = Glyphs.BLOCKS
 ) -> ChartPicture:
     """Render a chart at the given size, or a message that explains why it cannot be drawn."""
-    lines = _lines(data, width, height, glyphs)[: max(0, height)]
+    lines = _chart_lines(data, width, height, glyphs)[: max(0, height)]
     if glyphs is Glyphs.ASCII:
         lines = tuple(tuple((text.translate(_TO_ASCII), ink) for text, ink in line) for line in lines)
     return ChartPicture(width, height, lines)
 
 
-def _lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[PictureLine, ...]:
+def _chart_lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[PictureLine, ...]:
     """Return the title, legend and plot lines, or a message if the chart cannot be drawn."""
     if width < LEAST_WIDTH or height < LEAST_HEIGHT:
-        return _sentence(data, f"The chart needs at least {LEAST_WIDTH}x{LEAST_HEIGHT} cells.", width, height)
+        return _message_lines(
+            data, f"The chart needs at least {LEAST_WIDTH}x{LEAST_HEIGHT} cells.", width, height
+        )
     span = data.span()
     if span is None:
-        return _sentence(data, data.empty_text, width, height)
+        return _message_lines(data, data.empty_text, width, height)
     start, end = span
     # The axis starts up to one column before the span, and the curve enters from earlier still.
     earlier = start - (end - start) * EARLIER_COLUMNS / width
     shown = [list(series.stretches(earlier, end)) for series in data.series]
     if not any(shown):
-        return _sentence(data, data.empty_text, width, height)
+        return _message_lines(data, data.empty_text, width, height)
     head = [
         _title_line(data, span, width),
         *_legend_lines(data, width, max(1, height // ROWS_PER_LEGEND_LINE), glyphs),
     ]
     try:
-        drawn = canvas(data, shown, span, (width, height - len(head)), glyphs)
+        plot_lines = canvas(data, shown, span, (width, height - len(head)), glyphs)
     except CannotPlot as error:
-        return _sentence(data, f"Cannot load the chart library: {error}", width, height)
-    return (*head, *map(tuple, drawn))
+        return _message_lines(data, f"Cannot load the chart library: {error}", width, height)
+    return (*head, *map(tuple, plot_lines))
 
 
-def _sentence(data: ChartData, sentence: str, width: int, height: int) -> tuple[PictureLine, ...]:
+def _message_lines(data: ChartData, message: str, width: int, height: int) -> tuple[PictureLine, ...]:
     """Return the lines that show a message instead of the chart, under the title if there is space."""
     title: PictureLine = ((cut(data.title, width), Tone.TITLE),)
-    words: PictureLine = ((cut(sentence, width), Tone.MUTED),)
-    return (title, (), words) if height > SENTENCE_LINES else (words,)
+    message_line: PictureLine = ((cut(message, width), Tone.MUTED),)
+    return (title, (), message_line) if height > SENTENCE_LINES else (message_line,)
 
 
 def _title_line(data: ChartData, span: tuple[float, float], width: int) -> PictureLine:
     """Return the title line, with the longest time range label that fits on the right."""
     title = f"{data.title}  {data.note}" if data.note else data.title
-    words = span_words(*span, data.zone)
-    times = next((each for each in words if text_width(title) + APART + text_width(each) <= width), words[-1])
+    labels = span_words(*span, data.zone)
+    times = next(
+        (label for label in labels if text_width(title) + APART + text_width(label) <= width), labels[-1]
+    )
     title = cut(title, width - text_width(times) - APART)
     return (title, Tone.TITLE), (fit(times, width - text_width(title), Align.RIGHT), Tone.MUTED)
 
 
-def _legend_lines(data: ChartData, width: int, most: int, glyphs: Glyphs) -> list[PictureLine]:
+def _legend_lines(data: ChartData, width: int, max_lines: int, glyphs: Glyphs) -> list[PictureLine]:
     """Return the legend: the unit, then each series with its latest value.
 
     Series that do not fit in `max_lines` are summarised as "+N more".
@@ -98,33 +102,33 @@ def _legend_lines(data: ChartData, width: int, most: int, glyphs: Glyphs) -> lis
     count = len(data.series)
     unit: list[InkPiece] = [(data.unit, Tone.MUTED)] if data.unit else []
     entries = [_legend_entry(data, number, glyphs) for number in range(count)]
-    for kept in range(count, 0, -1):
-        more: list[InkPiece] = [(f"+{count - kept} more", Tone.MUTED)] if kept < count else []
-        lines = _packed([*unit, *entries[:kept], *more], width)
-        if len(lines) <= most:
+    for listed in range(count, 0, -1):
+        more: list[InkPiece] = [(f"+{count - listed} more", Tone.MUTED)] if listed < count else []
+        lines = _wrap_pieces([*unit, *entries[:listed], *more], width)
+        if len(lines) <= max_lines:
             return lines
-    return _packed([*unit, *entries[:1]], width)[:most]
+    return _wrap_pieces([*unit, *entries[:1]], width)[:max_lines]
 
 
 def _legend_entry(data: ChartData, number: int, glyphs: Glyphs) -> InkPiece:
     """Return the legend text (symbol, name and latest value) and the ink of series `number`."""
     series = data.series[number]
     newest = GAP_WORDS if series.newest is None else data.number(series.newest)
-    sign = letter_of(number, len(data.series)) or SIGN[glyphs]
-    return f"{sign} {series.name} {newest}", number
+    symbol = letter_of(number, len(data.series)) or SIGN[glyphs]
+    return f"{symbol} {series.name} {newest}", number
 
 
-def _packed(pieces: Sequence[InkPiece], width: int) -> list[PictureLine]:
+def _wrap_pieces(pieces: Sequence[InkPiece], width: int) -> list[PictureLine]:
     """Arrange pieces of text side by side, starting a new line when `width` is full."""
     lines: list[PictureLine] = []
-    left = 0
+    remaining = 0
     for text, ink in pieces:
         shown = cut(text, width)
         size = text_width(shown)
-        if lines and size + APART <= left:
+        if lines and size + APART <= remaining:
             lines[-1] = (*lines[-1], (" " * APART, Tone.MUTED), (shown, ink))
-            left -= size + APART
+            remaining -= size + APART
         else:
             lines.append(((shown, ink),))
-            left = width - size
+            remaining = width - size
     return lines

@@ -36,9 +36,9 @@ def marks_between(happened: Sequence[Happening], start: float, end: float, colum
     """Return a marker, with its column, for each event from `start` up to `end`."""
     cell_s = (end - start) / columns
     return [
-        Mark(min(columns - 1, int((each.at - start) / cell_s)), each)
-        for each in happened
-        if start <= each.at < end
+        Mark(min(columns - 1, int((event.at - start) / cell_s)), event)
+        for event in happened
+        if start <= event.at < end
     ]
 
 
@@ -48,20 +48,23 @@ def placed_words(marks: Sequence[Mark], count: int, rows: int) -> list[Words]:
     Each label goes beside its marker, and covers another marker only if no other position is free.
     """
     placed: list[Words] = [[] for _ in range(rows)]
-    for column, each in reversed(marks):
-        size = len(each.words)
+    for column, event in reversed(marks):
+        size = len(event.words)
         starts = (column + 2, column - 1 - size)
         free = [
             (sum(start <= mark.column < start + size for mark in marks), row, start)
-            for row, words in enumerate(placed)
+            for row, labels in enumerate(placed)
             for start in starts
             if 0 <= start <= count - size
-            and all(start > at + len(of.words) or at > start + size for at, of in words)
+            and all(
+                start > other_start + len(other.words) or other_start > start + size
+                for other_start, other in labels
+            )
         ]
         # Double-width characters would shift the rest of the row.
-        if free and size == text_width(each.words):
+        if free and size == text_width(event.words):
             _, row, start = min(free, key=itemgetter(0))
-            placed[row].append((start, each))
+            placed[row].append((start, event))
     return placed
 
 
@@ -70,14 +73,14 @@ def marked(drawn: str, tones: Sequence[Tone], marks: Sequence[Mark], words: Word
 
     `drawn` is the row's text, and `tones` has one tone per character.
     """
-    letters, inks = list(drawn), list(tones)
-    for column, each in marks:
-        letters[column], inks[column] = MARK, each.tone
-    for start, each in words:
-        end = start + len(each.words)
-        letters[start:end], inks[start:end] = each.words, [each.tone] * len(each.words)
-    at = 0
-    for tone, alike in groupby(inks):
-        end = at + sum(1 for _ in alike)
-        yield Run("".join(letters[at:end]), tone)
-        at = end
+    characters, inks = list(drawn), list(tones)
+    for column, event in marks:
+        characters[column], inks[column] = MARK, event.tone
+    for start, event in words:
+        end = start + len(event.words)
+        characters[start:end], inks[start:end] = event.words, [event.tone] * len(event.words)
+    position = 0
+    for tone, group in groupby(inks):
+        end = position + sum(1 for _ in group)
+        yield Run("".join(characters[position:end]), tone)
+        position = end

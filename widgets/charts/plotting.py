@@ -61,7 +61,7 @@ def plot(
     The axes and their labels are muted, and each curve's ink is its index. The tick labels take up the last
     line and, on the left, the width of the longest y label.
     """
-    plotext = _plotext()
+    plotext = _import_plotext()
     # plotext has one global figure, which is limited to the terminal's size by default.
     plotext.terminal.limit(False, False)
     figure = plotext.figure
@@ -76,32 +76,32 @@ def plot(
     for number, curve in enumerate(curves):
         if curve.letter and curve.letters_at:
             marker = _marker(plotext, curve.letter, number)
-            places = [x for x, _ in curve.letters_at], [y for _, y in curve.letters_at]
-            figure.draw(figure.signal(*places, marker=marker))
+            coordinates = [x for x, _ in curve.letters_at], [y for _, y in curve.letters_at]
+            figure.draw(figure.signal(*coordinates, marker=marker))
     text: str = figure.build().string()
     figure.clear()
-    return [list(_pieces(line)) for line in text.splitlines()]
+    return [list(_parse_colours(line)) for line in text.splitlines()]
 
 
 @cache
-def _plotext() -> ModuleType:
+def _import_plotext() -> ModuleType:
     """Import plotext without its documentation module, which accounts for 80% of the import time.
 
     Raises `CannotPlot` if the import fails.
     """
-    is_left_out = DOCUMENTATION not in sys.modules
-    if is_left_out:
-        sys.modules[DOCUMENTATION] = _NoDocumentation(DOCUMENTATION)
+    is_stubbed = DOCUMENTATION not in sys.modules
+    if is_stubbed:
+        sys.modules[DOCUMENTATION] = _DocumentationStub(DOCUMENTATION)
     try:
         return importlib.import_module("plotext")
     except ImportError as error:
         raise CannotPlot(str(error).partition("\n")[0]) from error
     finally:
-        if is_left_out:
+        if is_stubbed:
             del sys.modules[DOCUMENTATION]
 
 
-class _NoDocumentation(ModuleType):
+class _DocumentationStub(ModuleType):
     """An empty stand-in for plotext's slow documentation module."""
 
     docs: None = None
@@ -126,19 +126,19 @@ def _draw_curve(plotext: Any, curve: Curve, number: int, glyphs: Glyphs) -> None
     symbol = "braille" if glyphs is Glyphs.BLOCKS else curve.letter or "*"
     marker = _marker(plotext, symbol, number)
     signal = plotext.figure.signal([x for x, _ in points], [y for _, y in points], marker=marker).lines()
-    begins = 0
+    stretch_start = 0
     for stretch in curve.stretches:
-        signal.line(begins, False)
-        begins += len(stretch)
+        signal.line(stretch_start, False)
+        stretch_start += len(stretch)
     plotext.figure.draw(signal)
 
 
-def _pieces(line: str) -> Iterable[InkPiece]:
+def _parse_colours(line: str) -> Iterable[InkPiece]:
     """Split a line of plotext output at its colour escapes into (text, ink) pieces."""
     parts = _COLOUR_CHANGE.split(line)
     ink: Ink = Tone.MUTED
-    for at, part in enumerate(parts):
-        if at % 2:
+    for index, part in enumerate(parts):
+        if index % 2:
             ink = Tone.MUTED if part is None else int(part) - FIRST_COLOUR
         elif part:
             yield part, ink

@@ -55,9 +55,9 @@ class SparkShape:
 SQUEEZED: Final = SparkShape()
 _RAMPS: Final = {Glyphs.BLOCKS: "▁▂▃▄▅▆▇█", Glyphs.ASCII: "_.-=+*#"}
 _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
-_NOT_YET: Final = " "
-_CALM: Final = frozenset((_NOT_YET, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
-_NEWEST: Final = 4
+_PADDING: Final = " "
+_IDLE_CHARACTERS: Final = frozenset((_PADDING, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
+_HIGHLIGHT_DIVISOR: Final = 4
 """One in this many cells, at the newest end, is highlighted."""
 
 
@@ -67,19 +67,19 @@ def spark(values: Values, width: int, *, top: float | None = None, shape: SparkS
     `top` is the value of a full cell, and defaults to the highest cell. The lowest character is reserved for
     zero. Spaces pad the left until there are enough samples.
     """
-    cells = _cells(values, width, shape)
+    cells = _cell_values(values, width, shape)
     ramp, gap = _RAMPS[shape.glyphs], _GAPS[shape.glyphs]
     highest = top or _highest(cells)
     steps = len(ramp) - 1
-    drawn = "".join(gap if value is None else ramp[_level(value, highest, steps)] for value in cells)
-    return drawn.rjust(max(0, width), _NOT_YET)
+    text = "".join(gap if value is None else ramp[_level(value, highest, steps)] for value in cells)
+    return text.rjust(max(0, width), _PADDING)
 
 
 def coloured(drawn: str) -> Line:
     """Colour a sparkline, dimming its older part. A sparkline of only zeros and gaps is muted entirely."""
-    if _CALM.issuperset(drawn):
+    if _IDLE_CHARACTERS.issuperset(drawn):
         return (Run(drawn, Tone.MUTED),)
-    newest = len(drawn) - max(1, len(drawn) // _NEWEST)
+    newest = len(drawn) - max(1, len(drawn) // _HIGHLIGHT_DIVISOR)
     return Run(drawn[:newest], Tone.PAST), Run(drawn[newest:], Tone.ACCENT)
 
 
@@ -88,7 +88,7 @@ def peak(values: Values, width: int, *, shape: SparkShape = SQUEEZED) -> float:
 
     Use the highest peak of several sparklines as their common `top`.
     """
-    return _highest(_cells(values, width, shape))
+    return _highest(_cell_values(values, width, shape))
 
 
 @lru_cache(maxsize=1_024)
@@ -123,7 +123,7 @@ def rate_column(
     return ColumnSpec(key, heading, number_width + 1 + spark_width, rank=rank)
 
 
-def _cells(values: Values, width: int, shape: SparkShape) -> Sequence[float | None]:
+def _cell_values(values: Values, width: int, shape: SparkShape) -> Sequence[float | None]:
     """Aggregate samples into at most `width` cell values, with None for gaps."""
     count = len(values)
     if width <= 0 or not count:
@@ -131,13 +131,13 @@ def _cells(values: Values, width: int, shape: SparkShape) -> Sequence[float | No
     if not shape.per_cell and count > width:
         bounds = [cell * count // width for cell in range(width + 1)]
     elif shape.per_cell > 1:
-        bounds = [*_starts(count, width, shape), count]
+        bounds = [*_cell_starts(count, width, shape), count]
     else:
         return [value if value is not None and isfinite(value) else None for value in values[-width:]]
-    return [_folded(values[start:end], shape.fold) for start, end in pairwise(bounds)]
+    return [_aggregate(values[start:end], shape.fold) for start, end in pairwise(bounds)]
 
 
-def _starts(count: int, width: int, shape: SparkShape) -> list[int]:
+def _cell_starts(count: int, width: int, shape: SparkShape) -> list[int]:
     """Return the index of the first sample in each cell.
 
     Cells start at sequence numbers that are multiples of `per_cell`, so the oldest cell may have fewer samples.
@@ -148,7 +148,7 @@ def _starts(count: int, width: int, shape: SparkShape) -> list[int]:
     return [max(0, start) for start in starts if start + shape.per_cell > 0]
 
 
-def _folded(samples: Iterable[float | None], fold: Fold) -> float | None:
+def _aggregate(samples: Iterable[float | None], fold: Fold) -> float | None:
     """Return the mean or maximum of the finite samples, or None if there are none."""
     known = [value for value in samples if value is not None and isfinite(value)]
     if not known:

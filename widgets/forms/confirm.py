@@ -84,7 +84,7 @@ class ConfirmName(Dialog[bool]):
         self._status = LinesPanel(wrap=True, id="status")
         self._cancel = PushButton("Cancel", id="cancel")
         self._act = PushButton(action, tone=Tone.BAD, id="act")
-        self._act.block(self._locked)
+        self._act.block(self._locked_reason)
 
     def compose(self) -> ComposeResult:
         buttons = Horizontal(self._cancel, self._act, id="buttons")
@@ -98,7 +98,7 @@ class ConfirmName(Dialog[bool]):
         return self._body
 
     @property
-    def _locked(self) -> str:
+    def _locked_reason(self) -> str:
         """Return the reason shown on the action button until the name has been typed."""
         return f"locked: type {self._wanted}"
 
@@ -110,15 +110,15 @@ class ConfirmName(Dialog[bool]):
     def set_body(self, lines: Sequence[Line]) -> None:
         """Replace the body text and allow confirmation, showing the name input again if `wait` hid it."""
         self._awaits_body = False
-        self._show(self._body, lines)
+        self._update_panel(self._body, lines)
         if self.is_attached and not (self._entry.display or self.is_refused):
             self._prompt.display = self._entry.display = True
-            self._act.block(self._locked)
+            self._act.block(self._locked_reason)
             self._typed_name.focus()
 
     def wait(self, lines: Sequence[Line]) -> None:
         """Show why the body is not ready yet, and clear and hide the name input until it is."""
-        self._show(self._body, lines)
+        self._update_panel(self._body, lines)
         if self.is_attached and self._entry.display:
             with self.prevent(LineInput.Changed):
                 self._typed_name.value = ""
@@ -129,7 +129,7 @@ class ConfirmName(Dialog[bool]):
 
     def set_status(self, lines: Sequence[Line]) -> None:
         """Show the last few of `lines` as the status below the input."""
-        self._show(self._status, lines[-MOST_STATUS_LINES:])
+        self._update_panel(self._status, lines[-MOST_STATUS_LINES:])
 
     def finish(self, lines: Sequence[Line]) -> None:
         """Show the final status and turn the cancel button into a close button."""
@@ -164,8 +164,8 @@ class ConfirmName(Dialog[bool]):
 
     def on_key(self, event: events.Key) -> None:
         """After confirmation, close the dialog on an unbound key and pass that key to the screen below."""
-        is_ours = event.key in self.active_bindings or event.key in AT_ONCE
-        if self._was_confirmed and self._keep_open and not is_ours and isinstance(self.app, KeysInOrder):
+        is_bound = event.key in self.active_bindings or event.key in AT_ONCE
+        if self._was_confirmed and self._keep_open and not is_bound and isinstance(self.app, KeysInOrder):
             event.stop()
             self.make_way()
             self.app.give_back(event)
@@ -178,7 +178,7 @@ class ConfirmName(Dialog[bool]):
         """Scroll the body by `pages`, even while the name input has focus."""
         self._body.action_scroll_page(pages)
 
-    def _show(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
+    def _update_panel(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
         """Show lines in a panel and refit the dialog, unless the dialog has been detached."""
         if self.is_attached:
             panel.show(lines)
@@ -202,23 +202,23 @@ class ConfirmName(Dialog[bool]):
         self.confirmed()
 
     @on(LineInput.Changed)
-    def _typed(self, event: LineInput.Changed) -> None:
+    def _handle_name_changed(self, event: LineInput.Changed) -> None:
         """Clear the status, and enable the action button only while the typed name matches."""
         event.stop()
         self.set_status(())
         if self.name_is_complete:
             self._act.unblock()
         else:
-            self._act.block(self._locked)
+            self._act.block(self._locked_reason)
 
     @on(LineInput.Submitted)
-    def _entered(self, event: LineInput.Submitted) -> None:
+    def _handle_name_submitted(self, event: LineInput.Submitted) -> None:
         """Try to confirm when the user presses enter in the name input."""
         event.stop()
         self._confirm()
 
     @on(PushButton.Pressed)
-    def _pressed(self, event: PushButton.Pressed) -> None:
+    def _handle_button_pressed(self, event: PushButton.Pressed) -> None:
         """Confirm or close the dialog, depending on which button was pressed."""
         event.stop()
         if event.button is self._act:
@@ -257,6 +257,6 @@ class Notice(Dialog[None]):
         self.dismiss(None)
 
     @on(PushButton.Pressed)
-    def _pressed(self, event: PushButton.Pressed) -> None:
+    def _handle_close_pressed(self, event: PushButton.Pressed) -> None:
         event.stop()
         self.action_leave()

@@ -78,10 +78,12 @@ class Dialog(ClosesOnce[Result]):
         part = self.scrolling_part()
         box = self.query_one("#box")
         others = (child for child in box.children if child is not part and child.display)
-        taken = sum(self._height_of(child, box.size.width) + child.styles.margin.height for child in others)
+        taken = sum(
+            self._child_height(child, box.size.width) + child.styles.margin.height for child in others
+        )
         part.styles.max_height = max(LEAST_BODY_HEIGHT, self.size.height - taken - 2)
 
-    def _height_of(self, child: Widget, width: int) -> int:
+    def _child_height(self, child: Widget, width: int) -> int:
         """Return the height that a child widget needs.
 
         A `LinesPanel` is measured by its current content, because its laid-out height may be out of date.

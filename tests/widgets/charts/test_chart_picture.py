@@ -212,9 +212,9 @@ def test_ascii_charts_hold_ascii_only() -> None:
 
 def test_a_library_that_cannot_be_loaded_is_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "plotext", None)
-    plotting._plotext.cache_clear()
+    plotting._import_plotext.cache_clear()
     shown = lines(one())
-    plotting._plotext.cache_clear()
+    plotting._import_plotext.cache_clear()
     assert shown[2].startswith("Cannot load the chart library: ")
     assert plotting.DOCUMENTATION not in sys.modules
 
