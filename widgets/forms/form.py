@@ -1,4 +1,4 @@
-"""A form that is checked while it is filled in and keeps everything typed when sending it fails."""
+"""A form dialog that validates while the user types and keeps the input if submission fails."""
 
 from __future__ import annotations
 
@@ -28,7 +28,11 @@ SEND_GROUP = "form.send"
 
 @frozen
 class FormOutcome:
-    """How sending went: a sentence when it failed, sentences for single fields, and fields that are needed besides."""
+    """The result of submitting a form.
+
+    On failure, `sentence` is the overall message, `errors` maps field keys to messages, and `fields` lists
+    additional fields to fill in.
+    """
 
     ok: bool
     sentence: str = ""
@@ -40,10 +44,11 @@ Submit = Callable[[Values], Awaitable[FormOutcome]]
 
 
 class FormScreen(Dialog[dict[str, str] | None]):
-    """Its result is what was sent, or None when it was left.
+    """A form dialog whose result is the submitted values, or None if it was cancelled.
 
-    `check` gives error sentences by field while typing; `submit` sends, without it the values are the result at once;
-    `preview` is a text that follows the values, such as the same command for a shell.
+    `check` returns error messages by field key as the user types. `submit` sends the values. Without `submit`,
+    the dialog returns them immediately. `preview` returns text that tracks the values, such as the equivalent
+    shell command.
     """
 
     DEFAULT_CSS = """
@@ -82,13 +87,13 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._cancel = PushButton("Cancel esc", id="cancel")
         self._sending = False
         self._left: Widget | None = None
-        """Where one was when it was sent."""
+        """The widget that had focus when the form was submitted."""
         self._warned = False
         self._refusals: dict[str, tuple[str, str]] = {}
         self._first_sentence = ""
 
     def refill(self, values: Values, refusal: str) -> None:
-        """Before it is shown: with what was typed into another like it, and why that was refused."""
+        """Prefill the form, before it is shown, with earlier input and the reason that input was rejected."""
         self._specs = tuple(replace(spec, value=values.get(spec.key, spec.value)) for spec in self._specs)
         self._first_sentence = refusal
 
@@ -107,15 +112,16 @@ class FormScreen(Dialog[dict[str, str] | None]):
             self._say(self._first_sentence, Tone.BAD)
 
     def scrolling_part(self) -> Widget:
+        """Return the list of fields, which scrolls if it does not fit."""
         return self._fields
 
     def values(self) -> dict[str, str]:
-        """Empty for fields that are not asked for."""
+        """Return the field values by key, with an empty string for each hidden field."""
         values = {row.spec.key: row.value for row in self._rows}
         return {row.spec.key: row.value if is_asked(row.spec, values) else "" for row in self._rows}
 
     def errors(self) -> dict[str, str]:
-        """One sentence for each field that cannot be sent as it is."""
+        """Return an error message for each invalid field, by key."""
         values = self.values()
         errors = {
             row.spec.key: own_error(row.spec, row.value) for row in self._rows if is_asked(row.spec, values)
@@ -128,6 +134,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         return {key: sentence for key, sentence in errors.items() if sentence}
 
     def action_leave(self) -> None:
+        """Cancel the form. While a submission is pending, the first attempt only shows a warning."""
         if self._sending and not self._warned:
             self._warned = True
             self._say(
@@ -138,6 +145,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
             self.dismiss(None)
 
     def action_send(self) -> None:
+        """Validate the form, then submit it or focus the first invalid field."""
         if self._sending:
             return
         for row in self._rows:
@@ -159,6 +167,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self.run_worker(self._deliver(self._submit, self.values()), group=SEND_GROUP, exit_on_error=False)
 
     async def _deliver(self, submit: Submit, values: dict[str, str]) -> None:
+        """Submit the values, then close the form on success or show the errors and unlock it."""
         outcome = await submit(values)
         if outcome.ok:
             self.dismiss(values)
@@ -171,13 +180,13 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._follow_values()
 
     async def ask_for(self, field: FieldSpec) -> None:
-        """Have this field too, and go to it."""
+        """Add a field to the form if it is missing, and focus it."""
         await self._add((field,))
         self._focus_first((field.key,))
         self.call_after_refresh(self.fit_scrolling_part)
 
     async def fill(self, fields: Sequence[FieldSpec]) -> None:
-        """With what stands in these, whatever was typed; those that are not there yet are added."""
+        """Overwrite the input with the values of the given fields, adding any that are missing."""
         await self._add(fields)
         values = {spec.key: spec.value for spec in fields}
         for row in self._rows:
@@ -186,7 +195,10 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self.call_after_refresh(self.fit_scrolling_part)
 
     async def _add(self, fields: Sequence[FieldSpec]) -> None:
-        """One that is there with other choices keeps what was typed."""
+        """Mount the fields that are missing from the form.
+
+        An existing field whose choices changed is replaced, but keeps its value.
+        """
         before = {row.spec.key: row for row in self._rows}
         for spec in fields:
             old = before.get(spec.key)
@@ -203,6 +215,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
 
     @on(Worker.StateChanged)
     def _failed(self, event: Worker.StateChanged) -> None:
+        """Unlock the form and show the error if the submit worker raised an exception."""
         if event.worker.group == SEND_GROUP and event.state is WorkerState.ERROR:
             event.stop()
             self._unlock()
@@ -210,12 +223,13 @@ class FormScreen(Dialog[dict[str, str] | None]):
             self._say(f"Unexpected error: {type(error).__name__}: {printable(str(error))}", Tone.BAD)
 
     def _lock(self, because: str) -> None:
+        """Disable the fields and the submit button, showing `reason` on the button."""
         self._send.block(because)
         self._fields.disabled = True
         self._cancel.focus()
 
     def _unlock(self, keys: Collection[str] = ()) -> None:
-        """And go to the first of these fields; without any, to where one was."""
+        """Enable the form again and focus the first field in `keys`, or restore the focus if `keys` is empty."""
         self._sending = False
         self._send.unblock()
         self._fields.disabled = False
@@ -225,12 +239,14 @@ class FormScreen(Dialog[dict[str, str] | None]):
             self._left.focus()
 
     def _focus_first(self, keys: Collection[str]) -> None:
+        """Focus the first field whose key is in `keys`."""
         for row in self._rows:
             if row.spec.key in keys:
                 row.field.focus()
                 return
 
     def _follow_values(self) -> None:
+        """Update field visibility, error messages and the preview to match the current values."""
         errors, values = self.errors(), self.values()
         for row in self._rows:
             row.display = is_asked(row.spec, values)
@@ -240,27 +256,31 @@ class FormScreen(Dialog[dict[str, str] | None]):
             self._show(self._preview, (line(Run(told, Tone.MUTED)),) if isinstance(told, str) else told)
 
     def _elsewhere(self, errors: Mapping[str, str]) -> str:
-        """What is wrong and stands at no field."""
+        """Join the error messages that belong to no field of the form."""
         shown = {row.spec.key for row in self._rows}
         return "; ".join(sentence for key, sentence in errors.items() if key not in shown)
 
     def _say(self, sentence: str, tone: Tone) -> None:
+        """Show a message above the buttons, or clear it if `message` is empty."""
         self._show(self._sentence, (line(Run(sentence, tone)),) if sentence else ())
 
     def _show(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
+        """Show lines in a panel and refit the dialog."""
         panel.show(lines)
         self.fit_scrolling_part()
 
     @on(FieldRow.Changed)
     def _changed(self, event: FieldRow.Changed) -> None:
+        """Revalidate the form when a field changes."""
         event.stop()
         self._follow_values()
 
     @on(FieldRow.Entered)
     def _entered(self, event: FieldRow.Entered) -> None:
+        """Focus the next field on enter, or submit from the last field or a password field."""
         event.stop()
         below = next((row for row in self._rows[self._rows.index(event.row) + 1 :] if row.display), None)
-        # Behind a password people press enter to go in; what stands below it is filled in, or asked for.
+        # Users expect enter after a password to log in. Later fields are prefilled, or requested when needed.
         if below is not None and event.row.spec.kind is not FieldKind.SECRET:
             below.field.focus()
         else:
@@ -268,6 +288,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
 
     @on(PushButton.Pressed)
     def _pressed(self, event: PushButton.Pressed) -> None:
+        """Submit or cancel the form, depending on which button was pressed."""
         event.stop()
         if event.button is self._send:
             self.action_send()

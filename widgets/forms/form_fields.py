@@ -1,4 +1,4 @@
-"""The fields of a form: a label, a place to type or choose, and a line of hint or error under it."""
+"""Form fields: a label, an input or choice, and a hint or error below it."""
 
 from __future__ import annotations
 
@@ -29,40 +29,47 @@ ARROWS: Final = (
 
 
 class FieldKind(StrEnum):
+    """The type of input that a form field accepts."""
+
     TEXT = "text"
     INT = "int"
     CHOICE = "choice"
     LINES = "lines"
     SECRET = "secret"
-    """Nobody can read it from the screen."""
+    """Text that is masked on screen."""
 
 
 @frozen
 class FieldSpec:
+    """The definition of a form field: its key, label, initial value and input type."""
+
     key: str
     label: str
     _: KW_ONLY
     value: str = ""
     hint: str = ""
     origin: str = ""
-    """Where the offered value comes from; it stands in place of the hint until another is typed."""
+    """The source of the initial value, shown instead of the hint until the value is changed."""
     kind: FieldKind = FieldKind.TEXT
     required: bool = False
     choices: tuple[str, ...] = ()
     lists_choices: bool = False
-    """Whether all choices stand below it, in place of a hint."""
+    """Whether to list all choices below the field instead of a hint."""
     when: tuple[str, frozenset[str]] | None = None
-    """It is asked for only while the field with this key, if the form has it, has one of these values."""
+    """Another field's key, and the values of that field for which this one is shown. Ignored if the form has no
+    such field.
+    """
     suggestions: tuple[str, ...] = ()
-    """Words to complete what is typed: → takes the one that is shown; in a field of several lines ctrl+n does."""
+    """Completions for the typed text. The right arrow accepts one, or ctrl+n in a multi-line field."""
 
 
 def is_asked(spec: FieldSpec, values: Mapping[str, str]) -> bool:
+    """Return whether a field's `when` condition allows it to be shown, given the form's values."""
     return spec.when is None or values.get(spec.when[0], next(iter(spec.when[1]))) in spec.when[1]
 
 
 def own_error(spec: FieldSpec, value: str) -> str:
-    """What is wrong with a value by the kind of its field alone; empty when nothing is."""
+    """Return an error message if a required value is missing or an integer is invalid, or otherwise ""."""
     text = value.strip()
     if not text:
         return "is required" if spec.required else ""
@@ -72,7 +79,7 @@ def own_error(spec: FieldSpec, value: str) -> str:
 
 
 class FieldRow(Vertical):
-    """One field. An error takes the place of the hint."""
+    """A form row with a label, an input and a hint. An error replaces the hint."""
 
     DEFAULT_CSS = f"""
     FieldRow {{ height: auto; }}
@@ -83,15 +90,17 @@ class FieldRow(Vertical):
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [*ARROWS]
-    """Here too, since the part that scrolls would take them."""
+    """The arrow keys are bound here too, because the scrolling container would otherwise consume them."""
 
     class Changed(Message):
+        """Posted when the field's value changes, or when an untouched field loses focus."""
+
         def __init__(self, row: FieldRow) -> None:
             super().__init__()
             self.row = row
 
     class Entered(Message):
-        """Enter, but not in a field of several lines."""
+        """Posted when the user presses enter in a single-line field."""
 
         def __init__(self, row: FieldRow) -> None:
             super().__init__()
@@ -112,7 +121,7 @@ class FieldRow(Vertical):
             case FieldKind.TEXT | FieldKind.INT:
                 known = SuggestFromList(spec.suggestions) if spec.suggestions else None
                 self.field = LineInput(spec.value, suggester=known)
-                # A number is typed in place of the offered one: 5 after 1 would be 15.
+                # Typing replaces the default number. Otherwise, typing 5 after 1 would give 15.
                 self.field.select_on_focus = spec.kind is FieldKind.INT
         self._label = Note(line(spec.label + (" *" if spec.required else "")), id="label")
         self._remark = LinesPanel(wrap=True, id="remark")
@@ -129,6 +138,7 @@ class FieldRow(Vertical):
         return self.field.text if isinstance(self.field, LinesInput) else self.field.value
 
     def show_error(self, sentence: str) -> None:
+        """Show an error below the field, or the field's normal hint if `sentence` is empty."""
         if sentence:
             self._remark.show((line(Run(f"! {sentence}", Tone.BAD)),))
         elif self.spec.lists_choices:
@@ -140,6 +150,7 @@ class FieldRow(Vertical):
             self._remark.show((line(Run(remark, Tone.MUTED)),))
 
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
+        """Mark the field as touched when it loses focus, so that its errors are shown."""
         if not self.touched:
             self.touched = True
             self.post_message(self.Changed(self))
@@ -148,14 +159,16 @@ class FieldRow(Vertical):
     @on(LinesInput.Changed)
     @on(Choice.Changed)
     def _changed(self, event: Message) -> None:
+        """Mark the field as touched and post `Changed`."""
         event.stop()
         self.touched = True
         if isinstance(self.field, LineInput) and self.value != self.spec.value:
-            self.field.select_on_focus = False  # what was typed is mended, not typed anew
+            self.field.select_on_focus = False  # Let the user edit their input, not retype it.
         self.post_message(self.Changed(self))
 
     @on(LineInput.Submitted)
     @on(Choice.Submitted)
     def _entered(self, event: Message) -> None:
+        """Post `Entered` when the user presses enter."""
         event.stop()
         self.post_message(self.Entered(self))

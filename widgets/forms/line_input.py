@@ -1,4 +1,4 @@
-"""One line of typed text: no border, no blinking, no control characters from the clipboard."""
+"""A borderless single-line text input that rejects control characters."""
 
 from __future__ import annotations
 
@@ -12,17 +12,24 @@ from textual.widgets import Input
 
 
 def printable(text: str) -> str:
+    """Return the text with its non-printable characters removed."""
     return "".join(character for character in text if character.isprintable())
 
 
 class _Printable(Highlighter):
-    """A value from a file or a cluster stays as it is, and sends no escape sequence to the terminal."""
+    """A highlighter that displays non-printable characters as `?`.
+
+    A value from a file or a cluster is left unchanged, but cannot send escape sequences to the terminal.
+    """
 
     def highlight(self, text: Text) -> None:
+        """Replace each non-printable character in the displayed text with `?`."""
         text.plain = "".join(character if character.isprintable() else "?" for character in text.plain)
 
 
 class LineInput(Input):
+    """A compact single-line input with a steady cursor that drops control characters."""
+
     DEFAULT_CSS = """
     LineInput, LineInput:focus {
         background: $surface;
@@ -58,18 +65,20 @@ class LineInput(Input):
         )
         self.cursor_blink = False
         self.takes_pasted: Callable[[str], bool] | None = None
-        """Sees a pasted text first, and says whether it took it; else its first line is put in here."""
+        """A hook that sees pasted text first and returns whether it handled it. If not, the first line is inserted."""
 
     def on_paste(self, event: events.Paste) -> None:
+        """Offer pasted text to the `takes_pasted` hook, and suppress the paste if the hook handles it."""
         if self.takes_pasted is not None and self.takes_pasted(event.text):
             event.prevent_default()
             event.stop()
 
     def replace(self, text: str, start: int, end: int) -> None:
+        """Replace a range of the value with `text`, dropping non-printable characters."""
         super().replace(printable(text), start, end)
 
     def put(self, value: str) -> None:
-        """Sets the text without a Changed message, the cursor after its end."""
+        """Set the text and move the cursor to its end, without posting `Changed`."""
         with self.prevent(Input.Changed):
             self.value = value
         self.cursor_position = len(value)

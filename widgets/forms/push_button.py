@@ -1,4 +1,4 @@
-"""A button of one line: reversed when it has the focus, in words when it cannot be pressed."""
+"""A single-line button."""
 
 from __future__ import annotations
 
@@ -16,10 +16,14 @@ from ktui.widgets.text.fitting import cell_width
 
 
 class PushButton(LineWidget, can_focus=True):
+    """A single-line button that is reversed when focused and shows a reason when disabled."""
+
     DEFAULT_CSS = "PushButton { width: auto; background: transparent; margin-right: 2; }"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("enter,space", "press", "Press", show=False)]
 
     class Pressed(Message):
+        """Posted when the button is pressed."""
+
         def __init__(self, button: PushButton) -> None:
             super().__init__()
             self.button = button
@@ -48,19 +52,21 @@ class PushButton(LineWidget, can_focus=True):
             self.refresh(layout=True)
 
     def block(self, because: str) -> None:
-        """Cannot be pressed or focused, and says why."""
+        """Disable the button and show `because` as the reason."""
         if because != self._blocked_because:
             self._blocked_because = because
             self.disabled = True
             self.refresh(layout=True)
 
     def unblock(self) -> None:
+        """Enable the button again after `block`."""
         if self._blocked_because:
             self._blocked_because = ""
             self.disabled = False
             self.refresh(layout=True)
 
     def arranged(self, width: int) -> Line:
+        """Return the label in brackets, or muted with the reason if the button is blocked."""
         if self._blocked_because:
             return line(Run(f"  {self._label} ({self._blocked_because})  ", Tone.MUTED))
         return line(Run(f"[ {self._label} ]", self._tone))
@@ -76,5 +82,6 @@ class PushButton(LineWidget, can_focus=True):
         self.action_press()
 
     def action_press(self) -> None:
+        """Post `Pressed` unless the button is disabled."""
         if not self._blocked_because and not self.disabled:
             self.post_message(self.Pressed(self))

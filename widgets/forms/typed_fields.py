@@ -1,4 +1,4 @@
-"""The places of a form to type several lines into, or to choose one of a few words."""
+"""Form inputs for multi-line text and for choosing among a few values."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ LINES_HEIGHT = 3
 
 
 class LinesInput(TextArea):
-    """Several lines of plain text; tab leaves it."""
+    """A multi-line plain text input. Tab moves the focus out of it."""
 
     DEFAULT_CSS = f"""
     LinesInput, LinesInput:focus {{
@@ -35,37 +35,40 @@ class LinesInput(TextArea):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+n", "complete", "Complete", show=False)]
 
     def __init__(self, value: str = "", *, words: Sequence[str] = (), id: str | None = None) -> None:
-        """`words` complete the beginning of a line, as far as they agree."""
+        """Create the input. `words` are the completions for the start of a line."""
         super().__init__(value, compact=True, soft_wrap=False, show_line_numbers=False, id=id)
         self.cursor_blink = False
         self._words = tuple(words)
 
     @property
     def line_here(self) -> str:
-        """Up to the cursor."""
+        """Return the current line up to the cursor."""
         row, column = self.cursor_location
         return str(self.document.get_line(row))[:column]
 
     def action_complete(self) -> None:
+        """Complete the current line to the longest common prefix of the matching words."""
         start = self.line_here
         near = [word for word in self._words if word.startswith(start)]
         if near:
             self.insert(_common(near)[len(start) :])
 
     def action_cursor_up(self, select: bool = False) -> None:
-        """From the first line to the field above."""
+        """Move the cursor up, or focus the previous field from the first line."""
         if self.cursor_location[0] == 0 and not select:
             self.screen.focus_previous()
         else:
             super().action_cursor_up(select)
 
     def action_cursor_down(self, select: bool = False) -> None:
+        """Move the cursor down, or focus the next field from the last line."""
         if self.cursor_location[0] == self.document.line_count - 1 and not select:
             self.screen.focus_next()
         else:
             super().action_cursor_down(select)
 
     def edit(self, edit: Edit) -> EditResult:
+        """Apply an edit after removing non-printable characters other than line breaks."""
         edit.text = "\n".join(printable(part) for part in edit.text.splitlines() or [edit.text]) + (
             "\n" if edit.text.endswith(("\n", "\r")) else ""
         )
@@ -73,7 +76,7 @@ class LinesInput(TextArea):
 
 
 def _common(words: Sequence[str]) -> str:
-    """What all of them begin with."""
+    """Return the longest prefix that all the words share."""
     least, most = min(words), max(words)
     return least[
         : next((at for at, (a, b) in enumerate(zip(least, most, strict=False)) if a != b), len(least))
@@ -81,7 +84,7 @@ def _common(words: Sequence[str]) -> str:
 
 
 class Choice(LineWidget, can_focus=True):
-    """One of a few words; left and right choose."""
+    """A single-line selector that cycles through a few values with the left and right keys."""
 
     DEFAULT_CSS = "Choice { width: 1fr; background: $surface; }"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -91,12 +94,14 @@ class Choice(LineWidget, can_focus=True):
     ]
 
     class Changed(Message):
+        """Posted when the user selects another value."""
+
         def __init__(self, choice: Choice) -> None:
             super().__init__()
             self.choice = choice
 
     class Submitted(Message):
-        """It was left as it is, with enter."""
+        """Posted when the user accepts the current value with enter."""
 
     def __init__(self, choices: tuple[str, ...], value: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -114,6 +119,7 @@ class Choice(LineWidget, can_focus=True):
             self.repaint_changed()
 
     def arranged(self, width: int) -> Line:
+        """Return the selected value, with an arrow on each side that has more choices."""
         before = "◂ " if self._at else "  "
         after = " ▸" if self._at + 1 < len(self._choices) else ""
         return line(Run(before, Tone.KEY), self.value, Run(after, Tone.KEY))
@@ -126,6 +132,7 @@ class Choice(LineWidget, can_focus=True):
         self.action_choose(1)
 
     def action_choose(self, step: int) -> None:
+        """Move the selection by `step`, wrapping around, and post `Changed`."""
         self._at = (self._at + step) % len(self._choices)
         self.repaint_changed()
         self.post_message(self.Changed(self))

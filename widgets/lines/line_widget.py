@@ -1,4 +1,4 @@
-"""A widget of one line that is sent again only when it looks different."""
+"""Single-line widgets that repaint only when their appearance changes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 class LineWidget(Widget):
-    """Subclasses arrange their content into one line of a given width."""
+    """The base class for widgets that lay out their content on one line."""
 
     ALLOW_SELECT = False
     DEFAULT_CSS = "LineWidget { height: 1; background: $background; color: $foreground; }\n" + tone_css(
@@ -26,9 +26,11 @@ class LineWidget(Widget):
         self._drawn: Strip | None = None
 
     def arranged(self, width: int) -> Line:
+        """Return the widget's content laid out for `width` cells. Subclasses must implement this."""
         raise NotImplementedError
 
     def repaint_changed(self) -> None:
+        """Refresh the widget if it would look different from when it was last drawn."""
         if self._drawn is None or self._strip() != self._drawn:
             self.refresh(Region(0, 0, self.size.width, 1))
 
@@ -39,16 +41,18 @@ class LineWidget(Widget):
         return self._drawn
 
     def notify_style_update(self) -> None:
+        """Discard the cached tone styles after a style change."""
         super().notify_style_update()
         self._tones.forget()
 
     def _strip(self) -> Strip:
+        """Return the widget's line as a strip of its current width."""
         width = self.size.width
         return line_strip(self.arranged(width), width, self._tones)
 
 
 class Note(LineWidget):
-    """A short line as wide as its content."""
+    """A single-line label that is as wide as its content."""
 
     DEFAULT_CSS = "Note { width: auto; background: transparent; }"
 
@@ -57,12 +61,14 @@ class Note(LineWidget):
         self._content = content
 
     def show(self, content: Line) -> None:
+        """Replace the content, updating the layout if its width changed."""
         if content != self._content:
             widens = cell_width(content) != cell_width(self._content)
             self._content = content
             self.refresh(layout=widens)
 
     def arranged(self, width: int) -> Line:
+        """Return the content unchanged, whatever the width."""
         return self._content
 
     def get_content_width(self, container: Size, viewport: Size) -> int:

@@ -1,4 +1,4 @@
-"""A panel of ready-made lines that scrolls when they do not fit."""
+"""A scrollable panel of preformatted lines."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
-    """Sends again only the lines that look different. `wrap` breaks long lines instead of cutting them."""
+    """A scrollable panel of styled lines that repaints only the lines that changed.
+
+    With `wrap`, long lines are wrapped instead of truncated.
+    """
 
     ALLOW_SELECT = False
     DEFAULT_CSS = (
@@ -57,12 +60,12 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         return self._lines
 
     def show(self, lines: Sequence[Line]) -> None:
-        """A panel whose height is `auto` grows and shrinks with them."""
+        """Replace the lines. A panel whose height is `auto` resizes to fit them."""
         self._lines, count = tuple(lines), len(self._shown)
         self._arrange(self._view.width)
         may_wrap_anew = self._wrap and not self._view.width
         if (len(self._shown) != count or may_wrap_anew) and self.styles.is_auto_height:
-            # Textual keeps a height that it measured while an earlier layout was still asked for.
+            # Textual would reuse a height that it measured while an earlier layout was still pending.
             self._box_model_cache.clear()
             self.refresh(layout=True)
         self._repaint_changed()
@@ -71,15 +74,20 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         self._arrange(self._view.width)
 
     def on_resize(self) -> None:
-        """Also when it is shown again: without a size, other lines could not be drawn before."""
+        """Rewrap and repaint the lines.
+
+        This also runs when a hidden panel reappears, and draws the lines that were set while it had no size.
+        """
         self._arrange(self._view.width)
         self._repaint_changed()
 
     @property
     def _view(self) -> Size:
+        """Return the size of the visible content area, excluding scrollbars."""
         return self.scrollable_content_region.size
 
     def _arrange(self, width: int) -> None:
+        """Wrap the lines to `width` if wrapping is enabled, and update the scrollable height."""
         if width != self._shown_width:
             self._shown_width = width
             self._painted.clear()
@@ -91,17 +99,20 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
             self.virtual_size = Size(0, len(self._shown))
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
+        """Return the number of screen lines that the content needs at `width`."""
         if self._wrap:
             return sum(len(wrap_line(whole, width)) for whole in self._lines)
         return len(self._lines)
 
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
+        """Move the scrollbar and repaint only the lines that scrolling changed."""
         if self.show_vertical_scrollbar:
             self.vertical_scrollbar.position = new_value
         if round(old_value) != round(new_value):
             self._repaint_changed()
 
     def notify_style_update(self) -> None:
+        """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
         self._tones.forget()
         self._painted.clear()
@@ -115,6 +126,7 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         return self._paint(y, width)
 
     def _repaint_changed(self) -> None:
+        """Refresh the visible lines that differ from their cached strips."""
         width, height = self._view
         changed: list[int] = []
         for y in range(height):
@@ -126,6 +138,7 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
             self.refresh(*line_regions(changed, width))
 
     def _paint(self, y: int, width: int) -> Strip:
+        """Return the strip for screen line `y`, reusing the cached strip if its text is unchanged."""
         whole = self._line_at(y)
         old = self._painted.get(y)
         if old and old[0] == whole:
@@ -135,6 +148,7 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         return strip
 
     def _line_at(self, y: int) -> Line:
+        """Return the content at screen line `y`, or an empty line past the end."""
         index = self.scroll_offset.y + y
         return self._shown[index] if index < len(self._shown) else ()
 
@@ -145,7 +159,9 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         self.action_scroll_by(pages * max(1, self._view.height - 1))
 
     def action_scroll_start(self) -> None:
+        """Scroll to the first line."""
         self.scroll_to(y=0, animate=False)
 
     def action_scroll_finish(self) -> None:
+        """Scroll to the last line."""
         self.scroll_to(y=self.max_scroll_y, animate=False)

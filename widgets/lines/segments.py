@@ -1,4 +1,4 @@
-"""Segments on one line; when it is narrow the least important ones go first. Knows nothing of Textual."""
+"""Lay out status segments on one line, dropping the least important first. Does not depend on Textual."""
 
 from __future__ import annotations
 
@@ -13,9 +13,10 @@ GAP = 2
 
 @frozen
 class StatusSegment:
-    """Of segments that do not fit the highest rank goes first, rank 0 never.
+    """A piece of a status line, with a rank that decides when it is dropped.
 
-    `grow_right` puts a segment into the group at the right edge.
+    If the segments do not fit, the highest rank is dropped first, and rank 0 is never dropped. `grow_right`
+    puts the segment in the right-aligned group.
     """
 
     runs: Line
@@ -24,7 +25,10 @@ class StatusSegment:
 
 
 def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
-    """The segments on one line of `width` cells; the right-hand group is the last to be cut."""
+    """Lay out segments on a line of `width` cells, dropping the least important until they fit.
+
+    The right-aligned group is truncated last.
+    """
     kept = [segment for segment in segments if cell_width(segment.runs)]
     while _needed(kept) > width:
         worst = max(range(len(kept)), key=lambda at: (kept[at].rank, at))
@@ -41,10 +45,12 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
 
 
 def _needed(segments: Sequence[StatusSegment]) -> int:
+    """Return the total width of the segments and the gaps between them."""
     return sum(cell_width(segment.runs) for segment in segments) + GAP * max(0, len(segments) - 1)
 
 
 def _joined(lines: Sequence[Line]) -> Line:
+    """Concatenate lines into one, with a gap between each pair."""
     runs: list[Run] = []
     for runs_of_one in lines:
         if runs:

@@ -1,4 +1,4 @@
-"""The newest lines of something endless, in memory that does not grow; a reader may stand still in it."""
+"""A widget that follows an endless stream of lines in bounded memory, and can be paused."""
 
 from __future__ import annotations
 
@@ -17,36 +17,43 @@ from ktui.widgets.text.painting import line_strip, strip_of
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
 GUTTER = 2
-"""The mark of the line under the cursor, and a blank."""
+"""The width of the cursor mark and the space after it."""
 
 
 class LineSource(Protocol):
-    """An unchanging stretch of numbered lines; later ones have higher numbers and keep them in the next source."""
+    """An immutable range of numbered lines.
+
+    Later lines have higher numbers, and each line keeps its number in the next source.
+    """
 
     @property
-    def first(self) -> int: ...
+    def first(self) -> int:
+        """Return the number of the oldest line."""
 
     @property
     def end(self) -> int:
-        """One more than the number of the newest."""
+        """Return the number of the newest line plus one."""
 
     def line(self, number: int) -> Line:
-        """Made when asked for, for the lines in sight only."""
+        """Return the line with this number. Lines are built on demand, and only while visible."""
 
 
 class NoLines:
+    """A `LineSource` without any lines."""
+
     first = 0
     end = 0
 
     def line(self, number: int) -> Line:
+        """Raise LookupError, because there are no lines."""
         raise LookupError(number)
 
 
 class TailLines(Widget, can_focus=True):
-    """Follows the newest lines at its bottom, or stands still under a cursor.
+    """A widget that follows the newest lines of a stream, or pauses with a cursor on one line.
 
-    While it stands, the source that it shows is held as long as the newest has lost lines in sight: at most two
-    sources are alive. It draws when told (`show`), and sends only the lines that look different.
+    While paused, it keeps the displayed source if the newest source has dropped the visible lines, so at most
+    two sources are alive. It draws when `show` is called, and repaints only the lines that changed.
     """
 
     ALLOW_SELECT = False
@@ -64,28 +71,30 @@ class TailLines(Widget, can_focus=True):
     ]
 
     class LineMessage(Message):
+        """The base class of `TailLines` messages that refer to a line."""
+
         def __init__(self, lines: TailLines, number: int | None) -> None:
             super().__init__()
             self.lines = lines
             self.number = number
-            """Of the line under the cursor, or of the newest; None: there is none."""
+            """The number of the line under the cursor or of the newest line, or None if there are no lines."""
 
         @property
         def control(self) -> TailLines:
             return self.lines
 
     class Moved(LineMessage):
-        """The cursor is on another line, or it follows, or it does not any more."""
+        """Posted when the cursor moves, or when following starts or stops."""
 
     class Opened(LineMessage):
-        """Enter on a line."""
+        """Posted when the user opens a line with enter or a double click."""
 
     def __init__(self, *, id: str | None = None, classes: str | None = None) -> None:
         super().__init__(id=id, classes=classes)
         self.empty_text = ""
         self.is_following = True
         self.stands_on_first = False
-        """Whether the cursor goes to the first line as soon as there is one."""
+        """Whether to pause with the cursor on the first line as soon as one arrives."""
         self._tones = ToneStyles(self)
         self._newest: LineSource = NoLines()
         self._shown: LineSource = self._newest
@@ -93,15 +102,18 @@ class TailLines(Widget, can_focus=True):
         self._cursor = 0
         self._painted: list[Strip] = []
         self._made: dict[int, tuple[Line, Strip]] = {}
-        """Of the lines that are not under the cursor: those that stay in sight are made once."""
+        """The strips of lines that are not under the cursor, so that a visible line is built only once."""
         self._drawn_end = 0
         self.draws = 0
-        """How often something was sent; for tests and for the pace."""
+        """The number of redraws that changed something, for tests and for pacing."""
 
-    # What is shown
+    # Content
 
     def show(self, source: LineSource, *, cursor: int | None = None) -> None:
-        """The newest source. With `cursor` another list of lines is meant: the cursor goes to this number."""
+        """Update the widget with the newest source.
+
+        Pass `cursor` if the source is a different list of lines. The cursor then moves to that line number.
+        """
         self._newest = source
         if cursor is not None:
             self._shown = source
@@ -111,13 +123,13 @@ class TailLines(Widget, can_focus=True):
         self.redraw()
 
     def show_anew(self, source: LineSource) -> None:
-        """Other lines than before, followed from their end."""
+        """Switch to an unrelated source and follow it from its end."""
         self._newest = self._shown = source
         self.is_following = True
         self.redraw()
 
     def redraw(self) -> None:
-        """Send what looks different."""
+        """Recompute the visible lines and refresh those that changed."""
         width, height = self.size
         if not (width and height):
             return
@@ -137,28 +149,29 @@ class TailLines(Widget, can_focus=True):
 
     @property
     def is_racing(self) -> bool:
-        """Whether none of the lines in sight was there when this was asked last."""
+        """Return whether more than a screenful of lines has arrived since this property was last read."""
         gone, self._drawn_end = self._drawn_end, self._shown.end
         return self._shown.end - gone > self.size.height > 0
 
     @property
     def cursor(self) -> int | None:
-        """The number of the line under the cursor, or of the newest while it follows."""
+        """Return the line number under the cursor (the newest while following), or None if there are no lines."""
         return self._cursor if self._shown.first <= self._cursor < self._shown.end else None
 
     @property
     def shown(self) -> LineSource:
-        """What stands on the screen, which may be older than what was given last."""
+        """Return the displayed source, which may be older than the last one passed to `show`."""
         return self._shown
 
     @property
     def newer(self) -> int:
-        """Lines that came since the last one in sight."""
+        """Return the number of lines that arrived after the last visible line."""
         return max(0, self._newest.end - min(self._shown.end, self._top + max(1, self.size.height)))
 
     # Painting
 
     def _strip(self, y: int, width: int) -> Strip:
+        """Return the strip for screen line `y`, highlighted if it is under the cursor."""
         number = self._top + y
         if number >= self._shown.end:
             text = self.empty_text if y == 0 and self._shown.end == self._shown.first else ""
@@ -178,22 +191,24 @@ class TailLines(Widget, can_focus=True):
         return self._strip(y, self.size.width)
 
     def on_resize(self) -> None:
+        """Keep the cursor visible and redraw every line."""
         if not self.is_following:
             self._put(self._cursor)
         self._painted = []
         self.redraw()
 
     def notify_style_update(self) -> None:
+        """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
         self._tones.forget()
         self._painted = []
         self._made.clear()
         self.refresh()
 
-    # Moving
+    # Navigation
 
     def follow(self, wanted: bool = True) -> None:
-        """Go along with the newest line, or stand still where it is now."""
+        """Start following the newest line, or pause in place if `wanted` is False."""
         self.stands_on_first = False
         if wanted:
             self._shown = self._newest
@@ -203,23 +218,25 @@ class TailLines(Widget, can_focus=True):
         self._tell_moved()
 
     def go_to(self, number: int) -> None:
-        """Stand on this line."""
+        """Pause with the cursor on the given line."""
         self.is_following = False
         self._put(number)
         self._tell_moved()
 
     def _put(self, number: int) -> None:
-        """The cursor on a line that is there, and that line in sight."""
+        """Move the cursor to the existing line nearest to `number`, and scroll it into view."""
         first, end, height = self._shown.first, self._shown.end, max(1, self.size.height)
         self._cursor = min(max(number, first), max(first, end - 1))
         lowest = max(first, end - height)
         self._top = min(max(self._top, self._cursor - height + 1, first), self._cursor, lowest)
 
     def _tell_moved(self) -> None:
+        """Redraw the widget and post `Moved`."""
         self.redraw()
         self.post_message(self.Moved(self, self.cursor))
 
     def action_move(self, step: int) -> None:
+        """Move the cursor by `step` lines. Moving up while following pauses on the newest line."""
         if self.is_following:
             if step > 0:
                 return
@@ -231,19 +248,24 @@ class TailLines(Widget, can_focus=True):
         self.go_to(self._cursor + step)
 
     def action_page(self, pages: int) -> None:
+        """Move the cursor by `pages` screenfuls."""
         self.action_move(pages * max(1, self.size.height - 1))
 
     def action_first(self) -> None:
+        """Pause on the oldest line."""
         self.go_to(self._shown.first)
 
     def action_follow(self) -> None:
+        """Resume following the newest line."""
         self.follow()
 
     def action_open(self) -> None:
+        """Post `Opened` for the line under the cursor."""
         if self.cursor is not None:
             self.post_message(self.Opened(self, self.cursor))
 
     def on_click(self, event: events.Click) -> None:
+        """Pause on the clicked line, and open it on a double click."""
         number = self._top + event.y
         if number < self._shown.end:
             self.go_to(number)

@@ -1,12 +1,13 @@
-"""What is sent to the terminal: only cells that changed, and no more than it has read.
+"""Terminal output with flow control, and strictly ordered key handling.
 
-Textual writes whole regions, and what is written cannot be taken back: over a slow line seconds of it stood
-before the answer to a key. So `newest_frames.py` keeps two copies of the screen, wanted and shown, sends
-the cells that differ, and ends each frame with a question that terminals answer when they have read so far
-(where the cursor is). Until then at most a kilobyte follows, then the newest picture. A terminal that never
-answers gets every frame. Leaving waits for the last answer, which the shell would take for keys.
+Textual writes whole regions, and written output cannot be recalled. On a slow link, seconds of it would queue
+up ahead of the response to a key. `flow_control.py` therefore keeps two copies of the screen, wanted and shown,
+and sends only the cells that differ. Each frame ends with a cursor position query, which the terminal answers
+once it has read that far. Until then, at most a kilobyte more is sent, followed by the newest frame. A terminal
+that never answers gets every frame. Exiting waits for the last response, which the shell would otherwise read
+as key presses.
 
-A key is given when all that the one before set off is done, and never before the screen that opens stands there
-(`keys_in_order.py`). No time ends that waiting: on a busy machine letters would be taken for commands. Whoever opens
-a dialog has an end to its own questions, and `^c` never waits.
+`ordered_keys.py` delivers a key only after everything that the previous key triggered has finished, and after
+any new screen is mounted. This wait has no timeout, because on a busy machine typed text would then be taken
+for commands. Code that opens a dialog must put a timeout on its own requests, and `^c` never waits.
 """

@@ -1,4 +1,4 @@
-"""One row of a terminal's screen, cell by cell, and what it takes to make another one of it."""
+"""A cell-by-cell model of a terminal row, and the escape sequences that turn one row into another."""
 
 from __future__ import annotations
 
@@ -13,16 +13,19 @@ from ktui.widgets.output.looks import PLAIN, CellLook, blank_look, step
 _STEADY: Final = re.compile(
     r"[ -~\u00a0-\u02ff\u0370-\u0482\u2010-\u2027\u2190-\u21ff\u2500-\u25ff\u2800-\u28ff]*"
 )
-"""Characters that take one cell in every terminal; about others terminals have opinions."""
+"""Characters that are one cell wide in every terminal. Terminals disagree about the others."""
 _WIDENS: Final = "\ufe0f"
 UNKNOWN: Final = "\0"
-"""Like no character that is written."""
+"""A placeholder that differs from every character that is ever written."""
 _SKIPPED: Final = 4
-"""Fewer unchanged cells are written again sooner than passed over."""
+"""The minimum number of unchanged cells worth skipping. Shorter gaps are cheaper to rewrite."""
 
 
 class CellRow:
-    """Characters and looks by column; the second cell of a wide character is empty."""
+    """The characters and styles of a terminal row, by column.
+
+    The second cell of a double-width character is an empty string.
+    """
 
     __slots__ = ("characters", "looks")
 
@@ -31,12 +34,12 @@ class CellRow:
         self.looks = [PLAIN] * width
 
     def write(self, start: int, text: str, look: CellLook) -> int:
-        """Put a text there, as far as there is room; returns the column behind it."""
+        """Write text at column `start`, clipped to the row, and return the column after it."""
         cells = list(text) if _STEADY.fullmatch(text) else _cells_of(text)
         end = min(start + len(cells), len(self.characters))
         if end <= start:
             return start
-        # As in a terminal, half of a wide character is none.
+        # As in a terminal, half of a double-width character becomes a space.
         if end - start < len(cells) and cells[end - start] == "":
             cells[end - start - 1] = " "
         if start and self.characters[start] == "":
@@ -49,12 +52,16 @@ class CellRow:
         return end
 
     def become(self, other: CellRow) -> None:
+        """Overwrite this row with the contents of `other`."""
         self.characters[:] = other.characters
         self.looks[:] = other.looks
 
 
 def difference(shown: CellRow, wanted: CellRow, row: int, look: CellLook) -> tuple[str, CellLook]:
-    """What a terminal that writes in this look must be sent, and in which look it writes then."""
+    """Return the output that turns row `shown` into `wanted`, and the terminal's style afterwards.
+
+    `row` is the row number, and `look` is the terminal's current style.
+    """
     if shown.characters == wanted.characters and shown.looks == wanted.looks:
         return "", look
     sent: list[str] = []
@@ -75,11 +82,12 @@ def difference(shown: CellRow, wanted: CellRow, row: int, look: CellLook) -> tup
 
 
 def _is_steady(row: CellRow) -> bool:
+    """Return whether every character in the row is one cell wide in all terminals."""
     return "" not in row.characters and _STEADY.fullmatch("".join(row.characters)) is not None
 
 
 def _changed(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]:
-    """Spans of columns that differ."""
+    """Yield the (start, end) column ranges in which two rows differ, merging nearby ranges."""
     start = end = -_SKIPPED
     pairs = zip(shown.characters, wanted.characters, shown.looks, wanted.looks, strict=True)
     for column, (old, new, old_look, new_look) in enumerate(pairs):
@@ -94,7 +102,10 @@ def _changed(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]:
 
 
 def _cells_of(text: str) -> list[str]:
-    """Each character in its first cell, with what joins it."""
+    """Split text into terminal cells.
+
+    Combining characters join the preceding cell, and a double-width character is followed by an empty cell.
+    """
     cells: list[str] = []
     at = -1
     for character in text:

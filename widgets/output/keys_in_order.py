@@ -1,8 +1,8 @@
-"""One key at a time: the next is given when all that the one before set off is done, however long that takes.
+"""Deliver keys one at a time, each after the previous key has been fully handled.
 
-Textual gives a letter to the focused widget at once, but a binding only when the key has bubbled up through
-several queues. Of keys that arrive together the later ones would reach what had the focus before. A screen that is
-still being put together has no focus at all, and what it gets meanwhile is lost.
+Textual passes a letter to the focused widget immediately, but runs a binding only after the key has bubbled up
+through several queues. When keys arrive together, the later ones would reach the previously focused widget. A
+screen that is still being composed has no focus at all, so keys sent to it are lost.
 """
 
 from __future__ import annotations
@@ -21,20 +21,24 @@ Result = TypeVar("Result")
 Typed = events.Key | events.Paste
 LOOK_S: Final = 0.02
 ALONE_S: Final = 0.05
-"""After a key we wait this long, or for the next key, before we check that it is handled: its answer is drawn first."""
+"""The time to wait for another key before checking that the last was handled, so that its effect is drawn first."""
 QUIET_ROUNDS: Final = 2
-"""A message put into a queue behind the asker is only seen in the next round."""
+"""The number of idle passes required. A message queued behind our probe is only seen in the next pass."""
 MOST_ROUNDS: Final = 12
-"""More hand-overs than any key needs: what else is always under way does not keep keys waiting."""
+"""The maximum number of passes. This is more than any key needs, and stops background messages from blocking keys."""
 NEW_LINE: Final = "ctrl+j"
-"""As which enter comes that was pressed before the terminal gave keys as they are."""
+"""The key that enter arrives as if it was pressed before the terminal entered raw mode."""
 AT_ONCE: Final = frozenset({"ctrl+c"})
+"""The keys that are never queued."""
 ALIVE_S: Final = 0.5
-"""How often is looked whether a widget still is there that has not caught up."""
+"""The interval between checks that a widget is still running while waiting for its queue."""
 
 
 class KeysInOrder(App[Result]):
-    """Letters typed behind a key that opens an input always come to that input."""
+    """An app that queues each key until the previous one has been fully handled.
+
+    Text typed after a key that opens an input therefore always reaches that input.
+    """
 
     def __init__(self, *, ansi_color: bool | None = None) -> None:
         super().__init__(ansi_color=ansi_color)
@@ -42,31 +46,36 @@ class KeysInOrder(App[Result]):
         self._following: asyncio.Task[None] | None = None
         self._has_more = asyncio.Event()
         self.inputs = 0
-        """This many keys, pastes and clicks came."""
+        """The number of keys, pastes and clicks received."""
 
     @property
     def has_waiting_keys(self) -> bool:
+        """Return whether any keys or pastes are queued."""
         return bool(self._keys)
 
     def forget_text(self) -> bool:
-        """Drop the letters that wait; False, and nothing is dropped, where a key among them would do more."""
+        """Discard the queued text and return True, or return False if a non-printable key is queued.
+
+        Nothing is discarded in the second case.
+        """
         if any(isinstance(one, events.Key) and not one.is_printable for one in self._keys):
             return False
         self._keys.clear()
         return True
 
     def give_back(self, event: events.Key) -> None:
-        """It was meant for what is below: the next to be given, before all that wait."""
+        """Put a key at the front of the queue, because it was meant for the screen below."""
         self._keys.appendleft(events.Key(event.key, event.character))
         self._has_more.set()
         if self._following is None:
             self._following = asyncio.create_task(self._follow(), name="keys in order")
 
     def holds_keys(self) -> bool:
-        """Whether something is about to open that the next keys are meant for."""
+        """Return whether to hold keys back for a screen that is about to open. Subclasses override this."""
         return False
 
     async def on_event(self, event: events.Event) -> None:
+        """Queue a key or paste if earlier input is still being handled, and dispatch other events normally."""
         if isinstance(event, events.Key) and event.key == NEW_LINE:
             event = events.Key("enter", "\r")
         if isinstance(event, Typed | events.MouseDown) and not event.is_forwarded:
@@ -83,10 +92,11 @@ class KeysInOrder(App[Result]):
         await super().on_event(event)
 
     async def _give(self, event: Typed) -> None:
+        """Pass a dequeued key or paste to Textual's normal event handling."""
         await super().on_event(event)
 
     async def _follow(self) -> None:
-        """Runs while keys are waiting or the last one is not done with."""
+        """Dispatch queued keys one by one, waiting for each to be handled, until none are left."""
         try:
             while True:
                 await self._is_followed_or_alone()
@@ -98,22 +108,28 @@ class KeysInOrder(App[Result]):
             self._following = None
 
     async def _is_followed_or_alone(self) -> None:
+        """Wait briefly for another key to arrive, unless one is already queued."""
         if not self._keys:
             self._has_more.clear()
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._has_more.wait(), ALONE_S)
 
     async def _is_done_with_key(self) -> None:
+        """Wait until the last key's messages are processed and the screen is ready for the next key."""
         await self._settle()
         while self.is_running and (self._is_opening() or (self._keys and self._is_searching(self._keys[0]))):
             await asyncio.sleep(LOOK_S)
             await self._settle()
 
     def _is_opening(self) -> bool:
+        """Return whether a screen is about to open or is not yet mounted."""
         return self.holds_keys() or not (self.screen_stack and self.screen.is_mounted)
 
     def _is_searching(self, event: Typed) -> bool:
-        """Whether the palette has not found yet what this key chooses from: it would run what an earlier text found."""
+        """Return whether this key must wait for the command palette to finish searching.
+
+        Otherwise the key would select a result of the previous query.
+        """
         if not isinstance(self.screen, CommandPalette) or not isinstance(event, events.Key):
             return False
         chooses = not event.is_printable and event.key != "escape"
@@ -122,7 +138,7 @@ class KeysInOrder(App[Result]):
         )
 
     async def _settle(self) -> None:
-        """Wait until nothing is on its way between the focused widget and the application."""
+        """Wait until no messages are in flight between the focused widget and the app."""
         await _caught_up(self)
         quiet, before = 0, self._chain()
         for _ in range(MOST_ROUNDS):
@@ -135,19 +151,19 @@ class KeysInOrder(App[Result]):
             quiet, before = (quiet + 1 if is_quiet else 0), chain
 
     def _chain(self) -> list[MessagePump]:
-        """From the focused widget up."""
+        """Return the focused widget (or the screen) and its ancestors, innermost first."""
         if not self.screen_stack:
             return []
         return [*(self.focused or self.screen).ancestors_with_self]
 
 
 def _is_new(event: Typed) -> bool:
-    """Neither bubbling up, nor one that need not wait."""
+    """Return whether an event is subject to ordering: it is neither forwarded nor an immediate key."""
     return not (event.is_forwarded or (isinstance(event, events.Key) and event.key in AT_ONCE))
 
 
 async def _caught_up(pump: MessagePump) -> None:
-    """Wait until it has handled what is in its queue now, or has ended."""
+    """Wait until a message pump has handled the messages now in its queue, or has stopped."""
     done = asyncio.Event()
     if not pump.call_later(done.set):
         return

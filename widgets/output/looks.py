@@ -1,4 +1,4 @@
-"""What a terminal is told about the look of a cell: no more than is new since the cell before."""
+"""Terminal cell styles, and the minimal SGR escape sequences to switch between them."""
 
 from __future__ import annotations
 
@@ -13,24 +13,25 @@ _FRONT: Final = "39"
 _BACK: Final = "49"
 _REVERSED: Final = "7"
 _SEEN_ON_BLANKS: Final = frozenset({"4", _REVERSED, "9", "21", "51", "52", "53"})
-"""Underlined, reversed, struck, framed."""
+"""The SGR attributes that are visible on a space: underline, reverse, strikethrough and frames."""
 
 
 class CellLook(NamedTuple):
-    """Parameters of SGR."""
+    """The style of a terminal cell, as SGR parameters for its attributes, foreground and background."""
 
     attributes: str = ""
     front: str = _FRONT
-    """Empty for a blank, which shows none."""
+    """The foreground colour, or empty for a space, which shows no foreground."""
     back: str = _BACK
 
 
 PLAIN: Final = CellLook()
-"""How a terminal writes after a reset."""
+"""The terminal's style after a reset."""
 
 
 @lru_cache(4096)
 def look_of(style: Style, system: ColorSystem) -> CellLook:
+    """Convert a Rich style to SGR parameters for the given colour system."""
     front = style.color.downgrade(system).get_ansi_codes() if style.color else (_FRONT,)
     back = style.bgcolor.downgrade(system).get_ansi_codes(foreground=False) if style.bgcolor else (_BACK,)
     look = CellLook(Strip.render_ansi(style.without_color, system), ";".join(front), ";".join(back))
@@ -38,7 +39,10 @@ def look_of(style: Style, system: ColorSystem) -> CellLook:
 
 
 def _unreversed(look: CellLook) -> CellLook:
-    """The same look without reversing, whose blanks are plain ones; only for colours that no terminal changes."""
+    """Replace reverse video with swapped colours, so that spaces need no attribute.
+
+    This applies only to extended colours, which terminals do not remap.
+    """
     if not (look.front.startswith("38;") and look.back.startswith("48;")):
         return look
     return CellLook("", f"38{look.back[2:]}", f"48{look.front[2:]}")
@@ -46,17 +50,18 @@ def _unreversed(look: CellLook) -> CellLook:
 
 @lru_cache(4096)
 def blank_look(look: CellLook) -> CellLook:
-    """How a blank looks in the midst of it."""
+    """Reduce a style to the parts that are visible on a space character."""
     return look if _is_seen_on_blanks(look) else CellLook("", "", look.back)
 
 
 def _is_seen_on_blanks(look: CellLook) -> bool:
+    """Return whether a style has an attribute, such as underline, that shows on a space."""
     return not _SEEN_ON_BLANKS.isdisjoint(look.attributes.split(";"))
 
 
 @lru_cache(4096)
 def step(now: CellLook, wanted: CellLook) -> tuple[str, CellLook]:
-    """What makes a terminal that writes like `now` write a cell as wanted, and how it writes then."""
+    """Return the SGR sequence that switches the terminal from style `now` to `wanted`, and the resulting style."""
     if not wanted.front:
         wanted = CellLook(back=wanted.back) if _is_seen_on_blanks(now) else now._replace(back=wanted.back)
     if now == wanted:

@@ -1,4 +1,4 @@
-"""An application that sends a frame when the terminal has taken the one before, and then the newest."""
+"""An app base class that sends only the newest frame, and only when the terminal has caught up."""
 
 from __future__ import annotations
 
@@ -21,14 +21,15 @@ from ktui.widgets.output.unread_frames import FramesUnderWay
 
 Result = TypeVar("Result")
 LAST_ANSWER_S: Final = 1.5
-"""How long leaving waits for the terminal's answer, which the shell would take for keys."""
+"""The time to wait on exit for the terminal's last response, which the shell would read as key presses."""
 
 
 class NewestFrames(App[Result]):
-    """What has been written cannot be taken back: a slow line would hold seconds of it before the answer to a key.
+    """An app that sends only changed cells, and skips frames while the terminal is behind.
 
-    So each frame ends with a question that every terminal answers when it has read so far. What changes meanwhile
-    goes with the next frame, and only cells that look different are sent.
+    Written output cannot be recalled, so on a slow link seconds of it would queue up ahead of the response to a
+    key. Each frame therefore ends with a query that the terminal answers once it has read that far. Changes
+    made in the meantime go into the next frame.
     """
 
     def __init__(self, *, ansi_color: bool | None = None) -> None:
@@ -40,6 +41,10 @@ class NewestFrames(App[Result]):
         self._when_answered: Callable[[], None] | None = None
 
     def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:
+        """Record Textual's update in the screen buffer and send only the difference.
+
+        Falls back to Textual's own output if the update has an unexpected format.
+        """
         if self._is_known and isinstance(renderable, LayoutUpdate) and not self._has_room_for(renderable):
             self._copy = ScreenCopy(renderable.region.size, self._colour_system())
         if self._copy is None or self.is_headless or not isinstance(renderable, CompositorUpdate):
@@ -48,7 +53,7 @@ class NewestFrames(App[Result]):
         try:
             self._copy.take(renderable)
         except (AttributeError, TypeError, ValueError):
-            # A Textual whose frames are made otherwise: from here on they are sent as it makes them.
+            # This version of Textual builds frames differently. Send them unmodified from now on.
             self._copy, self._is_known = None, False
             super()._display(screen, renderable)
             screen.refresh(layout=True)
@@ -56,13 +61,15 @@ class NewestFrames(App[Result]):
         self._send()
 
     def _has_room_for(self, update: LayoutUpdate) -> bool:
+        """Return whether the screen buffer exists and has the same size as the update."""
         return self._copy is not None and self._copy.size == update.region.size
 
     def _colour_system(self) -> ColorSystem:
+        """Return the console's colour system, defaulting to true colour."""
         return COLOR_SYSTEMS.get(self.console.color_system or "", ColorSystem.TRUECOLOR)
 
     def _send(self) -> None:
-        """The newest frame, if the terminal is ready for it and shows another one."""
+        """Send the changed cells if the terminal is ready, or otherwise start the response timer."""
         if self._copy is None or self._when_answered is not None:
             return
         if not self._under_way.has_room:
@@ -74,24 +81,30 @@ class NewestFrames(App[Result]):
             super()._display(self.screen, Difference(text, self._sent))
 
     def _sent(self, text: str) -> str:
-        """Called when Textual really writes it; what it writes."""
+        """Mark a frame as written and return its text with a cursor position query appended.
+
+        This is called when Textual actually writes the frame.
+        """
         assert self._copy is not None
         self._copy.is_sent()
         return text + self._under_way.question(len(text.encode(errors="replace")))
 
-    # Answers
+    # Terminal responses
 
     def on_cursor_position(self, event: events.CursorPosition) -> None:
-        # When it came, not when this busy loop gets to it.
+        """Treat a cursor position report as the acknowledgement of a frame, and resume output."""
+        # Use the arrival time, because a busy event loop may handle the event late.
         self._under_way.answered(event.x, event.time)
         self._go_on()
 
     def _give_up_waiting(self) -> None:
+        """Stop waiting for the terminal's responses and resume output."""
         self._patience = None
         self._under_way.give_up()
         self._go_on()
 
     def _go_on(self) -> None:
+        """Run any deferred exit or suspend once no query is outstanding, then try to send the next frame."""
         if self._patience is not None and self._under_way.has_room:
             self._patience.stop()
             self._patience = None
@@ -100,12 +113,12 @@ class NewestFrames(App[Result]):
             act()
         self._send()
 
-    # Where the screen becomes another one's
+    # Resizing, suspending and exiting
 
     @on(Driver.SignalResume)
     @on(events.Resize)
     def _draw_anew(self) -> None:
-        """What was sent is not there any more."""
+        """Resend the whole screen after a resize or resume, when the terminal's contents are lost."""
         if self._copy is not None:
             self._copy.forget()
             if self._copy.size == self.size:
@@ -114,12 +127,15 @@ class NewestFrames(App[Result]):
     def exit(
         self, result: Result | None = None, return_code: int = 0, message: RenderableType | None = None
     ) -> None:
+        """Exit once the terminal has answered all outstanding queries, or after a timeout."""
         self._after_answers(partial(super().exit, result, return_code, message))
 
     def action_suspend_process(self) -> None:
+        """Suspend once the terminal has answered all outstanding queries, or after a timeout."""
         self._after_answers(super().action_suspend_process)
 
     def _after_answers(self, act: Callable[[], None]) -> None:
+        """Run a callback once the terminal has acknowledged every frame, or after a timeout."""
         if not self._under_way.is_asking:
             act()
             return

@@ -1,4 +1,4 @@
-"""What the terminal should show and what it does show, so that only the difference is sent."""
+"""A double buffer of the terminal's contents, used to send only the cells that changed."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ _RESET: Final = "\x1b[m"
 
 
 class ScreenCopy:
-    """Textual writes whole regions; here they are compared with what was sent before, cell by cell."""
+    """A double buffer of the wanted and the displayed screen contents.
+
+    Textual writes whole regions. The buffer compares them, cell by cell, with what was sent before.
+    """
 
     def __init__(self, size: Size, system: ColorSystem) -> None:
         self.size = size
@@ -27,15 +30,15 @@ class ScreenCopy:
         self._shown = [CellRow(size.width, UNKNOWN) for _ in range(size.height)]
         self._touched: set[int] = set()
         self._drawn: list[int] = []
-        """The rows of the last difference."""
+        """The rows included in the last diff."""
 
     def forget(self) -> None:
-        """Nothing is known of what the terminal shows."""
+        """Treat the terminal's contents as unknown, so that the next diff redraws everything."""
         self._shown = [CellRow(self.size.width, UNKNOWN) for _ in range(self.size.height)]
         self._touched = set(range(self.size.height))
 
     def take(self, update: CompositorUpdate) -> None:
-        """Note what Textual would write."""
+        """Write a compositor update from Textual into the wanted screen contents."""
         if isinstance(update, LayoutUpdate):
             for y, strips in enumerate(update.strips, update.region.y):
                 x = update.region.x
@@ -45,12 +48,14 @@ class ScreenCopy:
             self._take_chops(update)
 
     def _take_chops(self, update: ChopsUpdate) -> None:
+        """Write the changed spans of a partial update into the wanted screen contents."""
         for y, first, behind in update.spans:
             for end, (x, strip) in zip(update.chop_ends[y], update.chops[y].items(), strict=False):
                 if strip is not None and x <= behind and end > first:
                     self._write(x, y, strip.crop(0, min(end, behind) - x) if end > behind else strip)
 
     def _write(self, x: int, y: int, strip: Strip) -> int:
+        """Write a strip into the wanted screen contents at (x, y), and return the column after it."""
         if y >= len(self._wanted):
             return x
         self._touched.add(y)
@@ -59,7 +64,10 @@ class ScreenCopy:
         return x
 
     def difference(self, most_bytes: float = float("inf")) -> str:
-        """What makes the terminal show what it should, or as much of it from the top as may be sent; empty: it does."""
+        """Return the output that brings the terminal up to date, or "" if nothing changed.
+
+        Rows are added from the top until the output reaches `most_bytes`.
+        """
         sent: list[str] = []
         size = 0
         look = PLAIN
@@ -76,21 +84,22 @@ class ScreenCopy:
         return "".join(sent)
 
     def is_sent(self) -> None:
-        """The last difference has been written."""
+        """Record that the last diff has been written to the terminal."""
         for y in self._drawn:
             self._shown[y].become(self._wanted[y])
         self._touched.difference_update(self._drawn)
 
 
 class Difference(CompositorUpdate):
-    """Takes the place of Textual's own update."""
+    """A compositor update that writes a precomputed diff instead of Textual's own output."""
 
     def __init__(self, text: str, sent: Callable[[str], str]) -> None:
-        """`sent` is called when it is written, and says what with."""
+        """Wrap a diff. `sent` is called with the text when it is written, and returns the final output."""
         self._text = text
         self._sent = sent
 
     def render_segments(self, console: Console) -> str:
+        """Report that the diff is being written, and return the final output."""
         return self._sent(self._text)
 
     def __rich__(self) -> str:

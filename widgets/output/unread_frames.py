@@ -1,4 +1,4 @@
-"""How much of what was written a terminal has not read yet, and how quickly it reads, by its own answers."""
+"""Track how much output the terminal has yet to read, and how fast it reads."""
 
 from __future__ import annotations
 
@@ -6,52 +6,65 @@ from collections.abc import Callable
 from typing import Final, NamedTuple
 
 ROOM: Final = 1_000
-"""Bytes behind which another frame may be sent: what a few keys change goes at once."""
+"""The number of unread bytes below which another frame may be sent, so that small changes go out immediately."""
 PATIENCE_S: Final = 2.0
 SLOW_BYTES_PER_S: Final = 30_000.0
-"""Below that, twice in a row, frames are sent in parts, so that the answer to a key need not wait for a whole one."""
+"""The speed below which, twice in a row, frames are split so that the response to a key need not wait for a
+whole frame.
+"""
 PART_S: Final = 0.075
 _NUMBERS: Final = 40
-"""Columns that every terminal has in which ktui runs."""
+"""The number of distinct frame numbers. Every supported terminal has at least this many columns."""
 
 
 class _Sent(NamedTuple):
+    """The size and send time of an unacknowledged frame."""
+
     size: int
     at: float
 
 
 class FramesUnderWay:
-    """The question is where the cursor is, after it was put into a column that is the frame's number."""
+    """A tracker of the frames that the terminal has not yet acknowledged.
+
+    Each frame ends by moving the cursor to the column that matches the frame's number and querying its
+    position. The response identifies the frame.
+    """
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
         self._sent: dict[int, _Sent] = {}
-        """By the number of the frame, in their order."""
+        """The unacknowledged frames by number, oldest first."""
         self._number = 0
         self._asks = True
         self._has_answered = False
         self._least_s = float("inf")
-        """From a frame to its answer: what the way takes alone."""
+        """The shortest time from a frame to its acknowledgement, which estimates the link's latency."""
         self._speeds = (float("inf"), float("inf"))
-        """The last two, in bytes a second."""
+        """The last two measured speeds, in bytes per second."""
         self.patience_s = PATIENCE_S
 
     @property
     def has_room(self) -> bool:
+        """Return whether few enough bytes are unacknowledged to send another frame."""
         return sum(sent.size for sent in self._sent.values()) < ROOM
 
     @property
     def is_asking(self) -> bool:
+        """Return whether any frame is still unacknowledged."""
         return bool(self._sent)
 
     @property
     def most_bytes(self) -> float:
-        """Of the next frame."""
+        """Return the size limit for the next frame, which is infinite unless the link is slow."""
         speed = max(self._speeds)
         return max(ROOM, speed * PART_S) if speed < SLOW_BYTES_PER_S else float("inf")
 
     def question(self, size: int) -> str:
-        """What ends a frame of this many bytes; empty for a terminal that answers nothing."""
+        """Record a frame of `size` bytes and return the cursor position query to append to it.
+
+        Returns "" for a terminal that never responds.
+        """
         if not self._asks:
             return ""
         self._number = (self._number + 1) % _NUMBERS
@@ -60,7 +73,7 @@ class FramesUnderWay:
         return f"\x1b[1;{self._number + 1}H\x1b[6n"
 
     def answered(self, column: int, at: float) -> None:
-        """The frame of this number had been read then, and all before it."""
+        """Record that the terminal had read frame number `column`, and all earlier frames, by time `at`."""
         self._asks = self._has_answered = True
         self.patience_s = PATIENCE_S
         if column not in self._sent:
@@ -70,12 +83,16 @@ class FramesUnderWay:
         self._measure(sum(sent.size for sent in read), at - read[0].at)
 
     def _measure(self, size: int, seconds: float) -> None:
+        """Update the latency and speed estimates, given that `size` bytes took `seconds` to be acknowledged."""
         self._least_s = min(self._least_s, seconds)
         if size >= ROOM:
             self._speeds = (self._speeds[1], size / max(seconds - self._least_s, 1e-6))
 
     def give_up(self) -> None:
-        """An answer may be lost. One that never answered is not asked again; a stalled one gets little more."""
+        """Drop the unacknowledged frames and double the timeout, since a response may have been lost.
+
+        A terminal that has never responded is not queried again. A stalled terminal gets little further output.
+        """
         self._asks = self._has_answered
         self.patience_s *= 2
         self._sent.clear()
