@@ -86,16 +86,16 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._send = PushButton(f"{action} ctrl+s", id="send")
         self._cancel = PushButton("Cancel esc", id="cancel")
         self._sending = False
-        self._left: Widget | None = None
+        self._focused_before_submit: Widget | None = None
         """The widget that had focus when the form was submitted."""
         self._warned = False
         self._refusals: dict[str, tuple[str, str]] = {}
-        self._first_sentence = ""
+        self._initial_error = ""
 
     def refill(self, values: Values, refusal: str) -> None:
         """Prefill the form, before it is shown, with earlier input and the reason that input was rejected."""
         self._specs = tuple(replace(spec, value=values.get(spec.key, spec.value)) for spec in self._specs)
-        self._first_sentence = refusal
+        self._initial_error = refusal
 
     def compose(self) -> ComposeResult:
         self._rows = [FieldRow(spec) for spec in self._specs]
@@ -108,8 +108,8 @@ class FormScreen(Dialog[dict[str, str] | None]):
         if self._rows:
             self._rows[0].field.focus()
         self._follow_values()
-        if self._first_sentence:
-            self._say(self._first_sentence, Tone.BAD)
+        if self._initial_error:
+            self._show_message(self._initial_error, Tone.BAD)
 
     def scrolling_part(self) -> Widget:
         """Return the list of fields, which scrolls if it does not fit."""
@@ -126,18 +126,18 @@ class FormScreen(Dialog[dict[str, str] | None]):
         errors = {
             row.spec.key: own_error(row.spec, row.value) for row in self._rows if is_asked(row.spec, values)
         }
-        for key, sentence in self._check(values).items():
-            errors[key] = errors.get(key) or sentence
-        for key, (refused, sentence) in self._refusals.items():
-            if values.get(key) == refused:
-                errors[key] = errors.get(key) or sentence
-        return {key: sentence for key, sentence in errors.items() if sentence}
+        for key, message in self._check(values).items():
+            errors[key] = errors.get(key) or message
+        for key, (rejected_value, message) in self._refusals.items():
+            if values.get(key) == rejected_value:
+                errors[key] = errors.get(key) or message
+        return {key: message for key, message in errors.items() if message}
 
     def action_leave(self) -> None:
         """Cancel the form. While a submission is pending, the first attempt only shows a warning."""
         if self._sending and not self._warned:
             self._warned = True
-            self._say(
+            self._show_message(
                 "The request was sent, but there is no response yet. Press esc again to stop waiting.",
                 Tone.WARN,
             )
@@ -153,55 +153,55 @@ class FormScreen(Dialog[dict[str, str] | None]):
         errors = self.errors()
         self._follow_values()
         if errors:
-            self._say(self._elsewhere(errors), Tone.BAD)
+            self._show_message(self._non_field_errors(errors), Tone.BAD)
             self._focus_first(errors)
             return
         if self._submit is None:
             self.dismiss(self.values())
             return
         self._sending = True
-        self._left = self.focused
+        self._focused_before_submit = self.focused
         self._warned = False
         self._lock("waiting for a response")
-        self._say("Sent. Waiting for a response.", Tone.MUTED)
-        self.run_worker(self._deliver(self._submit, self.values()), group=SEND_GROUP, exit_on_error=False)
+        self._show_message("Sent. Waiting for a response.", Tone.MUTED)
+        self.run_worker(self._run_submit(self._submit, self.values()), group=SEND_GROUP, exit_on_error=False)
 
-    async def _deliver(self, submit: Submit, values: dict[str, str]) -> None:
+    async def _run_submit(self, submit: Submit, values: dict[str, str]) -> None:
         """Submit the values, then close the form on success or show the errors and unlock it."""
         outcome = await submit(values)
         if outcome.ok:
             self.dismiss(values)
             return
-        self._refusals = {key: (values.get(key, ""), sentence) for key, sentence in outcome.errors.items()}
-        await self._add(outcome.fields)
+        self._refusals = {key: (values.get(key, ""), message) for key, message in outcome.errors.items()}
+        await self._add_fields(outcome.fields)
         self._unlock([*outcome.errors, *(spec.key for spec in outcome.fields)])
         tone = Tone.WARN if outcome.fields else Tone.BAD
-        self._say(outcome.sentence or self._elsewhere(outcome.errors), tone)
+        self._show_message(outcome.sentence or self._non_field_errors(outcome.errors), tone)
         self._follow_values()
 
     async def ask_for(self, field: FieldSpec) -> None:
         """Add a field to the form if it is missing, and focus it."""
-        await self._add((field,))
+        await self._add_fields((field,))
         self._focus_first((field.key,))
         self.call_after_refresh(self.fit_scrolling_part)
 
     async def fill(self, fields: Sequence[FieldSpec]) -> None:
         """Overwrite the input with the values of the given fields, adding any that are missing."""
-        await self._add(fields)
+        await self._add_fields(fields)
         values = {spec.key: spec.value for spec in fields}
         for row in self._rows:
             if row.spec.key in values and isinstance(row.field, LineInput | Choice):
                 row.field.value = values[row.spec.key]
         self.call_after_refresh(self.fit_scrolling_part)
 
-    async def _add(self, fields: Sequence[FieldSpec]) -> None:
+    async def _add_fields(self, fields: Sequence[FieldSpec]) -> None:
         """Mount the fields that are missing from the form.
 
         An existing field whose choices changed is replaced, but keeps its value.
         """
-        before = {row.spec.key: row for row in self._rows}
+        existing = {row.spec.key: row for row in self._rows}
         for spec in fields:
-            old = before.get(spec.key)
+            old = existing.get(spec.key)
             if old is not None and old.spec.choices == spec.choices:
                 continue
             row = FieldRow(spec if old is None else replace(spec, value=old.value))
@@ -214,17 +214,17 @@ class FormScreen(Dialog[dict[str, str] | None]):
                 await old.remove()
 
     @on(Worker.StateChanged)
-    def _failed(self, event: Worker.StateChanged) -> None:
+    def _handle_submit_error(self, event: Worker.StateChanged) -> None:
         """Unlock the form and show the error if the submit worker raised an exception."""
         if event.worker.group == SEND_GROUP and event.state is WorkerState.ERROR:
             event.stop()
             self._unlock()
             error = event.worker.error
-            self._say(f"Unexpected error: {type(error).__name__}: {printable(str(error))}", Tone.BAD)
+            self._show_message(f"Unexpected error: {type(error).__name__}: {printable(str(error))}", Tone.BAD)
 
-    def _lock(self, because: str) -> None:
+    def _lock(self, reason: str) -> None:
         """Disable the fields and the submit button, showing `reason` on the button."""
-        self._send.block(because)
+        self._send.block(reason)
         self._fields.disabled = True
         self._cancel.focus()
 
@@ -233,10 +233,10 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._sending = False
         self._send.unblock()
         self._fields.disabled = False
-        if keys or self._left is None:
+        if keys or self._focused_before_submit is None:
             self._focus_first(keys or [row.spec.key for row in self._rows])
         else:
-            self._left.focus()
+            self._focused_before_submit.focus()
 
     def _focus_first(self, keys: Collection[str]) -> None:
         """Focus the first field whose key is in `keys`."""
@@ -252,31 +252,33 @@ class FormScreen(Dialog[dict[str, str] | None]):
             row.display = is_asked(row.spec, values)
             row.show_error(errors.get(row.spec.key, "") if row.touched else "")
         if self._make_preview:
-            told = self._make_preview(self.values())
-            self._show(self._preview, (line(Run(told, Tone.MUTED)),) if isinstance(told, str) else told)
+            preview = self._make_preview(self.values())
+            self._update_panel(
+                self._preview, (line(Run(preview, Tone.MUTED)),) if isinstance(preview, str) else preview
+            )
 
-    def _elsewhere(self, errors: Mapping[str, str]) -> str:
+    def _non_field_errors(self, errors: Mapping[str, str]) -> str:
         """Join the error messages that belong to no field of the form."""
-        shown = {row.spec.key for row in self._rows}
-        return "; ".join(sentence for key, sentence in errors.items() if key not in shown)
+        field_keys = {row.spec.key for row in self._rows}
+        return "; ".join(message for key, message in errors.items() if key not in field_keys)
 
-    def _say(self, sentence: str, tone: Tone) -> None:
+    def _show_message(self, message: str, tone: Tone) -> None:
         """Show a message above the buttons, or clear it if `message` is empty."""
-        self._show(self._sentence, (line(Run(sentence, tone)),) if sentence else ())
+        self._update_panel(self._sentence, (line(Run(message, tone)),) if message else ())
 
-    def _show(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
+    def _update_panel(self, panel: LinesPanel, lines: Sequence[Line]) -> None:
         """Show lines in a panel and refit the dialog."""
         panel.show(lines)
         self.fit_scrolling_part()
 
     @on(FieldRow.Changed)
-    def _changed(self, event: FieldRow.Changed) -> None:
+    def _handle_field_changed(self, event: FieldRow.Changed) -> None:
         """Revalidate the form when a field changes."""
         event.stop()
         self._follow_values()
 
     @on(FieldRow.Entered)
-    def _entered(self, event: FieldRow.Entered) -> None:
+    def _handle_field_entered(self, event: FieldRow.Entered) -> None:
         """Focus the next field on enter, or submit from the last field or a password field."""
         event.stop()
         below = next((row for row in self._rows[self._rows.index(event.row) + 1 :] if row.display), None)
@@ -287,7 +289,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
             self.action_send()
 
     @on(PushButton.Pressed)
-    def _pressed(self, event: PushButton.Pressed) -> None:
+    def _handle_button_pressed(self, event: PushButton.Pressed) -> None:
         """Submit or cancel the form, depending on which button was pressed."""
         event.stop()
         if event.button is self._send:

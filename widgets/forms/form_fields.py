@@ -119,8 +119,8 @@ class FieldRow(Vertical):
             case FieldKind.SECRET:
                 self.field = LineInput(spec.value, is_secret=True)
             case FieldKind.TEXT | FieldKind.INT:
-                known = SuggestFromList(spec.suggestions) if spec.suggestions else None
-                self.field = LineInput(spec.value, suggester=known)
+                suggester = SuggestFromList(spec.suggestions) if spec.suggestions else None
+                self.field = LineInput(spec.value, suggester=suggester)
                 # Typing replaces the default number. Otherwise, typing 5 after 1 would give 15.
                 self.field.select_on_focus = spec.kind is FieldKind.INT
         self._label = Note(line(spec.label + (" *" if spec.required else "")), id="label")
@@ -142,11 +142,13 @@ class FieldRow(Vertical):
         if sentence:
             self._remark.show((line(Run(f"! {sentence}", Tone.BAD)),))
         elif self.spec.lists_choices:
-            runs = (Run(each, Tone.KEY if each == self.value else Tone.MUTED) for each in self.spec.choices)
+            runs = (
+                Run(choice, Tone.KEY if choice == self.value else Tone.MUTED) for choice in self.spec.choices
+            )
             self._remark.show((tuple(part for run in runs for part in (Run(", ", Tone.MUTED), run))[1:],))
         else:
-            is_offered = bool(self.spec.origin) and self.value == self.spec.value
-            remark = self.spec.origin if is_offered else self.spec.hint
+            is_default = bool(self.spec.origin) and self.value == self.spec.value
+            remark = self.spec.origin if is_default else self.spec.hint
             self._remark.show((line(Run(remark, Tone.MUTED)),))
 
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
@@ -158,7 +160,7 @@ class FieldRow(Vertical):
     @on(LineInput.Changed)
     @on(LinesInput.Changed)
     @on(Choice.Changed)
-    def _changed(self, event: Message) -> None:
+    def _handle_input_changed(self, event: Message) -> None:
         """Mark the field as touched and post `Changed`."""
         event.stop()
         self.touched = True
@@ -168,7 +170,7 @@ class FieldRow(Vertical):
 
     @on(LineInput.Submitted)
     @on(Choice.Submitted)
-    def _entered(self, event: Message) -> None:
+    def _handle_input_submitted(self, event: Message) -> None:
         """Post `Entered` when the user presses enter."""
         event.stop()
         self.post_message(self.Entered(self))

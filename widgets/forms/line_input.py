@@ -16,7 +16,7 @@ def printable(text: str) -> str:
     return "".join(character for character in text if character.isprintable())
 
 
-class _Printable(Highlighter):
+class _ControlCharacterMask(Highlighter):
     """A highlighter that displays non-printable characters as `?`.
 
     A value from a file or a cluster is left unchanged, but cannot send escape sequences to the terminal.
@@ -55,7 +55,7 @@ class LineInput(Input):
         super().__init__(
             value,
             placeholder,
-            _Printable(),
+            _ControlCharacterMask(),
             suggester=suggester,
             password=is_secret,
             select_on_focus=False,

@@ -36,7 +36,7 @@ class PushButton(LineWidget, can_focus=True):
         super().__init__(id=id)
         self._label = label
         self._tone = tone
-        self._blocked_because = ""
+        self._blocked_reason = ""
 
     @property
     def label(self) -> str:
@@ -44,7 +44,7 @@ class PushButton(LineWidget, can_focus=True):
 
     @property
     def is_blocked(self) -> bool:
-        return bool(self._blocked_because)
+        return bool(self._blocked_reason)
 
     def set_label(self, label: str) -> None:
         if label != self._label:
@@ -53,27 +53,27 @@ class PushButton(LineWidget, can_focus=True):
 
     def block(self, because: str) -> None:
         """Disable the button and show `because` as the reason."""
-        if because != self._blocked_because:
-            self._blocked_because = because
+        if because != self._blocked_reason:
+            self._blocked_reason = because
             self.disabled = True
             self.refresh(layout=True)
 
     def unblock(self) -> None:
         """Enable the button again after `block`."""
-        if self._blocked_because:
-            self._blocked_because = ""
+        if self._blocked_reason:
+            self._blocked_reason = ""
             self.disabled = False
             self.refresh(layout=True)
 
     def arranged(self, width: int) -> Line:
         """Return the label in brackets, or muted with the reason if the button is blocked."""
-        if self._blocked_because:
-            return line(Run(f"  {self._label} ({self._blocked_because})  ", Tone.MUTED))
+        if self._blocked_reason:
+            return line(Run(f"  {self._label} ({self._blocked_reason})  ", Tone.MUTED))
         return line(Run(f"[ {self._label} ]", self._tone))
 
     def render_line(self, y: int) -> Strip:
-        drawn = super().render_line(y)
-        return drawn.apply_style(Style(reverse=True)) if self.has_focus else drawn
+        strip = super().render_line(y)
+        return strip.apply_style(Style(reverse=True)) if self.has_focus else strip
 
     def get_content_width(self, container: Size, viewport: Size) -> int:
         return cell_width(self.arranged(0))
@@ -83,5 +83,5 @@ class PushButton(LineWidget, can_focus=True):
 
     def action_press(self) -> None:
         """Post `Pressed` unless the button is disabled."""
-        if not self._blocked_because and not self.disabled:
+        if not self._blocked_reason and not self.disabled:
             self.post_message(self.Pressed(self))

@@ -48,10 +48,10 @@ class LinesInput(TextArea):
 
     def action_complete(self) -> None:
         """Complete the current line to the longest common prefix of the matching words."""
-        start = self.line_here
-        near = [word for word in self._words if word.startswith(start)]
-        if near:
-            self.insert(_common(near)[len(start) :])
+        prefix = self.line_here
+        matches = [word for word in self._words if word.startswith(prefix)]
+        if matches:
+            self.insert(_common_prefix(matches)[len(prefix) :])
 
     def action_cursor_up(self, select: bool = False) -> None:
         """Move the cursor up, or focus the previous field from the first line."""
@@ -75,11 +75,11 @@ class LinesInput(TextArea):
         return super().edit(edit)
 
 
-def _common(words: Sequence[str]) -> str:
+def _common_prefix(words: Sequence[str]) -> str:
     """Return the longest prefix that all the words share."""
-    least, most = min(words), max(words)
-    return least[
-        : next((at for at, (a, b) in enumerate(zip(least, most, strict=False)) if a != b), len(least))
+    first, last = min(words), max(words)
+    return first[
+        : next((index for index, (a, b) in enumerate(zip(first, last, strict=False)) if a != b), len(first))
     ]
 
 
@@ -106,34 +106,34 @@ class Choice(LineWidget, can_focus=True):
     def __init__(self, choices: tuple[str, ...], value: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self._choices = choices or (value,)
-        self._at = self._choices.index(value) if value in self._choices else 0
+        self._index = self._choices.index(value) if value in self._choices else 0
 
     @property
     def value(self) -> str:
-        return self._choices[self._at]
+        return self._choices[self._index]
 
     @value.setter
     def value(self, value: str) -> None:
         if value in self._choices:
-            self._at = self._choices.index(value)
+            self._index = self._choices.index(value)
             self.repaint_changed()
 
     def arranged(self, width: int) -> Line:
         """Return the selected value, with an arrow on each side that has more choices."""
-        before = "◂ " if self._at else "  "
-        after = " ▸" if self._at + 1 < len(self._choices) else ""
+        before = "◂ " if self._index else "  "
+        after = " ▸" if self._index + 1 < len(self._choices) else ""
         return line(Run(before, Tone.KEY), self.value, Run(after, Tone.KEY))
 
     def render_line(self, y: int) -> Strip:
-        drawn = super().render_line(y)
-        return drawn.apply_style(Style(reverse=True)) if self.has_focus else drawn
+        strip = super().render_line(y)
+        return strip.apply_style(Style(reverse=True)) if self.has_focus else strip
 
     def on_click(self) -> None:
         self.action_choose(1)
 
     def action_choose(self, step: int) -> None:
         """Move the selection by `step`, wrapping around, and post `Changed`."""
-        self._at = (self._at + step) % len(self._choices)
+        self._index = (self._index + step) % len(self._choices)
         self.repaint_changed()
         self.post_message(self.Changed(self))
 

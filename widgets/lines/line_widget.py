@@ -23,7 +23,7 @@ class LineWidget(Widget):
     def __init__(self, *, id: str | None = None, classes: str | None = None) -> None:
         super().__init__(id=id, classes=classes)
         self._tones = ToneStyles(self)
-        self._drawn: Strip | None = None
+        self._last_strip: Strip | None = None
 
     def arranged(self, width: int) -> Line:
         """Return the widget's content laid out for `width` cells. Subclasses must implement this."""
@@ -31,21 +31,21 @@ class LineWidget(Widget):
 
     def repaint_changed(self) -> None:
         """Refresh the widget if it would look different from when it was last drawn."""
-        if self._drawn is None or self._strip() != self._drawn:
+        if self._last_strip is None or self._build_strip() != self._last_strip:
             self.refresh(Region(0, 0, self.size.width, 1))
 
     def render_line(self, y: int) -> Strip:
         if y:
             return Strip.blank(self.size.width, self.rich_style)
-        self._drawn = self._strip()
-        return self._drawn
+        self._last_strip = self._build_strip()
+        return self._last_strip
 
     def notify_style_update(self) -> None:
         """Discard the cached tone styles after a style change."""
         super().notify_style_update()
         self._tones.forget()
 
-    def _strip(self) -> Strip:
+    def _build_strip(self) -> Strip:
         """Return the widget's line as a strip of its current width."""
         width = self.size.width
         return line_strip(self.arranged(width), width, self._tones)
@@ -63,9 +63,9 @@ class Note(LineWidget):
     def show(self, content: Line) -> None:
         """Replace the content, updating the layout if its width changed."""
         if content != self._content:
-            widens = cell_width(content) != cell_width(self._content)
+            width_changed = cell_width(content) != cell_width(self._content)
             self._content = content
-            self.refresh(layout=widens)
+            self.refresh(layout=width_changed)
 
     def arranged(self, width: int) -> Line:
         """Return the content unchanged, whatever the width."""

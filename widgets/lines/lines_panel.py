@@ -62,37 +62,37 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
     def show(self, lines: Sequence[Line]) -> None:
         """Replace the lines. A panel whose height is `auto` resizes to fit them."""
         self._lines, count = tuple(lines), len(self._shown)
-        self._arrange(self._view.width)
-        may_wrap_anew = self._wrap and not self._view.width
-        if (len(self._shown) != count or may_wrap_anew) and self.styles.is_auto_height:
+        self._reflow(self._content_size.width)
+        may_rewrap = self._wrap and not self._content_size.width
+        if (len(self._shown) != count or may_rewrap) and self.styles.is_auto_height:
             # Textual would reuse a height that it measured while an earlier layout was still pending.
             self._box_model_cache.clear()
             self.refresh(layout=True)
         self._repaint_changed()
 
     def on_mount(self) -> None:
-        self._arrange(self._view.width)
+        self._reflow(self._content_size.width)
 
     def on_resize(self) -> None:
         """Rewrap and repaint the lines.
 
         This also runs when a hidden panel reappears, and draws the lines that were set while it had no size.
         """
-        self._arrange(self._view.width)
+        self._reflow(self._content_size.width)
         self._repaint_changed()
 
     @property
-    def _view(self) -> Size:
+    def _content_size(self) -> Size:
         """Return the size of the visible content area, excluding scrollbars."""
         return self.scrollable_content_region.size
 
-    def _arrange(self, width: int) -> None:
+    def _reflow(self, width: int) -> None:
         """Wrap the lines to `width` if wrapping is enabled, and update the scrollable height."""
         if width != self._shown_width:
             self._shown_width = width
             self._painted.clear()
         if self._wrap:
-            self._shown = tuple(piece for whole in self._lines for piece in wrap_line(whole, width))
+            self._shown = tuple(piece for content in self._lines for piece in wrap_line(content, width))
         else:
             self._shown = self._lines
         if self.virtual_size.height != len(self._shown):
@@ -101,7 +101,7 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:
         """Return the number of screen lines that the content needs at `width`."""
         if self._wrap:
-            return sum(len(wrap_line(whole, width)) for whole in self._lines)
+            return sum(len(wrap_line(content, width)) for content in self._lines)
         return len(self._lines)
 
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
@@ -118,16 +118,16 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         self._painted.clear()
 
     def render_line(self, y: int) -> Strip:
-        width = self._view.width
+        width = self._content_size.width
         if width != self._shown_width and self._wrap:
             return line_strip(self._line_at(y), width, self._tones)
         if width != self._shown_width:
-            self._arrange(width)
+            self._reflow(width)
         return self._paint(y, width)
 
     def _repaint_changed(self) -> None:
         """Refresh the visible lines that differ from their cached strips."""
-        width, height = self._view
+        width, height = self._content_size
         changed: list[int] = []
         for y in range(height):
             old = self._painted.get(y)
@@ -139,12 +139,12 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
 
     def _paint(self, y: int, width: int) -> Strip:
         """Return the strip for screen line `y`, reusing the cached strip if its text is unchanged."""
-        whole = self._line_at(y)
+        content = self._line_at(y)
         old = self._painted.get(y)
-        if old and old[0] == whole:
+        if old and old[0] == content:
             return old[1]
-        strip = line_strip(whole, width, self._tones)
-        self._painted[y] = (whole, strip)
+        strip = line_strip(content, width, self._tones)
+        self._painted[y] = (content, strip)
         return strip
 
     def _line_at(self, y: int) -> Line:
@@ -156,7 +156,7 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         self.scroll_to(y=self.scroll_offset.y + lines, animate=False)
 
     def action_scroll_page(self, pages: int) -> None:
-        self.action_scroll_by(pages * max(1, self._view.height - 1))
+        self.action_scroll_by(pages * max(1, self._content_size.height - 1))
 
     def action_scroll_start(self) -> None:
         """Scroll to the first line."""

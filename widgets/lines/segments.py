@@ -29,31 +29,31 @@ def arrange(segments: Sequence[StatusSegment], width: int) -> Line:
 
     The right-aligned group is truncated last.
     """
-    kept = [segment for segment in segments if cell_width(segment.runs)]
-    while _needed(kept) > width:
-        worst = max(range(len(kept)), key=lambda at: (kept[at].rank, at))
-        if kept[worst].rank == 0:
+    visible = [segment for segment in segments if cell_width(segment.runs)]
+    while _required_width(visible) > width:
+        least_important = max(range(len(visible)), key=lambda index: (visible[index].rank, index))
+        if visible[least_important].rank == 0:
             break
-        del kept[worst]
-    left = _joined([segment.runs for segment in kept if not segment.grow_right])
-    right = cut_line(_joined([segment.runs for segment in kept if segment.grow_right]), width)
+        del visible[least_important]
+    left = _join_with_gaps([segment.runs for segment in visible if not segment.grow_right])
+    right = cut_line(_join_with_gaps([segment.runs for segment in visible if segment.grow_right]), width)
     if not right:
         return cut_line(left, width)
-    room = width - cell_width(right)
-    shown = cut_line(left, max(0, room - GAP))
-    return (*shown, Run(" " * (room - cell_width(shown))), *right)
+    available = width - cell_width(right)
+    shown = cut_line(left, max(0, available - GAP))
+    return (*shown, Run(" " * (available - cell_width(shown))), *right)
 
 
-def _needed(segments: Sequence[StatusSegment]) -> int:
+def _required_width(segments: Sequence[StatusSegment]) -> int:
     """Return the total width of the segments and the gaps between them."""
     return sum(cell_width(segment.runs) for segment in segments) + GAP * max(0, len(segments) - 1)
 
 
-def _joined(lines: Sequence[Line]) -> Line:
+def _join_with_gaps(lines: Sequence[Line]) -> Line:
     """Concatenate lines into one, with a gap between each pair."""
     runs: list[Run] = []
-    for runs_of_one in lines:
+    for segment_runs in lines:
         if runs:
             runs.append(Run(" " * GAP))
-        runs.extend(runs_of_one)
+        runs.extend(segment_runs)
     return tuple(runs)

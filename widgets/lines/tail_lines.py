@@ -101,7 +101,7 @@ class TailLines(Widget, can_focus=True):
         self._top = 0
         self._cursor = 0
         self._painted: list[Strip] = []
-        self._made: dict[int, tuple[Line, Strip]] = {}
+        self._strip_cache: dict[int, tuple[Line, Strip]] = {}
         """The strips of lines that are not under the cursor, so that a visible line is built only once."""
         self._drawn_end = 0
         self.draws = 0
@@ -117,7 +117,7 @@ class TailLines(Widget, can_focus=True):
         self._newest = source
         if cursor is not None:
             self._shown = source
-            self._put(cursor)
+            self._place_cursor(cursor)
         elif self.is_following or source.first <= self._top:
             self._shown = source
         self.redraw()
@@ -135,14 +135,14 @@ class TailLines(Widget, can_focus=True):
             return
         if self.stands_on_first and self._shown.end > self._shown.first:
             self.stands_on_first = self.is_following = False
-            self._put(self._shown.first)
+            self._place_cursor(self._shown.first)
         if self.is_following:
             self._top = max(self._shown.first, self._shown.end - height)
             self._cursor = max(self._shown.first, self._shown.end - 1)
-        before, self._painted = self._painted, [self._strip(y, width) for y in range(height)]
+        before, self._painted = self._painted, [self._build_strip(y, width) for y in range(height)]
         changed = [y for y in range(height) if y >= len(before) or before[y] != self._painted[y]]
-        if len(self._made) > 4 * height:
-            self._made.clear()
+        if len(self._strip_cache) > 4 * height:
+            self._strip_cache.clear()
         if changed:
             self.draws += 1
             self.refresh(*line_regions(changed, width))
@@ -150,8 +150,8 @@ class TailLines(Widget, can_focus=True):
     @property
     def is_racing(self) -> bool:
         """Return whether more than a screenful of lines has arrived since this property was last read."""
-        gone, self._drawn_end = self._drawn_end, self._shown.end
-        return self._shown.end - gone > self.size.height > 0
+        previous_end, self._drawn_end = self._drawn_end, self._shown.end
+        return self._shown.end - previous_end > self.size.height > 0
 
     @property
     def cursor(self) -> int | None:
@@ -170,30 +170,33 @@ class TailLines(Widget, can_focus=True):
 
     # Painting
 
-    def _strip(self, y: int, width: int) -> Strip:
+    def _build_strip(self, y: int, width: int) -> Strip:
         """Return the strip for screen line `y`, highlighted if it is under the cursor."""
         number = self._top + y
         if number >= self._shown.end:
             text = self.empty_text if y == 0 and self._shown.end == self._shown.first else ""
             return line_strip(line(Run(" " * GUTTER), Run(text, Tone.MUTED)), width, self._tones)
-        whole = self._shown.line(number)
+        content = self._shown.line(number)
         if not self.is_following and number == self._cursor:
-            marked = (Run(SELECTED_MARK, Tone.MARK), Run(" "), *fit_line(whole, width - GUTTER))
+            marked = (Run(SELECTED_MARK, Tone.MARK), Run(" "), *fit_line(content, width - GUTTER))
             return strip_of(((run.text, self._tones.selected(run.tone)) for run in marked), width)
-        made = self._made.get(number)
-        if made is None or made[0] is not whole or made[1].cell_length != width:
-            made = self._made[number] = whole, line_strip((Run(" " * GUTTER), *whole), width, self._tones)
-        return made[1]
+        cached = self._strip_cache.get(number)
+        if cached is None or cached[0] is not content or cached[1].cell_length != width:
+            cached = self._strip_cache[number] = (
+                content,
+                line_strip((Run(" " * GUTTER), *content), width, self._tones),
+            )
+        return cached[1]
 
     def render_line(self, y: int) -> Strip:
         if y < len(self._painted) and self._painted[y].cell_length == self.size.width:
             return self._painted[y]
-        return self._strip(y, self.size.width)
+        return self._build_strip(y, self.size.width)
 
     def on_resize(self) -> None:
         """Keep the cursor visible and redraw every line."""
         if not self.is_following:
-            self._put(self._cursor)
+            self._place_cursor(self._cursor)
         self._painted = []
         self.redraw()
 
@@ -202,7 +205,7 @@ class TailLines(Widget, can_focus=True):
         super().notify_style_update()
         self._tones.forget()
         self._painted = []
-        self._made.clear()
+        self._strip_cache.clear()
         self.refresh()
 
     # Navigation
@@ -215,22 +218,22 @@ class TailLines(Widget, can_focus=True):
         elif self.is_following:
             self._cursor = max(self._shown.first, self._shown.end - 1)
         self.is_following = wanted
-        self._tell_moved()
+        self._notify_moved()
 
     def go_to(self, number: int) -> None:
         """Pause with the cursor on the given line."""
         self.is_following = False
-        self._put(number)
-        self._tell_moved()
+        self._place_cursor(number)
+        self._notify_moved()
 
-    def _put(self, number: int) -> None:
+    def _place_cursor(self, number: int) -> None:
         """Move the cursor to the existing line nearest to `number`, and scroll it into view."""
         first, end, height = self._shown.first, self._shown.end, max(1, self.size.height)
         self._cursor = min(max(number, first), max(first, end - 1))
-        lowest = max(first, end - height)
-        self._top = min(max(self._top, self._cursor - height + 1, first), self._cursor, lowest)
+        max_top = max(first, end - height)
+        self._top = min(max(self._top, self._cursor - height + 1, first), self._cursor, max_top)
 
-    def _tell_moved(self) -> None:
+    def _notify_moved(self) -> None:
         """Redraw the widget and post `Moved`."""
         self.redraw()
         self.post_message(self.Moved(self, self.cursor))

@@ -10,14 +10,14 @@ from rich.cells import cell_len
 
 from ktui.widgets.output.looks import PLAIN, CellLook, blank_look, step
 
-_STEADY: Final = re.compile(
+_SINGLE_WIDTH: Final = re.compile(
     r"[ -~\u00a0-\u02ff\u0370-\u0482\u2010-\u2027\u2190-\u21ff\u2500-\u25ff\u2800-\u28ff]*"
 )
 """Characters that are one cell wide in every terminal. Terminals disagree about the others."""
-_WIDENS: Final = "\ufe0f"
+_EMOJI_SELECTOR: Final = "\ufe0f"
 UNKNOWN: Final = "\0"
 """A placeholder that differs from every character that is ever written."""
-_SKIPPED: Final = 4
+_MIN_SKIP: Final = 4
 """The minimum number of unchanged cells worth skipping. Shorter gaps are cheaper to rewrite."""
 
 
@@ -35,7 +35,7 @@ class CellRow:
 
     def write(self, start: int, text: str, look: CellLook) -> int:
         """Write text at column `start`, clipped to the row, and return the column after it."""
-        cells = list(text) if _STEADY.fullmatch(text) else _cells_of(text)
+        cells = list(text) if _SINGLE_WIDTH.fullmatch(text) else _split_into_cells(text)
         end = min(start + len(cells), len(self.characters))
         if end <= start:
             return start
@@ -64,36 +64,36 @@ def difference(shown: CellRow, wanted: CellRow, row: int, look: CellLook) -> tup
     """
     if shown.characters == wanted.characters and shown.looks == wanted.looks:
         return "", look
-    sent: list[str] = []
-    is_steady = _is_steady(shown) and _is_steady(wanted)
-    spans = _changed(shown, wanted) if is_steady else ((0, len(wanted.characters)),)
+    output: list[str] = []
+    is_single_width = _is_single_width(shown) and _is_single_width(wanted)
+    spans = _changed_spans(shown, wanted) if is_single_width else ((0, len(wanted.characters)),)
     for start, end in spans:
-        sent.append(f"\x1b[{start + 1}G" if sent else f"\x1b[{row + 1};{start + 1}H")
-        may_be_off = False
+        output.append(f"\x1b[{start + 1}G" if output else f"\x1b[{row + 1};{start + 1}H")
+        may_have_drifted = False
         for column in range(start, end):
             character = wanted.characters[column]
-            if may_be_off and _STEADY.fullmatch(character) and character:
-                sent.append(f"\x1b[{column + 1}G")
-                may_be_off = False
-            may_be_off |= not is_steady and not _STEADY.fullmatch(character)
-            told, look = step(look, wanted.looks[column])
-            sent.append(told + character)
-    return "".join(sent), look
+            if may_have_drifted and _SINGLE_WIDTH.fullmatch(character) and character:
+                output.append(f"\x1b[{column + 1}G")
+                may_have_drifted = False
+            may_have_drifted |= not is_single_width and not _SINGLE_WIDTH.fullmatch(character)
+            escape, look = step(look, wanted.looks[column])
+            output.append(escape + character)
+    return "".join(output), look
 
 
-def _is_steady(row: CellRow) -> bool:
+def _is_single_width(row: CellRow) -> bool:
     """Return whether every character in the row is one cell wide in all terminals."""
-    return "" not in row.characters and _STEADY.fullmatch("".join(row.characters)) is not None
+    return "" not in row.characters and _SINGLE_WIDTH.fullmatch("".join(row.characters)) is not None
 
 
-def _changed(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]:
+def _changed_spans(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]:
     """Yield the (start, end) column ranges in which two rows differ, merging nearby ranges."""
-    start = end = -_SKIPPED
+    start = end = -_MIN_SKIP
     pairs = zip(shown.characters, wanted.characters, shown.looks, wanted.looks, strict=True)
-    for column, (old, new, old_look, new_look) in enumerate(pairs):
-        if old == new and old_look == new_look:
+    for column, (old, new, old_style, new_style) in enumerate(pairs):
+        if old == new and old_style == new_style:
             continue
-        if column - end >= _SKIPPED:
+        if column - end >= _MIN_SKIP:
             if end > start:
                 yield start, end
             start = column
@@ -101,19 +101,19 @@ def _changed(shown: CellRow, wanted: CellRow) -> Iterator[tuple[int, int]]:
     yield start, end
 
 
-def _cells_of(text: str) -> list[str]:
+def _split_into_cells(text: str) -> list[str]:
     """Split text into terminal cells.
 
     Combining characters join the preceding cell, and a double-width character is followed by an empty cell.
     """
     cells: list[str] = []
-    at = -1
+    base_index = -1
     for character in text:
-        grown = cell_len(cells[at] + character) - cell_len(cells[at]) if cells else 0
-        if cells and (grown == 0 or character == _WIDENS):
-            cells[at] += character
-            cells += [""] * grown
+        extra_width = cell_len(cells[base_index] + character) - cell_len(cells[base_index]) if cells else 0
+        if cells and (extra_width == 0 or character == _EMOJI_SELECTOR):
+            cells[base_index] += character
+            cells += [""] * extra_width
         elif width := cell_len(character):
-            at = len(cells)
+            base_index = len(cells)
             cells += [character, *([""] * (width - 1))]
     return cells

@@ -43,8 +43,8 @@ class KeysInOrder(App[Result]):
     def __init__(self, *, ansi_color: bool | None = None) -> None:
         super().__init__(ansi_color=ansi_color)
         self._keys: deque[Typed] = deque()
-        self._following: asyncio.Task[None] | None = None
-        self._has_more = asyncio.Event()
+        self._drain_task: asyncio.Task[None] | None = None
+        self._key_queued = asyncio.Event()
         self.inputs = 0
         """The number of keys, pastes and clicks received."""
 
@@ -58,7 +58,7 @@ class KeysInOrder(App[Result]):
 
         Nothing is discarded in the second case.
         """
-        if any(isinstance(one, events.Key) and not one.is_printable for one in self._keys):
+        if any(isinstance(event, events.Key) and not event.is_printable for event in self._keys):
             return False
         self._keys.clear()
         return True
@@ -66,9 +66,9 @@ class KeysInOrder(App[Result]):
     def give_back(self, event: events.Key) -> None:
         """Put a key at the front of the queue, because it was meant for the screen below."""
         self._keys.appendleft(events.Key(event.key, event.character))
-        self._has_more.set()
-        if self._following is None:
-            self._following = asyncio.create_task(self._follow(), name="keys in order")
+        self._key_queued.set()
+        if self._drain_task is None:
+            self._drain_task = asyncio.create_task(self._drain_key_queue(), name="keys in order")
 
     def holds_keys(self) -> bool:
         """Return whether to hold keys back for a screen that is about to open. Subclasses override this."""
@@ -80,89 +80,95 @@ class KeysInOrder(App[Result]):
             event = events.Key("enter", "\r")
         if isinstance(event, Typed | events.MouseDown) and not event.is_forwarded:
             self.inputs += 1
-        if isinstance(event, Typed) and _is_new(event):
-            must_wait = self._following is not None or self._is_opening() or self._is_searching(event)
+        if isinstance(event, Typed) and _should_queue(event):
+            must_wait = (
+                self._drain_task is not None
+                or self._is_screen_opening()
+                or self._must_wait_for_palette(event)
+            )
             if must_wait:
                 self._keys.append(event)
-                self._has_more.set()
-            if self._following is None:
-                self._following = asyncio.create_task(self._follow(), name="keys in order")
+                self._key_queued.set()
+            if self._drain_task is None:
+                self._drain_task = asyncio.create_task(self._drain_key_queue(), name="keys in order")
             if must_wait:
                 return
         await super().on_event(event)
 
-    async def _give(self, event: Typed) -> None:
+    async def _dispatch_input(self, event: Typed) -> None:
         """Pass a dequeued key or paste to Textual's normal event handling."""
         await super().on_event(event)
 
-    async def _follow(self) -> None:
+    async def _drain_key_queue(self) -> None:
         """Dispatch queued keys one by one, waiting for each to be handled, until none are left."""
         try:
             while True:
-                await self._is_followed_or_alone()
-                await self._is_done_with_key()
+                await self._wait_for_next_key()
+                await self._wait_until_key_handled()
                 if not self._keys:
                     return
-                self.call_later(self._give, self._keys.popleft())
+                self.call_later(self._dispatch_input, self._keys.popleft())
         finally:
-            self._following = None
+            self._drain_task = None
 
-    async def _is_followed_or_alone(self) -> None:
+    async def _wait_for_next_key(self) -> None:
         """Wait briefly for another key to arrive, unless one is already queued."""
         if not self._keys:
-            self._has_more.clear()
+            self._key_queued.clear()
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(self._has_more.wait(), ALONE_S)
+                await asyncio.wait_for(self._key_queued.wait(), ALONE_S)
 
-    async def _is_done_with_key(self) -> None:
+    async def _wait_until_key_handled(self) -> None:
         """Wait until the last key's messages are processed and the screen is ready for the next key."""
         await self._settle()
-        while self.is_running and (self._is_opening() or (self._keys and self._is_searching(self._keys[0]))):
+        while self.is_running and (
+            self._is_screen_opening() or (self._keys and self._must_wait_for_palette(self._keys[0]))
+        ):
             await asyncio.sleep(LOOK_S)
             await self._settle()
 
-    def _is_opening(self) -> bool:
+    def _is_screen_opening(self) -> bool:
         """Return whether a screen is about to open or is not yet mounted."""
         return self.holds_keys() or not (self.screen_stack and self.screen.is_mounted)
 
-    def _is_searching(self, event: Typed) -> bool:
+    def _must_wait_for_palette(self, event: Typed) -> bool:
         """Return whether this key must wait for the command palette to finish searching.
 
         Otherwise the key would select a result of the previous query.
         """
         if not isinstance(self.screen, CommandPalette) or not isinstance(event, events.Key):
             return False
-        chooses = not event.is_printable and event.key != "escape"
-        return chooses and any(
+        is_selection_key = not event.is_printable and event.key != "escape"
+        return is_selection_key and any(
             worker.node is self.screen and not worker.is_finished for worker in self.workers
         )
 
     async def _settle(self) -> None:
         """Wait until no messages are in flight between the focused widget and the app."""
-        await _caught_up(self)
-        quiet, before = 0, self._chain()
+        await _wait_for_queue(self)
+        quiet, before = 0, self._focus_ancestry()
         for _ in range(MOST_ROUNDS):
             if quiet == QUIET_ROUNDS or not self.is_running:
                 return
             for pump in before:
-                await _caught_up(pump)
-            chain = self._chain()
+                await _wait_for_queue(pump)
+            chain = self._focus_ancestry()
             is_quiet = chain == before and not any(pump.message_queue_size for pump in chain)
             quiet, before = (quiet + 1 if is_quiet else 0), chain
 
-    def _chain(self) -> list[MessagePump]:
+    def _focus_ancestry(self) -> list[MessagePump]:
         """Return the focused widget (or the screen) and its ancestors, innermost first."""
         if not self.screen_stack:
             return []
         return [*(self.focused or self.screen).ancestors_with_self]
 
 
-def _is_new(event: Typed) -> bool:
+def _should_queue(event: Typed) -> bool:
     """Return whether an event is subject to ordering: it is neither forwarded nor an immediate key."""
     return not (event.is_forwarded or (isinstance(event, events.Key) and event.key in AT_ONCE))
 
 
-async def _caught_up(pump: MessagePump) -> None:
+async def _wait_for_queue(pump: MessagePump) -> None:
     """Wait until a message pump has handled the messages now in its queue, or has stopped."""
     done = asyncio.Event()
     if not pump.call_later(done.set):

@@ -9,10 +9,10 @@ from rich.color import ColorSystem
 from rich.style import Style
 from textual.strip import Strip
 
-_FRONT: Final = "39"
-_BACK: Final = "49"
+_DEFAULT_FOREGROUND: Final = "39"
+_DEFAULT_BACKGROUND: Final = "49"
 _REVERSED: Final = "7"
-_SEEN_ON_BLANKS: Final = frozenset({"4", _REVERSED, "9", "21", "51", "52", "53"})
+_VISIBLE_ON_SPACES: Final = frozenset({"4", _REVERSED, "9", "21", "51", "52", "53"})
 """The SGR attributes that are visible on a space: underline, reverse, strikethrough and frames."""
 
 
@@ -20,9 +20,9 @@ class CellLook(NamedTuple):
     """The style of a terminal cell, as SGR parameters for its attributes, foreground and background."""
 
     attributes: str = ""
-    front: str = _FRONT
+    front: str = _DEFAULT_FOREGROUND
     """The foreground colour, or empty for a space, which shows no foreground."""
-    back: str = _BACK
+    back: str = _DEFAULT_BACKGROUND
 
 
 PLAIN: Final = CellLook()
@@ -32,44 +32,50 @@ PLAIN: Final = CellLook()
 @lru_cache(4096)
 def look_of(style: Style, system: ColorSystem) -> CellLook:
     """Convert a Rich style to SGR parameters for the given colour system."""
-    front = style.color.downgrade(system).get_ansi_codes() if style.color else (_FRONT,)
-    back = style.bgcolor.downgrade(system).get_ansi_codes(foreground=False) if style.bgcolor else (_BACK,)
-    look = CellLook(Strip.render_ansi(style.without_color, system), ";".join(front), ";".join(back))
-    return _unreversed(look) if look.attributes == _REVERSED else look
+    foreground = style.color.downgrade(system).get_ansi_codes() if style.color else (_DEFAULT_FOREGROUND,)
+    background = (
+        style.bgcolor.downgrade(system).get_ansi_codes(foreground=False)
+        if style.bgcolor
+        else (_DEFAULT_BACKGROUND,)
+    )
+    cell_style = CellLook(
+        Strip.render_ansi(style.without_color, system), ";".join(foreground), ";".join(background)
+    )
+    return _without_reverse(cell_style) if cell_style.attributes == _REVERSED else cell_style
 
 
-def _unreversed(look: CellLook) -> CellLook:
+def _without_reverse(style: CellLook) -> CellLook:
     """Replace reverse video with swapped colours, so that spaces need no attribute.
 
     This applies only to extended colours, which terminals do not remap.
     """
-    if not (look.front.startswith("38;") and look.back.startswith("48;")):
-        return look
-    return CellLook("", f"38{look.back[2:]}", f"48{look.front[2:]}")
+    if not (style.front.startswith("38;") and style.back.startswith("48;")):
+        return style
+    return CellLook("", f"38{style.back[2:]}", f"48{style.front[2:]}")
 
 
 @lru_cache(4096)
 def blank_look(look: CellLook) -> CellLook:
     """Reduce a style to the parts that are visible on a space character."""
-    return look if _is_seen_on_blanks(look) else CellLook("", "", look.back)
+    return look if _is_visible_on_spaces(look) else CellLook("", "", look.back)
 
 
-def _is_seen_on_blanks(look: CellLook) -> bool:
+def _is_visible_on_spaces(style: CellLook) -> bool:
     """Return whether a style has an attribute, such as underline, that shows on a space."""
-    return not _SEEN_ON_BLANKS.isdisjoint(look.attributes.split(";"))
+    return not _VISIBLE_ON_SPACES.isdisjoint(style.attributes.split(";"))
 
 
 @lru_cache(4096)
 def step(now: CellLook, wanted: CellLook) -> tuple[str, CellLook]:
     """Return the SGR sequence that switches the terminal from style `now` to `wanted`, and the resulting style."""
     if not wanted.front:
-        wanted = CellLook(back=wanted.back) if _is_seen_on_blanks(now) else now._replace(back=wanted.back)
+        wanted = CellLook(back=wanted.back) if _is_visible_on_spaces(now) else now._replace(back=wanted.back)
     if now == wanted:
         return "", now
     if now.attributes != wanted.attributes:
-        told = ["0", wanted.attributes]
+        parameters = ["0", wanted.attributes]
         now = PLAIN
     else:
-        told = []
-    told += [new for old, new in zip(now[1:], wanted[1:], strict=True) if old != new]
-    return f"\x1b[{';'.join(filter(None, told))}m", wanted
+        parameters = []
+    parameters += [new for old, new in zip(now[1:], wanted[1:], strict=True) if old != new]
+    return f"\x1b[{';'.join(filter(None, parameters))}m", wanted

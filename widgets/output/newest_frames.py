@@ -34,110 +34,114 @@ class NewestFrames(App[Result]):
 
     def __init__(self, *, ansi_color: bool | None = None) -> None:
         super().__init__(ansi_color=ansi_color)
-        self._copy: ScreenCopy | None = None
-        self._is_known = True
-        self._under_way = FramesUnderWay(time.monotonic)
-        self._patience: Timer | None = None
-        self._when_answered: Callable[[], None] | None = None
+        self._screen_buffer: ScreenCopy | None = None
+        self._is_format_supported = True
+        self._frames = FramesUnderWay(time.monotonic)
+        self._response_timer: Timer | None = None
+        self._deferred_action: Callable[[], None] | None = None
 
     def _display(self, screen: Screen[object], renderable: RenderableType | None) -> None:
         """Record Textual's update in the screen buffer and send only the difference.
 
         Falls back to Textual's own output if the update has an unexpected format.
         """
-        if self._is_known and isinstance(renderable, LayoutUpdate) and not self._has_room_for(renderable):
-            self._copy = ScreenCopy(renderable.region.size, self._colour_system())
-        if self._copy is None or self.is_headless or not isinstance(renderable, CompositorUpdate):
+        if (
+            self._is_format_supported
+            and isinstance(renderable, LayoutUpdate)
+            and not self._buffer_matches(renderable)
+        ):
+            self._screen_buffer = ScreenCopy(renderable.region.size, self._colour_system())
+        if self._screen_buffer is None or self.is_headless or not isinstance(renderable, CompositorUpdate):
             super()._display(screen, renderable)
             return
         try:
-            self._copy.take(renderable)
+            self._screen_buffer.take(renderable)
         except (AttributeError, TypeError, ValueError):
             # This version of Textual builds frames differently. Send them unmodified from now on.
-            self._copy, self._is_known = None, False
+            self._screen_buffer, self._is_format_supported = None, False
             super()._display(screen, renderable)
             screen.refresh(layout=True)
             return
-        self._send()
+        self._send_frame()
 
-    def _has_room_for(self, update: LayoutUpdate) -> bool:
+    def _buffer_matches(self, update: LayoutUpdate) -> bool:
         """Return whether the screen buffer exists and has the same size as the update."""
-        return self._copy is not None and self._copy.size == update.region.size
+        return self._screen_buffer is not None and self._screen_buffer.size == update.region.size
 
     def _colour_system(self) -> ColorSystem:
         """Return the console's colour system, defaulting to true colour."""
         return COLOR_SYSTEMS.get(self.console.color_system or "", ColorSystem.TRUECOLOR)
 
-    def _send(self) -> None:
+    def _send_frame(self) -> None:
         """Send the changed cells if the terminal is ready, or otherwise start the response timer."""
-        if self._copy is None or self._when_answered is not None:
+        if self._screen_buffer is None or self._deferred_action is not None:
             return
-        if not self._under_way.has_room:
-            if self._patience is None:
-                self._patience = self.set_timer(self._under_way.patience_s, self._give_up_waiting)
+        if not self._frames.has_room:
+            if self._response_timer is None:
+                self._response_timer = self.set_timer(self._frames.patience_s, self._give_up_waiting)
             return
-        text = self._copy.difference(self._under_way.most_bytes)
+        text = self._screen_buffer.difference(self._frames.most_bytes)
         if text:
-            super()._display(self.screen, Difference(text, self._sent))
+            super()._display(self.screen, Difference(text, self._finish_frame))
 
-    def _sent(self, text: str) -> str:
+    def _finish_frame(self, text: str) -> str:
         """Mark a frame as written and return its text with a cursor position query appended.
 
         This is called when Textual actually writes the frame.
         """
-        assert self._copy is not None
-        self._copy.is_sent()
-        return text + self._under_way.question(len(text.encode(errors="replace")))
+        assert self._screen_buffer is not None
+        self._screen_buffer.is_sent()
+        return text + self._frames.question(len(text.encode(errors="replace")))
 
     # Terminal responses
 
     def on_cursor_position(self, event: events.CursorPosition) -> None:
         """Treat a cursor position report as the acknowledgement of a frame, and resume output."""
         # Use the arrival time, because a busy event loop may handle the event late.
-        self._under_way.answered(event.x, event.time)
-        self._go_on()
+        self._frames.answered(event.x, event.time)
+        self._resume_output()
 
     def _give_up_waiting(self) -> None:
         """Stop waiting for the terminal's responses and resume output."""
-        self._patience = None
-        self._under_way.give_up()
-        self._go_on()
+        self._response_timer = None
+        self._frames.give_up()
+        self._resume_output()
 
-    def _go_on(self) -> None:
+    def _resume_output(self) -> None:
         """Run any deferred exit or suspend once no query is outstanding, then try to send the next frame."""
-        if self._patience is not None and self._under_way.has_room:
-            self._patience.stop()
-            self._patience = None
-        if self._when_answered is not None and not self._under_way.is_asking:
-            act, self._when_answered = self._when_answered, None
-            act()
-        self._send()
+        if self._response_timer is not None and self._frames.has_room:
+            self._response_timer.stop()
+            self._response_timer = None
+        if self._deferred_action is not None and not self._frames.is_asking:
+            callback, self._deferred_action = self._deferred_action, None
+            callback()
+        self._send_frame()
 
     # Resizing, suspending and exiting
 
     @on(Driver.SignalResume)
     @on(events.Resize)
-    def _draw_anew(self) -> None:
+    def _redraw_screen(self) -> None:
         """Resend the whole screen after a resize or resume, when the terminal's contents are lost."""
-        if self._copy is not None:
-            self._copy.forget()
-            if self._copy.size == self.size:
-                self._send()
+        if self._screen_buffer is not None:
+            self._screen_buffer.forget()
+            if self._screen_buffer.size == self.size:
+                self._send_frame()
 
     def exit(
         self, result: Result | None = None, return_code: int = 0, message: RenderableType | None = None
     ) -> None:
         """Exit once the terminal has answered all outstanding queries, or after a timeout."""
-        self._after_answers(partial(super().exit, result, return_code, message))
+        self._run_when_acknowledged(partial(super().exit, result, return_code, message))
 
     def action_suspend_process(self) -> None:
         """Suspend once the terminal has answered all outstanding queries, or after a timeout."""
-        self._after_answers(super().action_suspend_process)
+        self._run_when_acknowledged(super().action_suspend_process)
 
-    def _after_answers(self, act: Callable[[], None]) -> None:
+    def _run_when_acknowledged(self, callback: Callable[[], None]) -> None:
         """Run a callback once the terminal has acknowledged every frame, or after a timeout."""
-        if not self._under_way.is_asking:
-            act()
+        if not self._frames.is_asking:
+            callback()
             return
-        self._when_answered = act
+        self._deferred_action = callback
         self.set_timer(LAST_ANSWER_S, self._give_up_waiting)

@@ -28,14 +28,14 @@ class ScreenCopy:
         self._system = system
         self._wanted = [CellRow(size.width) for _ in range(size.height)]
         self._shown = [CellRow(size.width, UNKNOWN) for _ in range(size.height)]
-        self._touched: set[int] = set()
-        self._drawn: list[int] = []
+        self._dirty_rows: set[int] = set()
+        self._diffed_rows: list[int] = []
         """The rows included in the last diff."""
 
     def forget(self) -> None:
         """Treat the terminal's contents as unknown, so that the next diff redraws everything."""
         self._shown = [CellRow(self.size.width, UNKNOWN) for _ in range(self.size.height)]
-        self._touched = set(range(self.size.height))
+        self._dirty_rows = set(range(self.size.height))
 
     def take(self, update: CompositorUpdate) -> None:
         """Write a compositor update from Textual into the wanted screen contents."""
@@ -45,20 +45,20 @@ class ScreenCopy:
                 for strip in strips:
                     x = self._write(x, y, strip)
         elif isinstance(update, ChopsUpdate):
-            self._take_chops(update)
+            self._apply_partial_update(update)
 
-    def _take_chops(self, update: ChopsUpdate) -> None:
+    def _apply_partial_update(self, update: ChopsUpdate) -> None:
         """Write the changed spans of a partial update into the wanted screen contents."""
-        for y, first, behind in update.spans:
+        for y, span_start, span_end in update.spans:
             for end, (x, strip) in zip(update.chop_ends[y], update.chops[y].items(), strict=False):
-                if strip is not None and x <= behind and end > first:
-                    self._write(x, y, strip.crop(0, min(end, behind) - x) if end > behind else strip)
+                if strip is not None and x <= span_end and end > span_start:
+                    self._write(x, y, strip.crop(0, min(end, span_end) - x) if end > span_end else strip)
 
     def _write(self, x: int, y: int, strip: Strip) -> int:
         """Write a strip into the wanted screen contents at (x, y), and return the column after it."""
         if y >= len(self._wanted):
             return x
-        self._touched.add(y)
+        self._dirty_rows.add(y)
         for text, style, _ in strip:
             x = self._wanted[y].write(x, text, look_of(style, self._system) if style else PLAIN)
         return x
@@ -68,26 +68,26 @@ class ScreenCopy:
 
         Rows are added from the top until the output reaches `most_bytes`.
         """
-        sent: list[str] = []
+        output: list[str] = []
         size = 0
-        look = PLAIN
-        self._drawn = []
-        for y in sorted(self._touched):
+        style = PLAIN
+        self._diffed_rows = []
+        for y in sorted(self._dirty_rows):
             if size >= most_bytes:
                 break
-            text, look = difference(self._shown[y], self._wanted[y], y, look)
-            sent.append(text)
+            text, style = difference(self._shown[y], self._wanted[y], y, style)
+            output.append(text)
             size += len(text)
-            self._drawn.append(y)
-        if look != PLAIN:
-            sent.append(_RESET)
-        return "".join(sent)
+            self._diffed_rows.append(y)
+        if style != PLAIN:
+            output.append(_RESET)
+        return "".join(output)
 
     def is_sent(self) -> None:
         """Record that the last diff has been written to the terminal."""
-        for y in self._drawn:
+        for y in self._diffed_rows:
             self._shown[y].become(self._wanted[y])
-        self._touched.difference_update(self._drawn)
+        self._dirty_rows.difference_update(self._diffed_rows)
 
 
 class Difference(CompositorUpdate):

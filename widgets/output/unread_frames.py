@@ -13,11 +13,11 @@ SLOW_BYTES_PER_S: Final = 30_000.0
 whole frame.
 """
 PART_S: Final = 0.075
-_NUMBERS: Final = 40
+_FRAME_NUMBERS: Final = 40
 """The number of distinct frame numbers. Every supported terminal has at least this many columns."""
 
 
-class _Sent(NamedTuple):
+class _SentFrame(NamedTuple):
     """The size and send time of an unacknowledged frame."""
 
     size: int
@@ -33,12 +33,12 @@ class FramesUnderWay:
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
-        self._sent: dict[int, _Sent] = {}
+        self._sent: dict[int, _SentFrame] = {}
         """The unacknowledged frames by number, oldest first."""
         self._number = 0
-        self._asks = True
-        self._has_answered = False
-        self._least_s = float("inf")
+        self._sends_queries = True
+        self._has_responded = False
+        self._min_round_trip_s = float("inf")
         """The shortest time from a frame to its acknowledgement, which estimates the link's latency."""
         self._speeds = (float("inf"), float("inf"))
         """The last two measured speeds, in bytes per second."""
@@ -65,16 +65,16 @@ class FramesUnderWay:
 
         Returns "" for a terminal that never responds.
         """
-        if not self._asks:
+        if not self._sends_queries:
             return ""
-        self._number = (self._number + 1) % _NUMBERS
+        self._number = (self._number + 1) % _FRAME_NUMBERS
         self._sent.pop(self._number, None)
-        self._sent[self._number] = _Sent(size, self._clock())
+        self._sent[self._number] = _SentFrame(size, self._clock())
         return f"\x1b[1;{self._number + 1}H\x1b[6n"
 
     def answered(self, column: int, at: float) -> None:
         """Record that the terminal had read frame number `column`, and all earlier frames, by time `at`."""
-        self._asks = self._has_answered = True
+        self._sends_queries = self._has_responded = True
         self.patience_s = PATIENCE_S
         if column not in self._sent:
             return
@@ -84,15 +84,15 @@ class FramesUnderWay:
 
     def _measure(self, size: int, seconds: float) -> None:
         """Update the latency and speed estimates, given that `size` bytes took `seconds` to be acknowledged."""
-        self._least_s = min(self._least_s, seconds)
+        self._min_round_trip_s = min(self._min_round_trip_s, seconds)
         if size >= ROOM:
-            self._speeds = (self._speeds[1], size / max(seconds - self._least_s, 1e-6))
+            self._speeds = (self._speeds[1], size / max(seconds - self._min_round_trip_s, 1e-6))
 
     def give_up(self) -> None:
         """Drop the unacknowledged frames and double the timeout, since a response may have been lost.
 
         A terminal that has never responded is not queried again. A stalled terminal gets little further output.
         """
-        self._asks = self._has_answered
+        self._sends_queries = self._has_responded
         self.patience_s *= 2
         self._sent.clear()

@@ -22,7 +22,7 @@ async def burst(ui: Console, text: str) -> None:
     for character in text:
         key = NAMED.get(character) or _character_to_key(character)
         ui.app.post_message(events.Key(key, character))
-    await ui.until(lambda: ui.app._following is None and not ui.app.message_queue_size)
+    await ui.until(lambda: ui.app._drain_task is None and not ui.app.message_queue_size)
 
 
 async def test_a_command_with_its_argument_opens_that_topic() -> None:
