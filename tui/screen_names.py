@@ -1,10 +1,13 @@
-"""The names by which screens of one kind of thing lead to those of another."""
+"""The screen names that one resource type uses to link to another's screens."""
 
 from enum import StrEnum
 
 
 class ScreenName(StrEnum):
-    """The screens that other screens lead to. A screen that only its own kind opens needs no line here."""
+    """The name of a screen that other screens can navigate to.
+
+    A screen that only its own resource type opens needs no entry here.
+    """
 
     OVERVIEW = "overview"
     BROKERS = "brokers"

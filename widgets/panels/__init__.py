@@ -1,1 +1,4 @@
-"""Framed panels side by side, of which every row can be selected: `panel.py` is one, `board.py` shows them."""
+"""Framed dashboard panels with selectable rows.
+
+`panel.py` defines a panel, and `board.py` is the widget that shows several of them.
+"""

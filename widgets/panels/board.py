@@ -1,4 +1,4 @@
-"""Panels on one widget: arrows go from row to row, also into the next panel; enter opens what is selected."""
+"""A widget that shows several panels and lets the user select and open their rows."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 class Selectable(NamedTuple):
-    """Where something stands that can be selected."""
+    """A selectable row or panel title: its key, the index of its panel, and its region."""
 
     key: Hashable
     panel: int
@@ -29,7 +29,10 @@ class Selectable(NamedTuple):
 
 
 class PanelBoard(Widget, can_focus=True):
-    """`moves_sideways`: whether ← and → go to the panel beside, or mean something else in this console."""
+    """A widget that draws positioned panels and moves a selection between their rows.
+
+    Set `moves_sideways` to False if the application uses the left and right keys for something else.
+    """
 
     ALLOW_SELECT = False
     DEFAULT_CSS = "PanelBoard { height: 1fr; background: $background; color: $foreground; }\n" + tone_css(
@@ -47,12 +50,14 @@ class PanelBoard(Widget, can_focus=True):
     ]
 
     class Opened(Message):
+        """Posted when the user opens the selected item with enter or a double click."""
+
         def __init__(self, key: Hashable) -> None:
             super().__init__()
             self.key = key
 
     class Moved(Message):
-        """Something else is selected."""
+        """Posted when the selection changes."""
 
     def __init__(self, *, moves_sideways: bool = True) -> None:
         super().__init__()
@@ -62,13 +67,13 @@ class PanelBoard(Widget, can_focus=True):
         self._selectables: tuple[Selectable, ...] = ()
         self._at = 0
         self._has_chosen = False
-        """Whether somebody moved: until then the first row is selected, whatever it is by now."""
+        """Whether the user has selected anything. Until then, the first item is always selected."""
         self._strips: list[Strip] = []
         self._made: dict[tuple[int, int], tuple[PlacedPanel, Region | None, list[Strip]]] = {}
-        """The strips of each panel by its place: most are the same as a second ago."""
+        """The cached strips of each panel, by position. Most panels do not change between updates."""
 
     def show(self, placed: Sequence[PlacedPanel]) -> None:
-        """What is selected stays selected, or else what stands in its place."""
+        """Replace the panels, keeping the same item selected or else the item that took its position."""
         before, number = self.selected, self._at
         self._placed = tuple(placed)
         self._selectables = tuple(_selectables(self._placed))
@@ -83,18 +88,20 @@ class PanelBoard(Widget, can_focus=True):
 
     @property
     def selected(self) -> Hashable:
+        """Return the key of the selected item, or None if nothing is selectable."""
         return self._selectables[self._at].key if self._selectables else None
 
     @property
     def keys(self) -> Sequence[Hashable]:
-        """Of all that can be selected, in its order."""
+        """Return the keys of all selectable items, in order."""
         return [each.key for each in self._selectables]
 
     def select(self, key: Hashable) -> None:
+        """Select the item with this key. Raises ValueError if there is none."""
         self._select(self.keys.index(key))
 
     def text(self) -> str:
-        """As it is shown, without colours."""
+        """Return the displayed panels as plain text."""
         return "\n".join(strip.text.rstrip() for strip in self._strips)
 
     # Drawing
@@ -105,13 +112,14 @@ class PanelBoard(Widget, can_focus=True):
         return self._strips[y] if y < len(self._strips) else Strip.blank(self.size.width, self.rich_style)
 
     def notify_style_update(self) -> None:
+        """Discard the cached styles and strips after a style change."""
         super().notify_style_update()
         self._tones.forget()
         self._strips = []
         self._made.clear()
 
     def _redraw_changed(self) -> None:
-        """Only the rows of panels that look different: each cell that is drawn again takes its time."""
+        """Rebuild the board and refresh only the panel rows that changed, since every repainted cell takes time."""
         before, count = self._made, len(self._strips)
         self._made = dict(before)
         self._strips = self._drawn()
@@ -130,7 +138,10 @@ class PanelBoard(Widget, can_focus=True):
             self.refresh(*changed)
 
     def _drawn(self) -> list[Strip]:
-        """Panels stand in the order of their lines, and in each line from left to right."""
+        """Combine all panels into one strip per screen line.
+
+        Panels that share a line must be ordered from left to right.
+        """
         places = {(placed.region.x, placed.region.y) for placed in self._placed}
         self._made = {place: made for place, made in self._made.items() if place in places}
         pieces: dict[int, list[Strip]] = {}
@@ -147,6 +158,7 @@ class PanelBoard(Widget, can_focus=True):
         ]
 
     def _panel(self, placed: PlacedPanel, chosen: Region | None) -> list[Strip]:
+        """Return a panel's strips, rebuilding them only if the panel or its selected row changed."""
         region = placed.region
         here = chosen if chosen is not None and region.contains_region(chosen) else None
         made = self._made.get((region.x, region.y))
@@ -156,6 +168,7 @@ class PanelBoard(Widget, can_focus=True):
         return made[2]
 
     def _panel_strips(self, placed: PlacedPanel, chosen: Region | None) -> Iterator[Strip]:
+        """Yield the strips of a panel's title, rows and bottom border, highlighting `selection`."""
         region, tone = placed.region, placed.panel.tone
         row = chosen.y - region.y if chosen is not None else -1
         yield self._head(placed, is_selected=row == 0)
@@ -173,7 +186,7 @@ class PanelBoard(Widget, can_focus=True):
             yield self._strip(foot_line(placed), region.width)
 
     def _head(self, placed: PlacedPanel, *, is_selected: bool) -> Strip:
-        """Of a panel that is selected itself the title is on the background of what is selected."""
+        """Return a panel's top border, with the title highlighted if the panel itself is selected."""
         start, title, rest = head_line(placed)
         style = self._tones.selected if is_selected else self._tones.__getitem__
         inside = (Run(SELECTED_MARK if is_selected else " ", Tone.MARK), *title, Run(" "))
@@ -182,20 +195,23 @@ class PanelBoard(Widget, can_focus=True):
         return strip_of([*before, *pieces, *after], placed.region.width)
 
     def _strip(self, line: Line, width: int) -> Strip:
+        """Convert a line of text runs to a styled strip."""
         return strip_of(((run.text, self._tones[run.tone]) for run in line), width)
 
     def _selected_row(self, placed: PlacedPanel, line: Line) -> Strip:
+        """Return the highlighted strip of the selected row, between the panel's side borders if it has any."""
         side = [("│", self._tones[placed.panel.tone])] if placed.is_boxed else []
         inside = [(run.text, self._tones.selected(run.tone)) for run in line]
         return strip_of([*side, *inside, *side], placed.region.width)
 
-    # Moving
+    # Navigation
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Disable the left and right bindings unless `moves_sideways` is set."""
         return self._moves_sideways or parameters not in (("left",), ("right",))
 
     def action_move(self, towards: str) -> None:
-        """To what is nearest in this direction."""
+        """Select the nearest item in the given direction."""
         if not self._selectables:
             return
         here = self._selectables[self._at].region
@@ -207,21 +223,24 @@ class PanelBoard(Widget, can_focus=True):
             self._select(min(found)[1])
 
     def action_edge(self, place: int) -> None:
+        """Select the first item if `place` is 0, or the last if it is -1."""
         if self._selectables:
             self._select(range(len(self._selectables))[place])
 
     def action_next_panel(self, step: int = 1) -> None:
-        """To the first row of the next panel that has any, or of the first one after the last."""
+        """Select the first item of the next panel that has any, wrapping around. A `step` of -1 goes back."""
         panels = list(dict.fromkeys(each.panel for each in self._selectables))
         if panels:
             wanted = panels[(panels.index(self._selectables[self._at].panel) + step) % len(panels)]
             self._select(next(at for at, each in enumerate(self._selectables) if each.panel == wanted))
 
     def action_open(self) -> None:
+        """Post `Opened` for the selected item."""
         if self.selected is not None:
             self.post_message(self.Opened(self.selected))
 
     def on_click(self, event: events.Click) -> None:
+        """Select the clicked item, and open it on a double click."""
         for at, each in enumerate(self._selectables):
             if each.region.contains(event.x, event.y):
                 self._select(at)
@@ -229,6 +248,7 @@ class PanelBoard(Widget, can_focus=True):
                     self.action_open()
 
     def _select(self, at: int) -> None:
+        """Select the item at `index`, and redraw and post `Moved` if the selection changed."""
         self._has_chosen = True
         if at != self._at:
             self._at = at
@@ -237,6 +257,7 @@ class PanelBoard(Widget, can_focus=True):
 
 
 def _selectables(placed: Sequence[PlacedPanel]) -> Iterator[Selectable]:
+    """Yield every panel title and visible row that has a key."""
     for number, each in enumerate(placed):
         x, y, width, _ = each.region
         if each.panel.key is not None:
@@ -250,20 +271,24 @@ Distance = Callable[[Region, Region], tuple[int, int] | None]
 
 
 def _below(here: Region, there: Region) -> tuple[int, int] | None:
+    """Return a sort key for how far `other` is below `origin`, or None if it is not below."""
     is_there = there.y > here.y and there.x < here.right and here.x < there.right
     return (there.y - here.y, there.x) if is_there else None
 
 
 def _above(here: Region, there: Region) -> tuple[int, int] | None:
+    """Return a sort key for how far `other` is above `origin`, or None if it is not above."""
     is_there = there.y < here.y and there.x < here.right and here.x < there.right
     return (here.y - there.y, there.x) if is_there else None
 
 
 def _right_of(here: Region, there: Region) -> tuple[int, int] | None:
+    """Return a sort key for how near `other` is to `origin`, or None if it is not to the right."""
     return (abs(there.y - here.y), there.x) if there.x >= here.right else None
 
 
 def _left_of(here: Region, there: Region) -> tuple[int, int] | None:
+    """Return a sort key for how near `other` is to `origin`, or None if it is not to the left."""
     return (abs(there.y - here.y), -there.x) if there.right <= here.x else None
 
 

@@ -1,4 +1,4 @@
-"""A panel with a title and rows, and its place on a board."""
+"""The content and position of a dashboard panel, and the text of its borders and rows."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, cut_line, fit_line
 
 SIDES: Final = 5
-"""Cells of a row that are not text: the frame, the mark of the selected one, and blanks."""
+"""The number of cells in a row taken up by the borders, the selection mark and padding."""
 RULE: Final = Tone.RULE
 
 
 @frozen
 class PanelRow:
-    """A line, and what is opened where it is selected; None: it cannot be."""
+    """A row of a panel. `key` identifies what the row opens, or is None if the row is not selectable."""
 
     line: Line = ()
     key: Hashable = None
@@ -26,21 +26,24 @@ class PanelRow:
 
 @frozen
 class Panel:
-    """What one panel shows."""
+    """The title and rows of a dashboard panel."""
 
     title: Line
     notes: Line = ()
-    """At the right of the title, over the columns that they name."""
+    """The column headings, shown to the right of the title."""
     rows: tuple[PanelRow, ...] = ()
     key: Hashable = None
-    """What is opened where the panel itself is selected; None: it cannot be."""
+    """The key of what the panel's title opens, or None if the title is not selectable."""
     tone: Tone = RULE
-    """Of the frame."""
+    """The tone of the border."""
 
 
 @frozen
 class PlacedPanel:
-    """`is_boxed`: with lines at all sides; else only with one above, across the whole width."""
+    """A panel with its region on the board.
+
+    If `is_boxed`, the panel has borders on all sides. Otherwise it has only a full-width rule on top.
+    """
 
     panel: Panel
     region: Region
@@ -48,17 +51,20 @@ class PlacedPanel:
 
     @property
     def row_count(self) -> int:
-        """Rows that there is room for."""
+        """Return the number of rows that fit in the panel."""
         return max(0, self.region.height - (2 if self.is_boxed else 1))
 
 
 def inner_width(width: int, *, is_boxed: bool) -> int:
-    """Cells for the text of a row."""
+    """Return the number of cells available for row text in a panel that is `width` cells wide."""
     return max(0, width - (SIDES if is_boxed else SIDES - 2))
 
 
 def head_line(placed: PlacedPanel) -> tuple[Line, Line, Line]:
-    """`╭─ Brokers ──────── leaders   disk ─╮`: what comes before the title, the title, and the rest."""
+    """Return a panel's top border in three parts: before the title, the title, and after it.
+
+    For example: `╭─ Brokers ──────── leaders   disk ─╮`.
+    """
     panel, width, tone = placed.panel, placed.region.width, placed.panel.tone
     start, end = ("╭─", "─╮") if placed.is_boxed else ("─", "─")
     room = width - len(start) - len(end) - 2
@@ -70,11 +76,12 @@ def head_line(placed: PlacedPanel) -> tuple[Line, Line, Line]:
 
 
 def foot_line(placed: PlacedPanel) -> Line:
+    """Return the bottom border of a boxed panel."""
     return (Run(f"╰{'─' * (placed.region.width - 2)}╯", placed.panel.tone),)
 
 
 def row_text(placed: PlacedPanel, number: int) -> Line:
-    """The text of a row in all the cells that it has."""
+    """Return the text of row `number`, padded or truncated to the panel's inner width."""
     rows = placed.panel.rows
     whole = rows[number].line if number < len(rows) else ()
     return fit_line(whole, inner_width(placed.region.width, is_boxed=placed.is_boxed))

@@ -1,1 +1,4 @@
-"""An application that shows the widgets with made-up numbers: `python -m ktui.widgets`."""
+"""A gallery that shows the widgets with sample data.
+
+Run it with `python -m ktui.widgets`. The app is in `gallery.py`.
+"""

@@ -1,4 +1,4 @@
-"""An application that shows the widgets, for looking at them."""
+"""The widget gallery app, and the sample topics, rates and text that it shows."""
 
 from __future__ import annotations
 
@@ -57,6 +57,8 @@ HEALTH = (
 
 
 class Gallery(App[None]):
+    """A demo app that shows the widgets with sample data."""
+
     ENABLE_COMMAND_PALETTE = False
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("1", "page('table')"),
@@ -92,6 +94,7 @@ class Gallery(App[None]):
         self._show_rows()
 
     def _show_rows(self) -> None:
+        """Fill the tables and the chart with sample data for the current tick and filter."""
         count = TOPICS // 10 ** len(self.query_one(FilterBar).text)
         rows = MadeUpTopics(count, turn=self._turn, marked=self._marked)
         self.query_one("#table", BigTable).show(rows)
@@ -99,58 +102,71 @@ class Gallery(App[None]):
         self.query_one(Chart).show(rates_chart(self._turn))
 
     def action_page(self, page: str) -> None:
+        """Show and focus the named page, and hide the others."""
         for name in ("table", "lines", "rates", "chart"):
             self.query_one(f"#{name}").display = name == page
         self.query_one(f"#{page}").focus()
 
     def action_filter(self) -> None:
+        """Open the filter bar."""
         self.query_one(FilterBar).open()
 
     def action_command(self) -> None:
+        """Open the command bar."""
         self.query_one(CommandBar).open()
 
     def action_tick(self) -> None:
+        """Advance the sample data by one second."""
         self._turn += 1
         self.query_one(StatusLine).show(status(self._turn))
         self._show_rows()
 
     def action_notice(self) -> None:
+        """Open a sample notice dialog."""
         self.push_screen(Notice("Notice", "Broker 3 did not respond within 2s.", OVERVIEW, tone=Tone.WARN))
 
     def action_delete(self) -> None:
+        """Open a sample confirmation dialog for deleting a topic."""
         self.push_screen(ConfirmName("Delete a topic", DELETION, expected="invoices", keep_open=True))
 
     def action_new(self) -> None:
+        """Open a sample form for creating a topic."""
         self.push_screen(FormScreen("New topic", FIELDS, check=_check, submit=_submit, preview=_preview))
 
     @on(BigTable.MarkToggled)
     def _mark(self, event: BigTable.MarkToggled) -> None:
+        """Mark or unmark a table row."""
         self._marked ^= {event.key}
         self._show_rows()
 
     @on(BigTable.HeaderClicked)
     def _sort(self, event: BigTable.HeaderClicked) -> None:
+        """Move the sort indicator to the clicked column."""
         event.table.sort = (event.column, True)
 
     @on(FilterBar.FilterChanged)
     @on(FilterBar.FilterClosed)
     def _filter(self) -> None:
+        """Simulate filtering the sample table, and show the row count in the filter bar."""
         self._show_rows()
         rows = self.query_one("#table", BigTable).model.count
         self.query_one(FilterBar).set_note(line(Run(f"{rows:,} of {TOPICS:,}", Tone.MUTED)))
 
     @on(ConfirmName.Confirmed)
     async def _delete(self, event: ConfirmName.Confirmed) -> None:
+        """Show a deletion's progress in the dialog, and report success a second later."""
         event.dialog.set_status((line("The deletion was accepted. Waiting for it to complete."),))
         self.set_timer(1, lambda: event.dialog.finish((line(Run("The topic was deleted.", Tone.GOOD)),)))
 
 
 def _check(values: Values) -> Values:
+    """Return an error for the name field if it matches the existing sample topic."""
     name = values["name"]
     return {"name": "this topic already exists"} if name == "invoices" else {}
 
 
 async def _submit(values: Values) -> FormOutcome:
+    """Simulate creating a topic: wait a second, then fail only for a replication factor of 5."""
     await asyncio.sleep(1)
     if values["rf"] == "5":
         sentence = "Replication factor 5 is larger than the 3 brokers that are up."
@@ -159,13 +175,14 @@ async def _submit(values: Values) -> FormOutcome:
 
 
 def _preview(values: Values) -> str:
+    """Return the `ktui topic create` command that matches the form's values."""
     partitions = values["partitions"] or "1"
     return f"ktui topic create {values['name'] or 'NAME'} --partitions {partitions} --replication-factor {values['rf']}"
 
 
-# Made-up rows and texts for the gallery.
+# Sample data
 class MadeUpTopics:
-    """As many topics as wanted, each computed when asked for; `turn` moves some of the rates."""
+    """A row model of `count` sample topics, generated on demand. `turn` varies some of the rates."""
 
     def __init__(self, count: int, *, turn: int = 0, marked: frozenset[Hashable] = frozenset()) -> None:
         self.count = count
@@ -173,6 +190,7 @@ class MadeUpTopics:
         self._marked = marked
 
     def row(self, index: int) -> Row:
+        """Generate the row of the sample topic at `index`."""
         health, sign = HEALTH[(index % 97 == 5) + (index % 31 == 7) * 2 + (index % 113 == 11) * 3]
         rate = (index * 7919) % 9000 + (self._turn if index % 10 == 3 else 0)
         cells = (
@@ -188,10 +206,12 @@ class MadeUpTopics:
         return Row(index, cells, marked=index in self._marked, sign=sign)
 
     def index_of(self, key: Hashable) -> int | None:
+        """Return the row index for a key, which is the key itself, or None if there is no such row."""
         return key if isinstance(key, int) and key < self.count else None
 
 
 def status(turn: int) -> tuple[StatusSegment, ...]:
+    """Return sample status line segments for tick number `turn`."""
     return (
         StatusSegment(line(Run("local", Tone.ACCENT))),
         StatusSegment(line(Run("gallery", Tone.ACCENT)), rank=1),

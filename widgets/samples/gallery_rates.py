@@ -1,4 +1,4 @@
-"""Made-up rates for the gallery: sparklines of every kind, and a chart."""
+"""Sample rates for the gallery's sparklines and chart."""
 
 from __future__ import annotations
 
@@ -27,11 +27,12 @@ ASCII: Final = SparkShape(Glyphs.ASCII)
 
 
 def rates(kind: int, turn: int) -> Values:
-    """The last samples of a kind of topic: busy, with a gap, bursting, fallen to zero, silent, new."""
+    """Return the latest sample rates for a traffic pattern, given as an index into `KINDS`."""
     return tuple(_rate(kind, number) for number in range(turn, turn + (4 if kind == 5 else SAMPLES)))
 
 
 def _rate(kind: int, number: int) -> float | None:
+    """Return sample `number` of the traffic pattern `kind`, or None for a gap."""
     wave = 5000 + 3000 * sin(number / 19) + 300 * sin(number * 1.7)
     in_last_half = number % SAMPLES > SAMPLES // 2
     levels = (
@@ -49,11 +50,12 @@ KINDS: Final = ("busy", "broker was down", "bursts", "stopped", "silent", "new")
 
 
 def rate_rows(turn: int) -> RowModel:
-    """One row for each kind; every turn is a second later."""
+    """Return a table of sample sparklines with one row per traffic pattern, `turn` seconds in."""
     return TupleModel([_row(kind, turn) for kind in range(len(KINDS))])
 
 
 def _row(kind: int, turn: int) -> Row:
+    """Return a row that shows one sample traffic pattern in every sparkline style."""
     values = rates(kind, turn)
     newest = values[-1]
     number = "?" if newest is None else short_number(newest)
@@ -71,7 +73,7 @@ def _row(kind: int, turn: int) -> Row:
 
 
 def rates_chart(turn: int) -> ChartData:
-    """Three of the kinds over five minutes."""
+    """Return chart data for three sample traffic patterns over five minutes."""
     times = tuple(FIRST_AT + number for number in range(turn, turn + SAMPLES))
     series = [ChartSeries(KINDS[kind], times, rates(kind, turn)) for kind in range(3)]
     return ChartData("Sample topics", tuple(series), unit="msg/s", zone=UTC, note="5 minutes at 1 s")

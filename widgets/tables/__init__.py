@@ -1,1 +1,4 @@
-"""A table of any number of rows that draws only the rows in view."""
+"""A virtualised table that draws only its visible rows.
+
+Start with `rows.py` for the row model, then `big_table.py` for the widget.
+"""

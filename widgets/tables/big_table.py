@@ -1,4 +1,4 @@
-"""A table of any number of rows that touches only the rows in view."""
+"""A virtualised table widget that reads only the visible rows of its model."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from ktui.widgets.text.tones import ToneStyles, tone_css
 HEADER_HEIGHT = 1
 EMPTY_TEXT_LINE = 2
 MOST_DRAWN = 1_000
-"""Rows that are kept as they were drawn."""
+"""The maximum number of rendered rows to cache."""
 
 
 @frozen
 class _Painted:
-    """A line as it was last drawn, and what it was drawn from."""
+    """A cached strip, with the row and cursor state that it was rendered from."""
 
     strip: Strip
     row: Row | None = None
@@ -36,7 +36,7 @@ class _Painted:
 
 @frozen
 class _Anchor:
-    """A row that keeps its line on the screen while the rows around it change."""
+    """A row that stays on the same screen line while the rows around it change."""
 
     key: Hashable
     line: int
@@ -44,7 +44,10 @@ class _Anchor:
 
 
 class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
-    """Shows a `RowModel`. The cursor stays on a key, and only lines that look different are sent."""
+    """A virtualised table that displays a `RowModel` of any size.
+
+    The cursor follows its row's key across updates, and only changed lines are repainted.
+    """
 
     ALLOW_SELECT = False
     DEFAULT_CSS = (
@@ -63,6 +66,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     ]
 
     class TableMessage(Message):
+        """The base class of messages posted by a `BigTable`."""
+
         def __init__(self, table: BigTable) -> None:
             super().__init__()
             self.table = table
@@ -72,7 +77,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             return self.table
 
     class Highlighted(TableMessage):
-        """The cursor came to another key, by the user or by new data; None when there are no rows."""
+        """Posted when user input or new data moves the cursor to another key. `key` is None if the table is empty."""
 
         def __init__(self, table: BigTable, key: Hashable | None, *, index: int) -> None:
             super().__init__(table)
@@ -80,7 +85,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             self.index = index
 
     class Selected(TableMessage):
-        """Enter or a double click on a row."""
+        """Posted when the user opens a row with enter or a double click."""
 
         def __init__(self, table: BigTable, key: Hashable, *, index: int) -> None:
             super().__init__(table)
@@ -88,11 +93,15 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             self.index = index
 
     class MarkToggled(TableMessage):
+        """Posted when the user marks or unmarks a row."""
+
         def __init__(self, table: BigTable, key: Hashable) -> None:
             super().__init__(table)
             self.key = key
 
     class HeaderClicked(TableMessage):
+        """Posted when the user clicks a column header."""
+
         def __init__(self, table: BigTable, column: str) -> None:
             super().__init__(table)
             self.column = column
@@ -114,21 +123,21 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._sort = sort
         self._follow_top = follow_top
         self.can_mark = False
-        """Whether its owner shows marks: only then does the cursor go on after one."""
+        """Whether the owner displays marks. Only then does marking a row advance the cursor."""
         self._model: RowModel = EMPTY_MODEL
         self._key: Hashable | None = None
         self._index = -1
         self._announced: Hashable | None = None
         self._painted: dict[int, _Painted] = {}
-        """By line on the screen."""
+        """The rendered lines, by screen line."""
         self._drawn: dict[int, _Painted] = {}
-        """By index in the model of now, so that a row that only moves is not made again."""
+        """The rendered rows by index in the current model, so that scrolling does not rebuild them."""
         self._painted_width = -1
         self._swapping = False
         self._known_body_height = 0
         self._reveal_on_resize = True
 
-    # What is shown
+    # Content
 
     @property
     def model(self) -> RowModel:
@@ -136,14 +145,17 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
     @property
     def cursor_index(self) -> int:
+        """Return the index of the row under the cursor, or -1 if the table is empty."""
         return self._index
 
     @property
     def cursor_key(self) -> Hashable | None:
+        """Return the key of the row under the cursor, or None if the table is empty."""
         return self._key if self._index >= 0 else None
 
     @property
     def visible_rows(self) -> range:
+        """Return the indexes of the rows in the viewport."""
         top = self.scroll_offset.y
         return range(top, min(self._model.count, top + self._body_height))
 
@@ -153,16 +165,18 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
     @property
     def shown_columns(self) -> tuple[str, ...]:
+        """Return the keys of the columns that fit in the current width."""
         return tuple(placed.spec.key for placed in self._painter.placed(self._view.width))
 
     def set_columns(self, columns: Sequence[ColumnSpec]) -> None:
+        """Replace the columns, repainting the table if they changed."""
         if tuple(columns) != self._painter.columns:
             self._painter.use_columns(tuple(columns))
             self._repaint_all()
 
     @property
     def sort(self) -> tuple[str, bool] | None:
-        """Key of the sorted column, and whether the greatest comes first."""
+        """Return the sorted column's key and whether the order is descending, or None if unsorted."""
         return self._sort
 
     @sort.setter
@@ -180,7 +194,10 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._repaint_changed(range(EMPTY_TEXT_LINE, EMPTY_TEXT_LINE + 1))
 
     def show(self, model: RowModel) -> None:
-        """Shows an unchanging model; rows that are equal to those on the screen are not sent again."""
+        """Display a new immutable model, keeping the cursor and scroll position on the same rows.
+
+        Only the rows that changed are repainted.
+        """
         anchor = self._anchor()
         self._model = model
         self._drawn.clear()
@@ -195,12 +212,14 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._announce()
 
     def move_to_key(self, key: Hashable) -> bool:
+        """Move the cursor to the row with this key, and return whether the row exists."""
         index = self._model.index_of(key)
         if index is not None:
             self.move_to_index(index)
         return index is not None
 
     def move_to_index(self, index: int) -> None:
+        """Move the cursor to a row index, clamped to the table, and scroll it into view."""
         count = self._model.count
         if not count:
             return
@@ -214,17 +233,23 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             self._scroll_rows_to(top)
         self._announce()
 
-    # The cursor and the view
+    # Cursor and viewport
 
     @property
     def _body_height(self) -> int:
+        """Return the number of screen lines available for rows, below the header."""
         return max(0, self._view.height - HEADER_HEIGHT)
 
     @property
     def _view(self) -> Size:
+        """Return the size of the visible content area, excluding scrollbars."""
         return self.scrollable_content_region.size
 
     def _find_cursor(self) -> None:
+        """Put the cursor on its row in the new model, or on the nearest index if the row is gone.
+
+        With `follow_top`, a cursor on the first row stays there.
+        """
         count = self._model.count
         stays_on_top = self._follow_top and self._index <= 0
         found = None if self._key is None or stays_on_top else self._model.index_of(self._key)
@@ -237,7 +262,9 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             self._index = -1
 
     def _anchor(self) -> _Anchor | None:
-        """The cursor's row when it is in view, else the first row in view."""
+        """Return the row to hold in place during an update: the cursor's row if visible, or else the first
+        visible row.
+        """
         top = self.scroll_offset.y
         if self._key is not None and self._index in self.visible_rows:
             return _Anchor(self._key, self._index - top, is_cursor=True)
@@ -245,7 +272,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         return _Anchor(first.row.key, 0, is_cursor=False) if first and first.row else None
 
     def _hold_view(self, anchor: _Anchor | None) -> None:
-        """A view at the very top stays there; any other moves with its anchor."""
+        """Scroll so that the anchor row stays on its screen line. A table scrolled to the top stays there."""
         top = self.scroll_offset.y
         if anchor and top > 0:
             index = self._index if anchor.is_cursor else self._model.index_of(anchor.key)
@@ -256,19 +283,22 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._scroll_rows_to(top)
 
     def _top_showing(self, index: int, top: int) -> int:
+        """Return the scroll offset nearest to `top` at which row `index` is visible."""
         return max(0, min(max(top, index - self._body_height + 1), index)) if self._body_height else top
 
     def _scroll_rows_to(self, top: int) -> None:
+        """Scroll, without animation, so that row `top` is the first visible row."""
         if top != self.scroll_offset.y:
             self.scroll_to(y=top, animate=False, force=True)
 
     def _announce(self) -> None:
+        """Post `Highlighted` if the cursor's key has changed since it was last posted."""
         if self.cursor_key != self._announced:
             self._announced = self.cursor_key
             self.post_message(self.Highlighted(self, self.cursor_key, index=self._index))
 
     def on_resize(self) -> None:
-        """A cursor that was in view stays in view when the view gets lower."""
+        """Keep a visible cursor in view when the table gets shorter."""
         top = self.scroll_offset.y
         if self._reveal_on_resize or top <= self._index < top + self._known_body_height:
             self._scroll_rows_to(self._top_showing(max(0, self._index), top))
@@ -278,12 +308,14 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     # Drawing
 
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
+        """Move the scrollbar and repaint only the lines that scrolling changed."""
         if self.show_vertical_scrollbar:
             self.vertical_scrollbar.position = new_value
         if round(old_value) != round(new_value) and not self._swapping:
             self._repaint_changed()
 
     def notify_style_update(self) -> None:
+        """Discard the cached styles and lines after a style change."""
         super().notify_style_update()
         self._tones.forget()
         self._forget_lines()
@@ -296,6 +328,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         return painted.strip
 
     def _forget_other_widths(self, width: int) -> None:
+        """Clear the line caches if they were rendered for a different width."""
         if self._painted_width != width:
             self._painted_width = width
             self._forget_lines()
@@ -305,13 +338,15 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._drawn.clear()
 
     def _repaint_all(self) -> None:
+        """Clear the line caches and refresh the whole table."""
         self._forget_lines()
         self.refresh()
 
     def _repaint_changed(self, lines: Iterable[int] | None = None) -> None:
+        """Render the given screen lines (all by default) and refresh those that changed."""
         width, height = self._view
         self._forget_other_widths(width)
-        if lines is None:  # A table that was higher may become so again, with other rows.
+        if lines is None:  # Drop lines below the viewport: they would be stale if the table grew again.
             self._painted = {y: painted for y, painted in self._painted.items() if y < height}
         changed: list[int] = []
         for y in range(height) if lines is None else lines:
@@ -325,6 +360,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             self.refresh(*line_regions(changed, width))
 
     def _paint(self, y: int, old: _Painted | None) -> _Painted:
+        """Render screen line `y` (header, row or filler), reusing a cached line if it is unchanged."""
         width = self._painted_width
         if y < HEADER_HEIGHT:
             return _Painted(self._painter.header(width, self._sort))
@@ -350,9 +386,11 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     # Keys and mouse
 
     def action_move(self, rows: int) -> None:
+        """Move the cursor by the given number of rows."""
         self.move_to_index(self._index + rows)
 
     def action_page(self, pages: int) -> None:
+        """Scroll the table and move the cursor by `pages` screenfuls."""
         step = pages * max(1, self._body_height)
         highest = max(0, self._model.count - self._body_height)
         top = max(0, min(self.scroll_offset.y + step, highest))
@@ -362,22 +400,27 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self.move_to_index(self._index + step)
 
     def action_first(self) -> None:
+        """Move the cursor to the first row."""
         self.move_to_index(0)
 
     def action_last(self) -> None:
+        """Move the cursor to the last row."""
         self.move_to_index(self._model.count - 1)
 
     def action_select(self) -> None:
+        """Post `Selected` for the row under the cursor."""
         if self._index >= 0:
             self.post_message(self.Selected(self, self._key, index=self._index))
 
     def action_mark(self) -> None:
+        """Post `MarkToggled` for the row under the cursor, and move down if marking is enabled."""
         if self._index >= 0:
             self.post_message(self.MarkToggled(self, self._key))
             if self.can_mark:
                 self.move_to_index(self._index + 1)
 
     def on_click(self, event: events.Click) -> None:
+        """Report a header click, or move the cursor to the clicked row and open it on a double click."""
         offset = event.get_content_offset(self)
         if offset is None:
             return

@@ -1,4 +1,4 @@
-"""Which columns fit into a width, and how wide each one is."""
+"""Column layout: which columns fit in a table, and how wide each one is."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from ktui.widgets.text.cells import ColumnSpec
 
 GAP = 1
 WIDEST = 200
-"""Beyond this width only the last column grows: the eye would lose the row between a name and its numbers."""
+"""The width beyond which only the last column grows, so that names stay close enough to their numbers to follow."""
 
 
 @frozen
 class Placed:
-    """A column that is shown: its place among all columns, and its first cell and width on the line."""
+    """A visible column with its index among all columns, its start cell and its width."""
 
     index: int
     spec: ColumnSpec
@@ -23,7 +23,10 @@ class Placed:
 
 
 def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
-    """The columns that fit into `width` cells, in their order, one cell apart."""
+    """Choose the columns that fit in `width` cells and assign their positions and widths.
+
+    Columns keep their order and are one cell apart.
+    """
     kept = _kept(columns, width)
     widths = {index: columns[index].least for index in kept}
     spare = width - _total(widths)
@@ -44,6 +47,7 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
 
 
 def _kept(columns: Sequence[ColumnSpec], width: int) -> list[int]:
+    """Return the indexes of the columns to show, dropping the highest ranks until the rest fit."""
     kept = list(range(len(columns)))
     while _total({index: columns[index].least + columns[index].leaves for index in kept}) > width:
         worst = max(kept, key=lambda index: (columns[index].rank, index))
@@ -54,10 +58,12 @@ def _kept(columns: Sequence[ColumnSpec], width: int) -> list[int]:
 
 
 def _total(widths: dict[int, int]) -> int:
+    """Return the sum of the column widths and the gaps between them."""
     return sum(widths.values()) + GAP * max(0, len(widths) - 1)
 
 
 def _placed(columns: Sequence[ColumnSpec], widths: dict[int, int]) -> tuple[Placed, ...]:
+    """Position the columns from left to right, given their widths by index."""
     placed: list[Placed] = []
     start = 0
     for index, width in widths.items():

@@ -1,4 +1,4 @@
-"""Line numbers as regions, neighbours joined."""
+"""Convert line numbers to screen regions for partial refreshes."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from textual.geometry import Region
 
 
 def line_regions(lines: Sequence[int], width: int) -> list[Region]:
-    """Regions of full width that cover the ascending line numbers."""
+    """Return full-width regions that cover the ascending line numbers, merging adjacent lines."""
     regions: list[Region] = []
     for y in lines:
         if regions and regions[-1].bottom == y:

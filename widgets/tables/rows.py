@@ -1,4 +1,4 @@
-"""What a table shows: rows by index, found again by key."""
+"""Table rows, and the models that look them up by index or key."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from ktui.widgets.text.cells import Cell, Run, Tone
 
 @frozen
 class Row:
-    """One row; `cells` in the order of the columns, `sign` one cell wide in the gutter before them.
+    """A table row, with `cells` in column order and a one-cell symbol (`sign`) in the gutter.
 
-    Normal text takes the tone of the row; a marked row shows its mark instead of the sign.
+    Text in the normal tone takes the row's tone. A marked row shows the mark instead of its symbol.
     """
 
     key: Hashable
@@ -24,18 +24,21 @@ class Row:
 
 
 class RowModel(Protocol):
-    """An unchanging list of rows, each made when asked for; new data is a new model."""
+    """An immutable list of table rows that are built on demand. New data needs a new model."""
 
     @property
-    def count(self) -> int: ...
+    def count(self) -> int:
+        """Return the number of rows."""
 
-    def row(self, index: int) -> Row: ...
+    def row(self, index: int) -> Row:
+        """Return the row at `index`."""
 
-    def index_of(self, key: Hashable) -> int | None: ...
+    def index_of(self, key: Hashable) -> int | None:
+        """Return the index of the row with this key, or None if there is none."""
 
 
 class TupleModel:
-    """A model for tables short enough to have all their rows made beforehand."""
+    """A row model for tables that are small enough to build all their rows in advance."""
 
     def __init__(self, rows: Sequence[Row]) -> None:
         self._rows = tuple(rows)
@@ -49,6 +52,7 @@ class TupleModel:
         return self._rows[index]
 
     def index_of(self, key: Hashable) -> int | None:
+        """Return the index of the row with this key, or None if there is none."""
         return self._index.get(key)
 
 

@@ -1,4 +1,4 @@
-"""The lines of a table as runs of text: its header, and rows in their columns. Knows nothing of Textual."""
+"""Format a table's header and rows as text runs. Does not depend on Textual."""
 
 from __future__ import annotations
 
@@ -11,12 +11,15 @@ from ktui.widgets.text.cells import SELECTED_MARK, Align, Cell, ColumnSpec, Line
 from ktui.widgets.text.fitting import cut_middle, fit, fit_line
 
 GUTTER: Final = 3
-"""The mark of the selected row, the sign of any, and a blank."""
+"""The width of the gutter: the selection mark, the row's symbol and a space."""
 MARK_SIGN: Final = "*"
 
 
 def header_line(columns: Sequence[Placed], sort: tuple[str, bool] | None) -> Run:
-    """`sort`: the key of the sorted column, and whether the greatest comes first."""
+    """Return the column titles as one run, with an arrow on the sorted column.
+
+    `sort` is the sorted column's key and whether the order is descending.
+    """
     parts = [" " * GUTTER]
     for placed in columns:
         spec = placed.spec
@@ -29,7 +32,10 @@ def header_line(columns: Sequence[Placed], sort: tuple[str, bool] | None) -> Run
 
 
 def row_runs(row: Row, columns: Sequence[Placed], width: int, *, is_selected: bool) -> Iterator[Run]:
-    """Together `width` cells; what is normal has the tone of the row."""
+    """Yield the text runs of a row's gutter and cells, exactly `width` cells in total.
+
+    The caller applies the row's tone to runs in the normal tone.
+    """
     yield Run(SELECTED_MARK if is_selected else " ", Tone.MARK)
     yield from fit_line(_sign(row), GUTTER - 1)
     used = GUTTER
@@ -45,12 +51,14 @@ def row_runs(row: Row, columns: Sequence[Placed], width: int, *, is_selected: bo
 
 
 def _sign(row: Row) -> Run:
+    """Return the mark for a marked row, or otherwise the row's own symbol."""
     if row.marked:
         return Run(MARK_SIGN, Tone.MARK)
     return row.sign if isinstance(row.sign, Run) else Run(row.sign)
 
 
 def _fitted(cell: Cell, width: int, spec: ColumnSpec) -> Line:
+    """Pad or truncate a cell to its column's width. Names are truncated in the middle."""
     whole = as_line(cell)
     if spec.holds_names and len(whole) == 1:
         whole = (Run(cut_middle(whole[0].text, width), whole[0].tone),)

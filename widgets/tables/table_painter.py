@@ -1,4 +1,4 @@
-"""The lines of a table as strips: header, rows, cursor, and the sentence for an empty table."""
+"""Render a table's header, rows and placeholder text as strips."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.widgets.text.tones import ToneStyles
 
 
 class TablePainter:
-    """Draws lines of one width; knows columns and styles, not which rows there are."""
+    """A renderer of single table lines. It knows the columns and styles, but not the row model."""
 
     def __init__(self, columns: tuple[ColumnSpec, ...], styles: ToneStyles) -> None:
         self._styles = styles
@@ -23,16 +23,19 @@ class TablePainter:
         self._width = -1
 
     def use_columns(self, columns: tuple[ColumnSpec, ...]) -> None:
+        """Replace the columns and invalidate the cached layout."""
         self.columns = columns
         self._width = -1
 
     def placed(self, width: int) -> tuple[Placed, ...]:
+        """Return the visible columns and their positions at `width`, cached for the last width."""
         if width != self._width:
             self._width = width
             self._placed = lay_out(self.columns, width - GUTTER)
         return self._placed
 
     def column_at(self, x: int, width: int) -> str | None:
+        """Return the key of the column at cell `x`, or None if there is none."""
         for placed in self.placed(width):
             start = placed.start + GUTTER
             if start <= x < start + placed.width + GAP:
@@ -40,12 +43,16 @@ class TablePainter:
         return None
 
     def header(self, width: int, sort: tuple[str, bool] | None) -> Strip:
+        """Render the header line, with an arrow on the sorted column."""
         return line_strip(line(header_line(self.placed(width), sort)), width, self._styles)
 
     def sentence(self, text: str, width: int) -> Strip:
+        """Render a line of muted text, such as the message for an empty table."""
         return line_strip(line(Run(" " * GUTTER + text, Tone.MUTED)), width, self._styles)
 
     def row(self, row: Row, width: int, *, cursor: bool) -> Strip:
+        """Render a row, highlighted if `cursor` is set."""
+
         def style(tone: Tone) -> Style:
             shown = row.tone if tone is Tone.NORMAL else tone
             return self._styles.selected(shown) if cursor else self._styles[shown]

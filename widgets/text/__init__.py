@@ -1,1 +1,4 @@
-"""Runs of text and how they look: tones, cutting, padding, signs in ASCII."""
+"""Styled text runs, and the functions that measure, fit and render them.
+
+Start with `cells.py` for the types, `fitting.py` for truncation and padding, and `tones.py` for the colours.
+"""

@@ -1,4 +1,4 @@
-"""Everything that the program draws itself in ASCII, for terminals that cannot show more: one cell for one cell."""
+"""One-cell ASCII replacements for the symbols that the application draws, for terminals without Unicode."""
 
 from __future__ import annotations
 
@@ -22,13 +22,14 @@ TABLE: Final = str.maketrans({
     sign: plain for signs, plains in _SIGNS.items() for sign, plain in zip(signs, plains, strict=True)
 })  # fmt: skip
 SIGNS: Final = frozenset("".join(_SIGNS))
-"""What is drawn as something else."""
+"""The characters that have an ASCII replacement."""
 
 
 class AsciiSigns(LineFilter):
-    """Writes the signs that it knows in ASCII; texts from elsewhere must not have any of them."""
+    """A line filter that replaces known symbols with ASCII. Text from other sources must not contain them."""
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
+        """Return the segments with each known symbol replaced by its ASCII equivalent."""
         return [
             segment if segment.text.isascii() else Segment(segment.text.translate(TABLE), *segment[1:])
             for segment in segments
@@ -36,7 +37,7 @@ class AsciiSigns(LineFilter):
 
 
 class AsciiScrollBar(ScrollBarRender):
-    """Ends with whole cells: halves of a cell have no letters."""
+    """A scrollbar renderer that uses only whole cells, since ASCII has no partial blocks."""
 
     VERTICAL_BARS = [" "] * 8
     HORIZONTAL_BARS = [" "] * 8

@@ -1,4 +1,4 @@
-"""Plain values that widgets draw: runs of text with a tone, and the columns of a table."""
+"""The plain values that widgets draw: text runs with a tone, and table column specs."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from typing import Final
 from ktui.frozen import frozen
 
 SELECTED_MARK: Final = "▌"
-"""At the left of the selected row."""
+"""The marker at the left of the selected row."""
 
 
 class Tone(StrEnum):
-    """What a piece of text means; each widget turns it into a style of the theme."""
+    """The semantic role of a piece of text, which each widget maps to a theme style."""
 
     NORMAL = "normal"
     MUTED = "muted"
@@ -26,11 +26,11 @@ class Tone(StrEnum):
     CHANGED = "changed"
     KEY = "key"
     CURRENT = "current"
-    """Where one is."""
+    """The current location, such as the active tab."""
     PAST = "past"
-    """The older part of a curve, whose newest is ACCENT."""
+    """The older part of a curve. The newest part is ACCENT."""
     RULE = "rule"
-    """Lines between things."""
+    """Borders and separator lines."""
     NUMBER = "number"
     BADGE_RED = "badge-red"
     BADGE_YELLOW = "badge-yellow"
@@ -42,18 +42,20 @@ class Tone(StrEnum):
 
 
 class Align(StrEnum):
+    """The horizontal alignment of text in a column."""
+
     LEFT = "left"
     RIGHT = "right"
 
 
 @frozen
 class Run:
-    """A piece of one line. The text is already free of control characters."""
+    """A piece of text in a single tone. The text must already be free of control characters."""
 
     text: str
     tone: Tone = Tone.NORMAL
     is_spare: bool = False
-    """Whether it is left out whole where it does not fit."""
+    """Whether to omit the run entirely, instead of truncating it, if it does not fit."""
 
 
 Line = tuple[Run, ...]
@@ -62,12 +64,12 @@ Cell = Run | Line
 
 @frozen
 class ColumnSpec:
-    """One column; widths are terminal cells.
+    """The definition of a table column, with widths in terminal cells.
 
-    `min_width` is the least it may shrink to (0: its width), `max_width` the most it may grow to (0: any).
-    Of columns that do not fit the highest rank is left out first; rank 0 always stays. One with `leaves` is shown only
-    where the others have this many cells more than their least. One that `holds_names` loses the middle of what is too
-    long: names differ at either end.
+    The column can shrink to `min_width` (0 means no shrinking) and grow to `max_width` (0 means no limit). If
+    the columns do not fit, the highest `rank` is dropped first, and rank 0 is never dropped. A column with
+    `leaves` is shown only if that many cells remain beyond the minimum widths. With `holds_names`, long text is
+    truncated in the middle, because names can differ at either end.
     """
 
     key: str
@@ -84,16 +86,20 @@ class ColumnSpec:
 
     @property
     def least(self) -> int:
+        """Return the smallest width that the column can shrink to."""
         return min(self.width, self.min_width) if self.min_width else self.width
 
 
 def line(*parts: str | Run) -> Line:
+    """Build a line from text runs and plain strings."""
     return tuple(Run(part) if isinstance(part, str) else part for part in parts)
 
 
 def as_line(cell: Cell) -> Line:
+    """Return a cell as a line, wrapping a single run in a tuple."""
     return (cell,) if isinstance(cell, Run) else cell
 
 
 def plain(cell: Cell) -> str:
+    """Return a cell's text without its tones."""
     return "".join(run.text for run in as_line(cell))

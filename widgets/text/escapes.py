@@ -1,4 +1,4 @@
-"""Lines as a terminal takes them, in its own colours: for what is drawn before Textual is there."""
+"""Format lines with ANSI escape sequences, for output drawn before Textual starts."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ _COLOURS: Final = {
 
 
 def escaped(line: Line, *, has_colours: bool = True) -> str:
-    """The texts must be free of control characters, as those of all runs are."""
+    """Return a line as a string styled with ANSI escape sequences in the terminal's own colours.
+
+    As in every run, the text must be free of control characters.
+    """
     looks = _COLOURS if has_colours else _PLAIN
     return "".join(
         f"\x1b[{look}m{run.text}\x1b[m" if (look := looks.get(run.tone)) else run.text for run in line

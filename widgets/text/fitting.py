@@ -1,4 +1,4 @@
-"""Cutting, padding and wrapping by terminal cells, never by characters."""
+"""Truncate, pad and wrap text by terminal cells instead of characters."""
 
 from __future__ import annotations
 
@@ -12,15 +12,17 @@ ELLIPSIS = "…"
 
 
 def text_width(text: str) -> int:
+    """Return the width of a string in terminal cells."""
     return len(text) if text.isascii() else cell_len(text)
 
 
 def cell_width(cell: Cell) -> int:
+    """Return the width of a run or line in terminal cells."""
     return sum(text_width(run.text) for run in as_line(cell))
 
 
 def head(text: str, width: int) -> str:
-    """The longest start of the text that is at most `width` cells wide."""
+    """Return the longest prefix of the text that fits in `width` cells."""
     if text.isascii():
         return text[: max(0, width)]
     used = 0
@@ -32,14 +34,17 @@ def head(text: str, width: int) -> str:
 
 
 def cut(text: str, width: int) -> str:
-    """The text in at most `width` cells, with an ellipsis when something was left out."""
+    """Truncate text to `width` cells, ending with an ellipsis if anything was removed."""
     if text_width(text) <= width:
         return text
     return head(text, width - 1) + ELLIPSIS if width > 0 else ""
 
 
 def cut_start(text: str, width: int) -> str:
-    """The same with its end kept: names in one cluster begin alike."""
+    """Truncate text to `width` cells by replacing its start with an ellipsis.
+
+    This suits names in a cluster, which often share a prefix.
+    """
     if text_width(text) <= width:
         return text
     at = len(text)
@@ -49,7 +54,7 @@ def cut_start(text: str, width: int) -> str:
 
 
 def cut_middle(text: str, width: int) -> str:
-    """The same with both of its ends kept."""
+    """Truncate text to `width` cells by replacing its middle with an ellipsis."""
     if text_width(text) <= width:
         return text
     start = head(text, (width - 1) // 2)
@@ -57,13 +62,14 @@ def cut_middle(text: str, width: int) -> str:
 
 
 def fit(text: str, width: int, align: Align = Align.LEFT) -> str:
-    """The text in exactly `width` cells."""
+    """Pad or truncate text to exactly `width` cells."""
     shown = cut(text, width)
     padding = " " * (width - text_width(shown))
     return padding + shown if align is Align.RIGHT else shown + padding
 
 
 def cut_line(whole: Line, width: int) -> Line:
+    """Truncate a line to `width` cells with an ellipsis. A spare run that does not fit is omitted instead."""
     if cell_width(whole) <= width:
         return whole
     kept: list[Run] = []
@@ -82,7 +88,7 @@ def cut_line(whole: Line, width: int) -> Line:
 
 
 def fit_line(cell: Cell, width: int, align: Align = Align.LEFT) -> Line:
-    """The cell in exactly `width` cells."""
+    """Pad or truncate a run or line to exactly `width` cells."""
     if isinstance(cell, Run) and cell.tone is not Tone.CHANGED:
         return (Run(fit(cell.text, width, align), cell.tone),)
     shown = cut_line(as_line(cell), width)
@@ -94,7 +100,7 @@ def fit_line(cell: Cell, width: int, align: Align = Align.LEFT) -> Line:
 
 
 def wrap_line(whole: Line, width: int) -> tuple[Line, ...]:
-    """The line broken into lines of at most `width` cells, at spaces where there are any."""
+    """Wrap a line to `width` cells, breaking at spaces where possible."""
     if width <= 0 or cell_width(whole) <= width:
         return (whole,)
     lines: list[Line] = []
@@ -119,6 +125,7 @@ def wrap_line(whole: Line, width: int) -> tuple[Line, ...]:
 
 
 def _words(whole: Line) -> Iterator[Run]:
+    """Split a line into runs that are each a word or a sequence of spaces, keeping their tones."""
     for run in whole:
         start = 0
         for at in range(1, len(run.text) + 1):
@@ -128,6 +135,7 @@ def _words(whole: Line) -> Iterator[Run]:
 
 
 def _pieces(word: Run, width: int) -> Iterator[Run]:
+    """Split a word into pieces of at most `width` cells."""
     rest = word.text
     while text_width(rest) > width:
         part = head(rest, width) or rest[0]
@@ -138,6 +146,7 @@ def _pieces(word: Run, width: int) -> Iterator[Run]:
 
 
 def _without_trailing_blank(runs: list[Run]) -> Line:
+    """Return the runs as a line, without any trailing runs of whitespace."""
     kept = list(runs)
     while kept and kept[-1].text.isspace():
         kept.pop()

@@ -1,4 +1,4 @@
-"""From lines of runs to strips, with as few segments as the styles allow."""
+"""Convert text runs to Textual strips with as few segments as possible."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.widgets.text.tones import ToneStyles
 
 
 def strip_of(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
-    """A strip of pieces that together are `width` cells wide; neighbours that look alike become one."""
+    """Build a strip from (text, style) pieces that total `width` cells, merging neighbours that look the same."""
     texts: list[str] = []
     styles: list[Style] = []
     for text, style in pieces:
@@ -32,11 +32,12 @@ def strip_of(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
 
 
 def line_strip(whole: Line, width: int, styles: ToneStyles) -> Strip:
+    """Convert a line to a styled strip of exactly `width` cells."""
     return strip_of(((run.text, styles[run.tone]) for run in fit_line(whole, width)), width)
 
 
 def _blank_looks_alike(text: str, style: Style, other: Style) -> bool:
-    """Whether blanks in one style cannot be told from blanks in the other."""
+    """Return whether `text` is whitespace that looks the same in both styles."""
     return (
         text.isspace()
         and style.bgcolor == other.bgcolor

@@ -1,4 +1,4 @@
-"""The one mapping from what is meant to how it looks, in variables of the theme."""
+"""The mapping from tones to styles, expressed in theme variables."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _BADGES: dict[Tone, str] = {
     Tone.BADGE_CYAN: "$text-accent",
     Tone.BADGE_GREY: "$foreground-muted",
 }
-# An ANSI theme has no half-transparent colours, so what is muted is dimmed by the terminal.
+# ANSI themes have no translucent colours, so the terminal dims muted text instead.
 _ANSI_RULES: dict[Tone, str] = {
     Tone.MUTED: "color: ansi_default; text-style: dim;",
     Tone.CURRENT: "background: transparent; text-style: bold reverse;",
@@ -51,11 +51,11 @@ SERIES_COLOURS: Final = {
     ":light": ("#005faf", "#5f0000", "#af00ff", "#00005f", "#000000", "#8787af"),
     ":ansi": ("ansi_cyan", "ansi_magenta", "ansi_green", "ansi_blue", "ansi_bright_magenta", "ansi_default"),
 }
-"""Of the lines of a chart, by theme: all apart for colour-blind eyes too, and where there are 256 colours."""
+"""The chart series colours by theme. They stay distinct with colour blindness and in 256 colours."""
 OWN_COLOURS: Final = {True: ("#e0e0e0", "#121212"), False: ("#1f1f1f", "#ffffff")}
-"""Ink and page for the terminal's own colours in a document, by whether the theme is dark."""
+"""The foreground and background that stand in for the terminal's defaults in exports, by whether the theme is dark."""
 
-# Sixteen colours have no soft one that is sure to differ from the page, and no colour has none at all.
+# With 16 colours, no subtle background is sure to differ from the default, and monochrome has none at all.
 _SELECTED_RULES: Final = (
     ("", "background: $primary-muted;"),
     (":ansi", "background: transparent; text-style: underline;"),
@@ -64,7 +64,7 @@ _SELECTED_RULES: Final = (
 
 
 def tone_css(widget_type: str) -> str:
-    """The rules of every tone for one type of widget, to be part of its DEFAULT_CSS."""
+    """Return the CSS rules for all tones and the selection, for a widget type's DEFAULT_CSS."""
     rules = (
         (widget_type, _RULES),
         (f"{widget_type}:ansi", _ANSI_RULES),
@@ -79,7 +79,7 @@ def tone_css(widget_type: str) -> str:
 
 
 def badge_css(widget_type: str) -> str:
-    """The rules of the badges, for the widgets that have any."""
+    """Return the CSS rules for the badge tones, for a widget type that shows badges."""
     return "\n".join(
         f"{widget_type} > .{TONE_CLASS[tone]} {{ color: {colour}; text-style: bold reverse; }}"
         for tone, colour in _BADGES.items()
@@ -87,10 +87,10 @@ def badge_css(widget_type: str) -> str:
 
 
 class ToneStyles:
-    """Rich styles of a widget by tone, kept until the theme or the widget's style changes.
+    """A cache of a widget's Rich styles by tone, valid until the theme or the widget's style changes.
 
-    Each is made when it is first drawn. As component classes all of them would be made whenever a widget is mounted
-    or gets the focus, which takes longer than to draw it.
+    Each style is computed on first use. As component classes, all of them would be computed whenever the widget
+    is mounted or focused, which takes longer than drawing it.
     """
 
     def __init__(self, widget: Widget) -> None:
@@ -99,20 +99,21 @@ class ToneStyles:
         self._selected_styles: dict[Tone, Style] = {}
 
     def forget(self) -> None:
-        """The widget's style may be another one; it is drawn again if a tone in it looks different."""
+        """Clear the cache, and refresh the widget if any style that it used has changed."""
         before, self._styles = self._styles, {}
         self._selected_styles.clear()
         if any(self[tone] != style for tone, style in before.items()):
             self._widget.refresh()
 
     def __getitem__(self, tone: Tone) -> Style:
+        """Return the style of a tone, computing it on first use."""
         style = self._styles.get(tone)
         if style is None:
             style = self._styles[tone] = self._styled(TONE_CLASS[tone]).rich_style
         return style
 
     def selected(self, tone: Tone) -> Style:
-        """The same on the background of the selected row, so that its colours can still be read."""
+        """Return a tone's style on the selected row's background, so that its colour stays readable."""
         style = self._selected_styles.get(tone)
         if style is None:
             background = self._styled(SELECTED_CLASS).partial_rich_style
@@ -120,10 +121,10 @@ class ToneStyles:
         return style
 
     def _styled(self, name: str) -> RenderStyles:
-        """What the rules say of a part of the widget that has this class."""
+        """Return the styles that the stylesheet gives to a child of the widget with the CSS class `name`."""
         part = DOMNode(classes=name)
         if not hasattr(part, "_attach"):
-            return self._widget.styles  # Readable without colours where Textual does this otherwise.
+            return self._widget.styles  # Textual's internals changed: stay readable, without tones.
         part._attach(self._widget)
         self._widget.app.stylesheet.apply(part, animate=False)
         return part.styles

@@ -1,4 +1,4 @@
-"""What `ktui schema check` asks and prints."""
+"""The implementation of `ktui schema check`."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ async def check(
     *,
     as_json: bool,
 ) -> int:
+    """Check a schema file's compatibility with a subject, print the result and return the exit code."""
     text = read_text(file)
 
     def ask() -> SchemaCheck:
@@ -38,6 +39,7 @@ async def check(
 
 
 def sentence(subject: str, file: str, outcome: SchemaCheck) -> str:
+    """Return a sentence that states whether the file is compatible with the subject, and if not, why."""
     if outcome.rule is None:
         return f"Subject {subject} does not exist yet, so {file} needs no compatibility check."
     if outcome.broken_with is not None:
@@ -49,6 +51,7 @@ def sentence(subject: str, file: str, outcome: SchemaCheck) -> str:
 
 
 def outcome_document(subject: str, outcome: SchemaCheck) -> dict[str, Any]:
+    """Return the result of a compatibility check as a JSON object."""
     return {
         "subject": subject,
         "compatible": outcome.broken_with is None,

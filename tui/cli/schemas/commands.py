@@ -1,4 +1,4 @@
-"""`ktui schema`: the subjects of a schema registry, their versions, and whether a file may follow them."""
+"""The `ktui schema` commands, which manage Schema Registry subjects, versions and compatibility."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def schema() -> None:
 
 
 def _registry_options(command: Callable[..., R]) -> Callable[..., R]:
-    """Hands the registry to the command as `registry`."""
+    """Add the connection and registry options to a command, and pass it a client as `registry`."""
 
     @wraps(command)
     def with_registry(target: ConnectionConfig, schema_registry: str | None, **given: Any) -> R:
@@ -45,6 +45,10 @@ def _registry_options(command: Callable[..., R]) -> Callable[..., R]:
 
 
 def _registry(typed: str | None, target: ConnectionConfig) -> SubjectRegistry:
+    """Create a Schema Registry client for the given URL, or for the profile's URL.
+
+    Raises ConfigError if neither is set.
+    """
     from ktui.adapters.schemas.subjects import SubjectRegistry
 
     url = typed or target.schema_registry
@@ -106,15 +110,17 @@ def diff(registry: SubjectRegistry, subject: str, old: int | None, new: int | No
 
 
 class _SchemaChange(ChangeCommand):
-    """The registry is asked, so the cluster need not be named."""
+    """A change command that uses only the Schema Registry, so it needs no broker address."""
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
+        """Create the registry client and run the command with the given options."""
         values = {**values_given(operation, given), "registry": _registry(given["schema_registry"], target)}
         run_command(lambda: self.make(operation, target, values, given))
 
     async def make(
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
+        """Validate the change, read its files, apply it to the registry and return the exit code."""
         from ktui.adapters.schemas.subjects import in_thread
         from ktui.tui.cli.changes.change_service import change_service
 
@@ -125,15 +131,17 @@ class _SchemaChange(ChangeCommand):
 
 
 class _Check(_SchemaChange):
-    """Takes what `register` takes, and only asks."""
+    """The `schema check` command, which takes the arguments of `register` but changes nothing."""
 
     def is_strict(self, ctx: click.Context) -> bool:
+        """Return False, because a compatibility check is read-only."""
         del ctx
         return False
 
     async def make(
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
+        """Check the schema file's compatibility and return the exit code."""
         from ktui.adapters.changes.operations.register_schema import kind_of
         from ktui.tui.cli.schemas.checking import check
 
@@ -144,14 +152,16 @@ class _Check(_SchemaChange):
 
 
 class _Compatibility(_SchemaChange):
-    """Without `--set` it only shows the rule."""
+    """The `schema compatibility` command, which only prints the level unless `--set` is given."""
 
     def is_strict(self, ctx: click.Context) -> bool:
+        """Return whether this invocation changes the level instead of printing it."""
         return ctx.params["rule"] is not None
 
     async def make(
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
+        """Print the compatibility level, or change it if `--set` was given, and return the exit code."""
         from ktui.tui.cli.schemas.reading import show_rule
 
         if values["rule"] is None:
