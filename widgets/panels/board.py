@@ -65,21 +65,23 @@ class PanelBoard(Widget, can_focus=True):
         self._moves_sideways = moves_sideways
         self._placed: tuple[PlacedPanel, ...] = ()
         self._selectables: tuple[Selectable, ...] = ()
-        self._at = 0
-        self._has_chosen = False
+        self._selected_index = 0
+        self._has_user_selected = False
         """Whether the user has selected anything. Until then, the first item is always selected."""
         self._strips: list[Strip] = []
-        self._made: dict[tuple[int, int], tuple[PlacedPanel, Region | None, list[Strip]]] = {}
+        self._panel_cache: dict[tuple[int, int], tuple[PlacedPanel, Region | None, list[Strip]]] = {}
         """The cached strips of each panel, by position. Most panels do not change between updates."""
 
     def show(self, placed: Sequence[PlacedPanel]) -> None:
         """Replace the panels, keeping the same item selected or else the item that took its position."""
-        before, number = self.selected, self._at
+        previous_key, previous_index = self.selected, self._selected_index
         self._placed = tuple(placed)
         self._selectables = tuple(_selectables(self._placed))
         keys = self.keys
-        self._at = keys.index(before) if before in keys else max(0, min(number, len(keys) - 1))
-        self._at = self._at if self._has_chosen else 0
+        self._selected_index = (
+            keys.index(previous_key) if previous_key in keys else max(0, min(previous_index, len(keys) - 1))
+        )
+        self._selected_index = self._selected_index if self._has_user_selected else 0
         self._redraw_changed()
 
     @property
@@ -89,12 +91,12 @@ class PanelBoard(Widget, can_focus=True):
     @property
     def selected(self) -> Hashable:
         """Return the key of the selected item, or None if nothing is selectable."""
-        return self._selectables[self._at].key if self._selectables else None
+        return self._selectables[self._selected_index].key if self._selectables else None
 
     @property
     def keys(self) -> Sequence[Hashable]:
         """Return the keys of all selectable items, in order."""
-        return [each.key for each in self._selectables]
+        return [item.key for item in self._selectables]
 
     def select(self, key: Hashable) -> None:
         """Select the item with this key. Raises ValueError if there is none."""
@@ -108,7 +110,7 @@ class PanelBoard(Widget, can_focus=True):
 
     def render_line(self, y: int) -> Strip:
         if not self._strips:
-            self._strips = self._drawn()
+            self._strips = self._build_strips()
         return self._strips[y] if y < len(self._strips) else Strip.blank(self.size.width, self.rich_style)
 
     def notify_style_update(self) -> None:
@@ -116,38 +118,44 @@ class PanelBoard(Widget, can_focus=True):
         super().notify_style_update()
         self._tones.forget()
         self._strips = []
-        self._made.clear()
+        self._panel_cache.clear()
 
     def _redraw_changed(self) -> None:
         """Rebuild the board and refresh only the panel rows that changed, since every repainted cell takes time."""
-        before, count = self._made, len(self._strips)
-        self._made = dict(before)
-        self._strips = self._drawn()
-        if before.keys() != self._made.keys() or len(self._strips) != count:
+        before, count = self._panel_cache, len(self._strips)
+        self._panel_cache = dict(before)
+        self._strips = self._build_strips()
+        if before.keys() != self._panel_cache.keys() or len(self._strips) != count:
             self.refresh()
             return
         changed: list[Region] = []
-        for place, (placed, _, strips) in self._made.items():
-            old = before[place]
+        for position, (placed, _, strips) in self._panel_cache.items():
+            old = before[position]
             if old[0].region != placed.region:
                 self.refresh()
                 return
-            rows = [y for y, (was, now) in enumerate(zip(old[2], strips, strict=True)) if was != now]
-            changed += [region.translate(place) for region in line_regions(rows, placed.region.width)]
+            rows = [
+                y
+                for y, (old_strip, new_strip) in enumerate(zip(old[2], strips, strict=True))
+                if old_strip != new_strip
+            ]
+            changed += [region.translate(position) for region in line_regions(rows, placed.region.width)]
         if changed:
             self.refresh(*changed)
 
-    def _drawn(self) -> list[Strip]:
+    def _build_strips(self) -> list[Strip]:
         """Combine all panels into one strip per screen line.
 
         Panels that share a line must be ordered from left to right.
         """
-        places = {(placed.region.x, placed.region.y) for placed in self._placed}
-        self._made = {place: made for place, made in self._made.items() if place in places}
+        positions = {(placed.region.x, placed.region.y) for placed in self._placed}
+        self._panel_cache = {
+            position: cached for position, cached in self._panel_cache.items() if position in positions
+        }
         pieces: dict[int, list[Strip]] = {}
-        chosen = self._selectables[self._at].region if self._selectables else None
+        selection = self._selectables[self._selected_index].region if self._selectables else None
         for placed in self._placed:
-            for y, strip in enumerate(self._panel(placed, chosen), placed.region.y):
+            for y, strip in enumerate(self._cached_panel_strips(placed, selection), placed.region.y):
                 line = pieces.setdefault(y, [])
                 gap = placed.region.x - sum(part.cell_length for part in line)
                 line += [Strip.blank(gap, self._tones[Tone.NORMAL]), strip] if gap > 0 else [strip]
@@ -157,35 +165,37 @@ class PanelBoard(Widget, can_focus=True):
             for y in range(max(pieces, default=-1) + 1)
         ]
 
-    def _panel(self, placed: PlacedPanel, chosen: Region | None) -> list[Strip]:
+    def _cached_panel_strips(self, placed: PlacedPanel, selection: Region | None) -> list[Strip]:
         """Return a panel's strips, rebuilding them only if the panel or its selected row changed."""
         region = placed.region
-        here = chosen if chosen is not None and region.contains_region(chosen) else None
-        made = self._made.get((region.x, region.y))
-        if made is None or made[1] != here or made[0] != placed:
-            made = placed, here, list(self._panel_strips(placed, here))
-            self._made[(region.x, region.y)] = made
-        return made[2]
+        own_selection = selection if selection is not None and region.contains_region(selection) else None
+        cached = self._panel_cache.get((region.x, region.y))
+        if cached is None or cached[1] != own_selection or cached[0] != placed:
+            cached = placed, own_selection, list(self._panel_strips(placed, own_selection))
+            self._panel_cache[(region.x, region.y)] = cached
+        return cached[2]
 
-    def _panel_strips(self, placed: PlacedPanel, chosen: Region | None) -> Iterator[Strip]:
+    def _panel_strips(self, placed: PlacedPanel, selection: Region | None) -> Iterator[Strip]:
         """Yield the strips of a panel's title, rows and bottom border, highlighting `selection`."""
         region, tone = placed.region, placed.panel.tone
-        row = chosen.y - region.y if chosen is not None else -1
-        yield self._head(placed, is_selected=row == 0)
+        row = selection.y - region.y if selection is not None else -1
+        yield self._title_strip(placed, is_selected=row == 0)
         for number in range(placed.row_count):
-            is_here = row == number + 1
+            is_selected = row == number + 1
             text = row_text(placed, number)
-            mark = Run(SELECTED_MARK if is_here else " ", Tone.MARK)
-            if is_here:
-                yield self._selected_row(placed, (mark, *text, Run("  ")))
+            mark = Run(SELECTED_MARK if is_selected else " ", Tone.MARK)
+            if is_selected:
+                yield self._selected_row_strip(placed, (mark, *text, Run("  ")))
             elif placed.is_boxed:
-                yield self._strip((Run("│", tone), mark, *text, Run("  "), Run("│", tone)), region.width)
+                yield self._build_strip(
+                    (Run("│", tone), mark, *text, Run("  "), Run("│", tone)), region.width
+                )
             else:
-                yield self._strip((mark, *text, Run("  ")), region.width)
+                yield self._build_strip((mark, *text, Run("  ")), region.width)
         if placed.is_boxed:
-            yield self._strip(foot_line(placed), region.width)
+            yield self._build_strip(foot_line(placed), region.width)
 
-    def _head(self, placed: PlacedPanel, *, is_selected: bool) -> Strip:
+    def _title_strip(self, placed: PlacedPanel, *, is_selected: bool) -> Strip:
         """Return a panel's top border, with the title highlighted if the panel itself is selected."""
         start, title, rest = head_line(placed)
         style = self._tones.selected if is_selected else self._tones.__getitem__
@@ -194,11 +204,11 @@ class PanelBoard(Widget, can_focus=True):
         before, after = ([(run.text, self._tones[run.tone]) for run in part] for part in (start, rest))
         return strip_of([*before, *pieces, *after], placed.region.width)
 
-    def _strip(self, line: Line, width: int) -> Strip:
+    def _build_strip(self, line: Line, width: int) -> Strip:
         """Convert a line of text runs to a styled strip."""
         return strip_of(((run.text, self._tones[run.tone]) for run in line), width)
 
-    def _selected_row(self, placed: PlacedPanel, line: Line) -> Strip:
+    def _selected_row_strip(self, placed: PlacedPanel, line: Line) -> Strip:
         """Return the highlighted strip of the selected row, between the panel's side borders if it has any."""
         side = [("│", self._tones[placed.panel.tone])] if placed.is_boxed else []
         inside = [(run.text, self._tones.selected(run.tone)) for run in line]
@@ -214,13 +224,15 @@ class PanelBoard(Widget, can_focus=True):
         """Select the nearest item in the given direction."""
         if not self._selectables:
             return
-        here = self._selectables[self._at].region
+        current = self._selectables[self._selected_index].region
         distance = _DISTANCES[towards]
-        found = [
-            (far, at) for at, each in enumerate(self._selectables) if (far := distance(here, each.region))
+        candidates = [
+            (offset, index)
+            for index, item in enumerate(self._selectables)
+            if (offset := distance(current, item.region))
         ]
-        if found:
-            self._select(min(found)[1])
+        if candidates:
+            self._select(min(candidates)[1])
 
     def action_edge(self, place: int) -> None:
         """Select the first item if `place` is 0, or the last if it is -1."""
@@ -229,10 +241,12 @@ class PanelBoard(Widget, can_focus=True):
 
     def action_next_panel(self, step: int = 1) -> None:
         """Select the first item of the next panel that has any, wrapping around. A `step` of -1 goes back."""
-        panels = list(dict.fromkeys(each.panel for each in self._selectables))
+        panels = list(dict.fromkeys(item.panel for item in self._selectables))
         if panels:
-            wanted = panels[(panels.index(self._selectables[self._at].panel) + step) % len(panels)]
-            self._select(next(at for at, each in enumerate(self._selectables) if each.panel == wanted))
+            target = panels[
+                (panels.index(self._selectables[self._selected_index].panel) + step) % len(panels)
+            ]
+            self._select(next(index for index, item in enumerate(self._selectables) if item.panel == target))
 
     def action_open(self) -> None:
         """Post `Opened` for the selected item."""
@@ -241,28 +255,28 @@ class PanelBoard(Widget, can_focus=True):
 
     def on_click(self, event: events.Click) -> None:
         """Select the clicked item, and open it on a double click."""
-        for at, each in enumerate(self._selectables):
-            if each.region.contains(event.x, event.y):
-                self._select(at)
+        for index, item in enumerate(self._selectables):
+            if item.region.contains(event.x, event.y):
+                self._select(index)
                 if event.chain == 2:
                     self.action_open()
 
-    def _select(self, at: int) -> None:
+    def _select(self, index: int) -> None:
         """Select the item at `index`, and redraw and post `Moved` if the selection changed."""
-        self._has_chosen = True
-        if at != self._at:
-            self._at = at
+        self._has_user_selected = True
+        if index != self._selected_index:
+            self._selected_index = index
             self._redraw_changed()
             self.post_message(self.Moved())
 
 
 def _selectables(placed: Sequence[PlacedPanel]) -> Iterator[Selectable]:
     """Yield every panel title and visible row that has a key."""
-    for number, each in enumerate(placed):
-        x, y, width, _ = each.region
-        if each.panel.key is not None:
-            yield Selectable(each.panel.key, number, Region(x, y, width, 1))
-        for row, content in enumerate(each.panel.rows[: each.row_count]):
+    for number, placed_panel in enumerate(placed):
+        x, y, width, _ = placed_panel.region
+        if placed_panel.panel.key is not None:
+            yield Selectable(placed_panel.panel.key, number, Region(x, y, width, 1))
+        for row, content in enumerate(placed_panel.panel.rows[: placed_panel.row_count]):
             if content.key is not None:
                 yield Selectable(content.key, number, Region(x, y + 1 + row, width, 1))
 
@@ -270,29 +284,34 @@ def _selectables(placed: Sequence[PlacedPanel]) -> Iterator[Selectable]:
 Distance = Callable[[Region, Region], tuple[int, int] | None]
 
 
-def _below(here: Region, there: Region) -> tuple[int, int] | None:
+def _distance_below(origin: Region, other: Region) -> tuple[int, int] | None:
     """Return a sort key for how far `other` is below `origin`, or None if it is not below."""
-    is_there = there.y > here.y and there.x < here.right and here.x < there.right
-    return (there.y - here.y, there.x) if is_there else None
+    is_below = other.y > origin.y and other.x < origin.right and origin.x < other.right
+    return (other.y - origin.y, other.x) if is_below else None
 
 
-def _above(here: Region, there: Region) -> tuple[int, int] | None:
+def _distance_above(origin: Region, other: Region) -> tuple[int, int] | None:
     """Return a sort key for how far `other` is above `origin`, or None if it is not above."""
-    is_there = there.y < here.y and there.x < here.right and here.x < there.right
-    return (here.y - there.y, there.x) if is_there else None
+    is_above = other.y < origin.y and other.x < origin.right and origin.x < other.right
+    return (origin.y - other.y, other.x) if is_above else None
 
 
-def _right_of(here: Region, there: Region) -> tuple[int, int] | None:
+def _distance_right(origin: Region, other: Region) -> tuple[int, int] | None:
     """Return a sort key for how near `other` is to `origin`, or None if it is not to the right."""
-    return (abs(there.y - here.y), there.x) if there.x >= here.right else None
+    return (abs(other.y - origin.y), other.x) if other.x >= origin.right else None
 
 
-def _left_of(here: Region, there: Region) -> tuple[int, int] | None:
+def _distance_left(origin: Region, other: Region) -> tuple[int, int] | None:
     """Return a sort key for how near `other` is to `origin`, or None if it is not to the left."""
-    return (abs(there.y - here.y), -there.x) if there.right <= here.x else None
+    return (abs(other.y - origin.y), -other.x) if other.right <= origin.x else None
 
 
-_DISTANCES: dict[str, Distance] = {"up": _above, "down": _below, "left": _left_of, "right": _right_of}
+_DISTANCES: dict[str, Distance] = {
+    "up": _distance_above,
+    "down": _distance_below,
+    "left": _distance_left,
+    "right": _distance_right,
+}
 
 
 __getattr__ = old_names_of(__name__)

@@ -67,12 +67,12 @@ def head_line(placed: PlacedPanel) -> tuple[Line, Line, Line]:
     """
     panel, width, tone = placed.panel, placed.region.width, placed.panel.tone
     start, end = ("╭─", "─╮") if placed.is_boxed else ("─", "─")
-    room = width - len(start) - len(end) - 2
-    notes = panel.notes if cell_width(panel.title) + cell_width(panel.notes) + 3 <= room else ()
-    title = cut_line(panel.title, room)
-    left = room - cell_width(title) - (cell_width(notes) + 2 if notes else 0)
+    available = width - len(start) - len(end) - 2
+    notes = panel.notes if cell_width(panel.title) + cell_width(panel.notes) + 3 <= available else ()
+    title = cut_line(panel.title, available)
+    remaining = available - cell_width(title) - (cell_width(notes) + 2 if notes else 0)
     shown_notes = (Run(" "), *notes, Run(" ")) if notes else ()
-    return (Run(start, tone),), title, (Run("─" * left, tone), *shown_notes, Run(end, tone))
+    return (Run(start, tone),), title, (Run("─" * remaining, tone), *shown_notes, Run(end, tone))
 
 
 def foot_line(placed: PlacedPanel) -> Line:
@@ -83,5 +83,5 @@ def foot_line(placed: PlacedPanel) -> Line:
 def row_text(placed: PlacedPanel, number: int) -> Line:
     """Return the text of row `number`, padded or truncated to the panel's inner width."""
     rows = placed.panel.rows
-    whole = rows[number].line if number < len(rows) else ()
-    return fit_line(whole, inner_width(placed.region.width, is_boxed=placed.is_boxed))
+    content = rows[number].line if number < len(rows) else ()
+    return fit_line(content, inner_width(placed.region.width, is_boxed=placed.is_boxed))

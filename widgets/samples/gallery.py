@@ -131,50 +131,58 @@ class Gallery(App[None]):
 
     def action_new(self) -> None:
         """Open a sample form for creating a topic."""
-        self.push_screen(FormScreen("New topic", FIELDS, check=_check, submit=_submit, preview=_preview))
+        self.push_screen(
+            FormScreen(
+                "New topic",
+                FIELDS,
+                check=_validate_topic_form,
+                submit=_simulate_submit,
+                preview=_command_preview,
+            )
+        )
 
     @on(BigTable.MarkToggled)
-    def _mark(self, event: BigTable.MarkToggled) -> None:
+    def _toggle_mark(self, event: BigTable.MarkToggled) -> None:
         """Mark or unmark a table row."""
         self._marked ^= {event.key}
         self._show_rows()
 
     @on(BigTable.HeaderClicked)
-    def _sort(self, event: BigTable.HeaderClicked) -> None:
+    def _show_sort_column(self, event: BigTable.HeaderClicked) -> None:
         """Move the sort indicator to the clicked column."""
         event.table.sort = (event.column, True)
 
     @on(FilterBar.FilterChanged)
     @on(FilterBar.FilterClosed)
-    def _filter(self) -> None:
+    def _apply_filter(self) -> None:
         """Simulate filtering the sample table, and show the row count in the filter bar."""
         self._show_rows()
         rows = self.query_one("#table", BigTable).model.count
         self.query_one(FilterBar).set_note(line(Run(f"{rows:,} of {TOPICS:,}", Tone.MUTED)))
 
     @on(ConfirmName.Confirmed)
-    async def _delete(self, event: ConfirmName.Confirmed) -> None:
+    async def _simulate_deletion(self, event: ConfirmName.Confirmed) -> None:
         """Show a deletion's progress in the dialog, and report success a second later."""
         event.dialog.set_status((line("The deletion was accepted. Waiting for it to complete."),))
         self.set_timer(1, lambda: event.dialog.finish((line(Run("The topic was deleted.", Tone.GOOD)),)))
 
 
-def _check(values: Values) -> Values:
+def _validate_topic_form(values: Values) -> Values:
     """Return an error for the name field if it matches the existing sample topic."""
     name = values["name"]
     return {"name": "this topic already exists"} if name == "invoices" else {}
 
 
-async def _submit(values: Values) -> FormOutcome:
+async def _simulate_submit(values: Values) -> FormOutcome:
     """Simulate creating a topic: wait a second, then fail only for a replication factor of 5."""
     await asyncio.sleep(1)
     if values["rf"] == "5":
-        sentence = "Replication factor 5 is larger than the 3 brokers that are up."
-        return FormOutcome(ok=False, sentence=sentence, errors={"rf": "3 at most"})
+        message = "Replication factor 5 is larger than the 3 brokers that are up."
+        return FormOutcome(ok=False, sentence=message, errors={"rf": "3 at most"})
     return FormOutcome(ok=True)
 
 
-def _preview(values: Values) -> str:
+def _command_preview(values: Values) -> str:
     """Return the `ktui topic create` command that matches the form's values."""
     partitions = values["partitions"] or "1"
     return f"ktui topic create {values['name'] or 'NAME'} --partitions {partitions} --replication-factor {values['rf']}"
@@ -191,7 +199,7 @@ class MadeUpTopics:
 
     def row(self, index: int) -> Row:
         """Generate the row of the sample topic at `index`."""
-        health, sign = HEALTH[(index % 97 == 5) + (index % 31 == 7) * 2 + (index % 113 == 11) * 3]
+        health, symbol = HEALTH[(index % 97 == 5) + (index % 31 == 7) * 2 + (index % 113 == 11) * 3]
         rate = (index * 7919) % 9000 + (self._turn if index % 10 == 3 else 0)
         cells = (
             Run(f"topic-{index:06d}.events"),
@@ -203,7 +211,7 @@ class MadeUpTopics:
             Run("7d", Tone.MUTED),
             Run("delete", Tone.MUTED),
         )
-        return Row(index, cells, marked=index in self._marked, sign=sign)
+        return Row(index, cells, marked=index in self._marked, sign=symbol)
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the row index for a key, which is the key itself, or None if there is no such row."""

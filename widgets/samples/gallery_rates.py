@@ -28,10 +28,10 @@ ASCII: Final = SparkShape(Glyphs.ASCII)
 
 def rates(kind: int, turn: int) -> Values:
     """Return the latest sample rates for a traffic pattern, given as an index into `KINDS`."""
-    return tuple(_rate(kind, number) for number in range(turn, turn + (4 if kind == 5 else SAMPLES)))
+    return tuple(_sample_rate(kind, number) for number in range(turn, turn + (4 if kind == 5 else SAMPLES)))
 
 
-def _rate(kind: int, number: int) -> float | None:
+def _sample_rate(kind: int, number: int) -> float | None:
     """Return sample `number` of the traffic pattern `kind`, or None for a gap."""
     wave = 5000 + 3000 * sin(number / 19) + 300 * sin(number * 1.7)
     in_last_half = number % SAMPLES > SAMPLES // 2
@@ -51,10 +51,10 @@ KINDS: Final = ("busy", "broker was down", "bursts", "stopped", "silent", "new")
 
 def rate_rows(turn: int) -> RowModel:
     """Return a table of sample sparklines with one row per traffic pattern, `turn` seconds in."""
-    return TupleModel([_row(kind, turn) for kind in range(len(KINDS))])
+    return TupleModel([_rate_row(kind, turn) for kind in range(len(KINDS))])
 
 
-def _row(kind: int, turn: int) -> Row:
+def _rate_row(kind: int, turn: int) -> Row:
     """Return a row that shows one sample traffic pattern in every sparkline style."""
     values = rates(kind, turn)
     newest = values[-1]

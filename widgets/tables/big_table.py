@@ -26,7 +26,7 @@ MOST_DRAWN = 1_000
 
 
 @frozen
-class _Painted:
+class _RenderedLine:
     """A cached strip, with the row and cursor state that it was rendered from."""
 
     strip: Strip
@@ -127,13 +127,13 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._model: RowModel = EMPTY_MODEL
         self._key: Hashable | None = None
         self._index = -1
-        self._announced: Hashable | None = None
-        self._painted: dict[int, _Painted] = {}
+        self._highlighted_key: Hashable | None = None
+        self._painted: dict[int, _RenderedLine] = {}
         """The rendered lines, by screen line."""
-        self._drawn: dict[int, _Painted] = {}
+        self._row_cache: dict[int, _RenderedLine] = {}
         """The rendered rows by index in the current model, so that scrolling does not rebuild them."""
         self._painted_width = -1
-        self._swapping = False
+        self._is_repaint_deferred = False
         self._known_body_height = 0
         self._reveal_on_resize = True
 
@@ -166,7 +166,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     @property
     def shown_columns(self) -> tuple[str, ...]:
         """Return the keys of the columns that fit in the current width."""
-        return tuple(placed.spec.key for placed in self._painter.placed(self._view.width))
+        return tuple(placed.spec.key for placed in self._painter.placed(self._content_size.width))
 
     def set_columns(self, columns: Sequence[ColumnSpec]) -> None:
         """Replace the columns, repainting the table if they changed."""
@@ -198,18 +198,18 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
 
         Only the rows that changed are repainted.
         """
-        anchor = self._anchor()
+        anchor = self._scroll_anchor()
         self._model = model
-        self._drawn.clear()
-        self._find_cursor()
-        self._swapping = True
+        self._row_cache.clear()
+        self._restore_cursor()
+        self._is_repaint_deferred = True
         if self.virtual_size.height != model.count + HEADER_HEIGHT:
             self.virtual_size = Size(0, model.count + HEADER_HEIGHT)
-        self._hold_view(anchor)
-        self._swapping = False
+        self._restore_scroll(anchor)
+        self._is_repaint_deferred = False
         self._reveal_on_resize |= not self._body_height
         self._repaint_changed()
-        self._announce()
+        self._post_highlighted()
 
     def move_to_key(self, key: Hashable) -> bool:
         """Move the cursor to the row with this key, and return whether the row exists."""
@@ -226,26 +226,26 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         index = max(0, min(index, count - 1))
         if index != self._index:
             self._index, self._key = index, self._model.row(index).key
-        top = self._top_showing(self._index, self.scroll_offset.y)
+        top = self._offset_to_reveal(self._index, self.scroll_offset.y)
         if top == self.scroll_offset.y:
             self._repaint_changed()
         else:
             self._scroll_rows_to(top)
-        self._announce()
+        self._post_highlighted()
 
     # Cursor and viewport
 
     @property
     def _body_height(self) -> int:
         """Return the number of screen lines available for rows, below the header."""
-        return max(0, self._view.height - HEADER_HEIGHT)
+        return max(0, self._content_size.height - HEADER_HEIGHT)
 
     @property
-    def _view(self) -> Size:
+    def _content_size(self) -> Size:
         """Return the size of the visible content area, excluding scrollbars."""
         return self.scrollable_content_region.size
 
-    def _find_cursor(self) -> None:
+    def _restore_cursor(self) -> None:
         """Put the cursor on its row in the new model, or on the nearest index if the row is gone.
 
         With `follow_top`, a cursor on the first row stays there.
@@ -261,7 +261,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         else:
             self._index = -1
 
-    def _anchor(self) -> _Anchor | None:
+    def _scroll_anchor(self) -> _Anchor | None:
         """Return the row to hold in place during an update: the cursor's row if visible, or else the first
         visible row.
         """
@@ -271,7 +271,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         first = self._painted.get(HEADER_HEIGHT)
         return _Anchor(first.row.key, 0, is_cursor=False) if first and first.row else None
 
-    def _hold_view(self, anchor: _Anchor | None) -> None:
+    def _restore_scroll(self, anchor: _Anchor | None) -> None:
         """Scroll so that the anchor row stays on its screen line. A table scrolled to the top stays there."""
         top = self.scroll_offset.y
         if anchor and top > 0:
@@ -279,10 +279,10 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
             top = top if index is None else index - anchor.line
         top = max(0, min(top, self._model.count - self._body_height))
         if anchor and anchor.is_cursor and self._index >= 0:
-            top = self._top_showing(self._index, top)
+            top = self._offset_to_reveal(self._index, top)
         self._scroll_rows_to(top)
 
-    def _top_showing(self, index: int, top: int) -> int:
+    def _offset_to_reveal(self, index: int, top: int) -> int:
         """Return the scroll offset nearest to `top` at which row `index` is visible."""
         return max(0, min(max(top, index - self._body_height + 1), index)) if self._body_height else top
 
@@ -291,17 +291,17 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         if top != self.scroll_offset.y:
             self.scroll_to(y=top, animate=False, force=True)
 
-    def _announce(self) -> None:
+    def _post_highlighted(self) -> None:
         """Post `Highlighted` if the cursor's key has changed since it was last posted."""
-        if self.cursor_key != self._announced:
-            self._announced = self.cursor_key
+        if self.cursor_key != self._highlighted_key:
+            self._highlighted_key = self.cursor_key
             self.post_message(self.Highlighted(self, self.cursor_key, index=self._index))
 
     def on_resize(self) -> None:
         """Keep a visible cursor in view when the table gets shorter."""
         top = self.scroll_offset.y
         if self._reveal_on_resize or top <= self._index < top + self._known_body_height:
-            self._scroll_rows_to(self._top_showing(max(0, self._index), top))
+            self._scroll_rows_to(self._offset_to_reveal(max(0, self._index), top))
         self._known_body_height = self._body_height
         self._reveal_on_resize = not self._body_height
 
@@ -311,41 +311,41 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         """Move the scrollbar and repaint only the lines that scrolling changed."""
         if self.show_vertical_scrollbar:
             self.vertical_scrollbar.position = new_value
-        if round(old_value) != round(new_value) and not self._swapping:
+        if round(old_value) != round(new_value) and not self._is_repaint_deferred:
             self._repaint_changed()
 
     def notify_style_update(self) -> None:
         """Discard the cached styles and lines after a style change."""
         super().notify_style_update()
         self._tones.forget()
-        self._forget_lines()
+        self._clear_line_caches()
 
     def render_line(self, y: int) -> Strip:
-        self._forget_other_widths(self._view.width)
+        self._invalidate_if_resized(self._content_size.width)
         painted = self._painted.get(y)
         if painted is None:
             painted = self._painted[y] = self._paint(y, None)
         return painted.strip
 
-    def _forget_other_widths(self, width: int) -> None:
+    def _invalidate_if_resized(self, width: int) -> None:
         """Clear the line caches if they were rendered for a different width."""
         if self._painted_width != width:
             self._painted_width = width
-            self._forget_lines()
+            self._clear_line_caches()
 
-    def _forget_lines(self) -> None:
+    def _clear_line_caches(self) -> None:
         self._painted.clear()
-        self._drawn.clear()
+        self._row_cache.clear()
 
     def _repaint_all(self) -> None:
         """Clear the line caches and refresh the whole table."""
-        self._forget_lines()
+        self._clear_line_caches()
         self.refresh()
 
     def _repaint_changed(self, lines: Iterable[int] | None = None) -> None:
         """Render the given screen lines (all by default) and refresh those that changed."""
-        width, height = self._view
-        self._forget_other_widths(width)
+        width, height = self._content_size
+        self._invalidate_if_resized(width)
         if lines is None:  # Drop lines below the viewport: they would be stale if the table grew again.
             self._painted = {y: painted for y, painted in self._painted.items() if y < height}
         changed: list[int] = []
@@ -359,28 +359,28 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         if changed:
             self.refresh(*line_regions(changed, width))
 
-    def _paint(self, y: int, old: _Painted | None) -> _Painted:
+    def _paint(self, y: int, old: _RenderedLine | None) -> _RenderedLine:
         """Render screen line `y` (header, row or filler), reusing a cached line if it is unchanged."""
         width = self._painted_width
         if y < HEADER_HEIGHT:
-            return _Painted(self._painter.header(width, self._sort))
+            return _RenderedLine(self._painter.header(width, self._sort))
         index = self.scroll_offset.y + y - HEADER_HEIGHT
         if index >= self._model.count:
             is_empty = not self._model.count and y == EMPTY_TEXT_LINE
-            return _Painted(self._painter.sentence(self._empty_text if is_empty else "", width))
-        cursor, drawn = index == self._index, self._drawn.get(index)
-        if drawn and drawn.cursor == cursor:
-            return drawn
-        row = drawn.row if drawn and drawn.row else self._model.row(index)
-        is_as_before = old and old.row == row and old.cursor == cursor
+            return _RenderedLine(self._painter.sentence(self._empty_text if is_empty else "", width))
+        cursor, cached = index == self._index, self._row_cache.get(index)
+        if cached and cached.cursor == cursor:
+            return cached
+        row = cached.row if cached and cached.row else self._model.row(index)
+        is_unchanged = old and old.row == row and old.cursor == cursor
         new = (
             old
-            if old and is_as_before
-            else _Painted(self._painter.row(row, width, cursor=cursor), row, cursor)
+            if old and is_unchanged
+            else _RenderedLine(self._painter.row(row, width, cursor=cursor), row, cursor)
         )
-        if len(self._drawn) >= MOST_DRAWN:
-            self._drawn.clear()
-        self._drawn[index] = new
+        if len(self._row_cache) >= MOST_DRAWN:
+            self._row_cache.clear()
+        self._row_cache[index] = new
         return new
 
     # Keys and mouse
@@ -392,11 +392,11 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def action_page(self, pages: int) -> None:
         """Scroll the table and move the cursor by `pages` screenfuls."""
         step = pages * max(1, self._body_height)
-        highest = max(0, self._model.count - self._body_height)
-        top = max(0, min(self.scroll_offset.y + step, highest))
-        self._swapping = True
+        max_top = max(0, self._model.count - self._body_height)
+        top = max(0, min(self.scroll_offset.y + step, max_top))
+        self._is_repaint_deferred = True
         self._scroll_rows_to(top)
-        self._swapping = False
+        self._is_repaint_deferred = False
         self.move_to_index(self._index + step)
 
     def action_first(self) -> None:
@@ -425,7 +425,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         if offset is None:
             return
         if offset.y < HEADER_HEIGHT:
-            column = self._painter.column_at(offset.x, self._view.width)
+            column = self._painter.column_at(offset.x, self._content_size.width)
             if column is not None:
                 self.post_message(self.HeaderClicked(self, column))
             return

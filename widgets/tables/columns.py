@@ -27,42 +27,42 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
 
     Columns keep their order and are one cell apart.
     """
-    kept = _kept(columns, width)
-    widths = {index: columns[index].least for index in kept}
-    spare = width - _total(widths)
-    for index in kept:
-        more = max(0, min(spare, columns[index].width - widths[index]))
-        widths[index] += more
-        spare -= more
-    beyond = max(0, min(spare, width - WIDEST))
-    spare -= beyond
-    growing = [index for index in kept if columns[index].grow]
-    for turn, index in enumerate(growing):
-        share = max(0, spare) // (len(growing) - turn) + (beyond if index == kept[-1] else 0)
+    visible = _fitting_columns(columns, width)
+    widths = {index: columns[index].least for index in visible}
+    spare = width - _total_width(widths)
+    for index in visible:
+        extra = max(0, min(spare, columns[index].width - widths[index]))
+        widths[index] += extra
+        spare -= extra
+    excess = max(0, min(spare, width - WIDEST))
+    spare -= excess
+    growing = [index for index in visible if columns[index].grow]
+    for position, index in enumerate(growing):
+        share = max(0, spare) // (len(growing) - position) + (excess if index == visible[-1] else 0)
         if columns[index].max_width:
             share = min(share, max(0, columns[index].max_width - widths[index]))
         widths[index] += share
         spare -= share
-    return _placed(columns, widths)
+    return _place_columns(columns, widths)
 
 
-def _kept(columns: Sequence[ColumnSpec], width: int) -> list[int]:
+def _fitting_columns(columns: Sequence[ColumnSpec], width: int) -> list[int]:
     """Return the indexes of the columns to show, dropping the highest ranks until the rest fit."""
-    kept = list(range(len(columns)))
-    while _total({index: columns[index].least + columns[index].leaves for index in kept}) > width:
-        worst = max(kept, key=lambda index: (columns[index].rank, index))
-        if columns[worst].rank == 0:
+    visible = list(range(len(columns)))
+    while _total_width({index: columns[index].least + columns[index].leaves for index in visible}) > width:
+        least_important = max(visible, key=lambda index: (columns[index].rank, index))
+        if columns[least_important].rank == 0:
             break
-        kept.remove(worst)
-    return kept
+        visible.remove(least_important)
+    return visible
 
 
-def _total(widths: dict[int, int]) -> int:
+def _total_width(widths: dict[int, int]) -> int:
     """Return the sum of the column widths and the gaps between them."""
     return sum(widths.values()) + GAP * max(0, len(widths) - 1)
 
 
-def _placed(columns: Sequence[ColumnSpec], widths: dict[int, int]) -> tuple[Placed, ...]:
+def _place_columns(columns: Sequence[ColumnSpec], widths: dict[int, int]) -> tuple[Placed, ...]:
     """Position the columns from left to right, given their widths by index."""
     placed: list[Placed] = []
     start = 0

@@ -37,29 +37,29 @@ def row_runs(row: Row, columns: Sequence[Placed], width: int, *, is_selected: bo
     The caller applies the row's tone to runs in the normal tone.
     """
     yield Run(SELECTED_MARK if is_selected else " ", Tone.MARK)
-    yield from fit_line(_sign(row), GUTTER - 1)
+    yield from fit_line(_gutter_symbol(row), GUTTER - 1)
     used = GUTTER
     for placed in columns:
-        room = min(placed.width, width - used)
+        cell_width = min(placed.width, width - used)
         cell: Cell = row.cells[placed.index] if placed.index < len(row.cells) else ()
-        yield from _fitted(cell, room, placed.spec)
-        used += room
+        yield from _fit_cell(cell, cell_width, placed.spec)
+        used += cell_width
         gap = min(GAP, width - used)
         yield Run(" " * gap)
         used += gap
     yield Run(" " * (width - used))
 
 
-def _sign(row: Row) -> Run:
+def _gutter_symbol(row: Row) -> Run:
     """Return the mark for a marked row, or otherwise the row's own symbol."""
     if row.marked:
         return Run(MARK_SIGN, Tone.MARK)
     return row.sign if isinstance(row.sign, Run) else Run(row.sign)
 
 
-def _fitted(cell: Cell, width: int, spec: ColumnSpec) -> Line:
+def _fit_cell(cell: Cell, width: int, spec: ColumnSpec) -> Line:
     """Pad or truncate a cell to its column's width. Names are truncated in the middle."""
-    whole = as_line(cell)
-    if spec.holds_names and len(whole) == 1:
-        whole = (Run(cut_middle(whole[0].text, width), whole[0].tone),)
-    return fit_line(whole[0] if len(whole) == 1 else whole, width, spec.align)
+    runs = as_line(cell)
+    if spec.holds_names and len(runs) == 1:
+        runs = (Run(cut_middle(runs[0].text, width), runs[0].tone),)
+    return fit_line(runs[0] if len(runs) == 1 else runs, width, spec.align)

@@ -9,7 +9,7 @@ from textual.color import Color
 from textual.filter import LineFilter
 from textual.scrollbar import ScrollBarRender
 
-_SIGNS: Final = {
+_REPLACEMENTS: Final = {
     "▁▂▃▄▅▆▇█": "_.:-=+*#",
     "●○◆▲▼✕✓": "o.@!vx+",
     "…·≈▏": "~.~|",
@@ -19,9 +19,9 @@ _SIGNS: Final = {
     "▔▕▎▊▌▐▀░▒▓": "-|||>|-.:#",
 }
 TABLE: Final = str.maketrans({
-    sign: plain for signs, plains in _SIGNS.items() for sign, plain in zip(signs, plains, strict=True)
+    sign: plain for signs, plains in _REPLACEMENTS.items() for sign, plain in zip(signs, plains, strict=True)
 })  # fmt: skip
-SIGNS: Final = frozenset("".join(_SIGNS))
+SIGNS: Final = frozenset("".join(_REPLACEMENTS))
 """The characters that have an ASCII replacement."""
 
 

@@ -29,7 +29,7 @@ def escaped(line: Line, *, has_colours: bool = True) -> str:
 
     As in every run, the text must be free of control characters.
     """
-    looks = _COLOURS if has_colours else _PLAIN
+    codes = _COLOURS if has_colours else _PLAIN
     return "".join(
-        f"\x1b[{look}m{run.text}\x1b[m" if (look := looks.get(run.tone)) else run.text for run in line
+        f"\x1b[{code}m{run.text}\x1b[m" if (code := codes.get(run.tone)) else run.text for run in line
     )

@@ -26,10 +26,10 @@ def head(text: str, width: int) -> str:
     if text.isascii():
         return text[: max(0, width)]
     used = 0
-    for at, character in enumerate(text):
+    for index, character in enumerate(text):
         used += cell_len(character)
         if used > width:
-            return text[:at]
+            return text[:index]
     return text
 
 
@@ -47,10 +47,10 @@ def cut_start(text: str, width: int) -> str:
     """
     if text_width(text) <= width:
         return text
-    at = len(text)
-    while at and text_width(text[at - 1 :]) < width:
-        at -= 1
-    return ELLIPSIS + text[at:] if width > 0 else ""
+    index = len(text)
+    while index and text_width(text[index - 1 :]) < width:
+        index -= 1
+    return ELLIPSIS + text[index:] if width > 0 else ""
 
 
 def cut_middle(text: str, width: int) -> str:
@@ -72,19 +72,19 @@ def cut_line(whole: Line, width: int) -> Line:
     """Truncate a line to `width` cells with an ellipsis. A spare run that does not fit is omitted instead."""
     if cell_width(whole) <= width:
         return whole
-    kept: list[Run] = []
-    left = width
-    for at, run in enumerate(whole):
-        is_last = all(not later.text or later.is_spare for later in whole[at + 1 :])
+    runs: list[Run] = []
+    remaining = width
+    for index, run in enumerate(whole):
+        is_last = all(not later.text or later.is_spare for later in whole[index + 1 :])
         needed = text_width(run.text)
-        if needed < left or (needed == left and is_last):
-            kept.append(run)
-            left -= needed
+        if needed < remaining or (needed == remaining and is_last):
+            runs.append(run)
+            remaining -= needed
             continue
-        if left > 0 and not run.is_spare:
-            kept.append(Run(head(run.text, left - 1) + ELLIPSIS, run.tone))
+        if remaining > 0 and not run.is_spare:
+            runs.append(Run(head(run.text, remaining - 1) + ELLIPSIS, run.tone))
         break
-    return tuple(kept)
+    return tuple(runs)
 
 
 def fit_line(cell: Cell, width: int, align: Align = Align.LEFT) -> Line:
@@ -106,35 +106,35 @@ def wrap_line(whole: Line, width: int) -> tuple[Line, ...]:
     lines: list[Line] = []
     current: list[Run] = []
     used = 0
-    for word in _words(whole):
-        for piece in _pieces(word, width):
-            blank = piece.text.isspace()
+    for word in _split_words(whole):
+        for piece in _split_long_word(word, width):
+            is_space = piece.text.isspace()
             size = text_width(piece.text)
             if used + size > width:
-                if not blank:
-                    lines.append(_without_trailing_blank(current))
+                if not is_space:
+                    lines.append(_strip_trailing_spaces(current))
                     current, used = [piece], size
                 continue
-            if blank and not current and lines:
+            if is_space and not current and lines:
                 continue
             current.append(piece)
             used += size
     if current:
-        lines.append(_without_trailing_blank(current))
+        lines.append(_strip_trailing_spaces(current))
     return tuple(lines)
 
 
-def _words(whole: Line) -> Iterator[Run]:
+def _split_words(line: Line) -> Iterator[Run]:
     """Split a line into runs that are each a word or a sequence of spaces, keeping their tones."""
-    for run in whole:
+    for run in line:
         start = 0
-        for at in range(1, len(run.text) + 1):
-            if at == len(run.text) or (run.text[at] == " ") != (run.text[at - 1] == " "):
-                yield Run(run.text[start:at], run.tone)
-                start = at
+        for index in range(1, len(run.text) + 1):
+            if index == len(run.text) or (run.text[index] == " ") != (run.text[index - 1] == " "):
+                yield Run(run.text[start:index], run.tone)
+                start = index
 
 
-def _pieces(word: Run, width: int) -> Iterator[Run]:
+def _split_long_word(word: Run, width: int) -> Iterator[Run]:
     """Split a word into pieces of at most `width` cells."""
     rest = word.text
     while text_width(rest) > width:
@@ -145,9 +145,9 @@ def _pieces(word: Run, width: int) -> Iterator[Run]:
         yield Run(rest, word.tone)
 
 
-def _without_trailing_blank(runs: list[Run]) -> Line:
+def _strip_trailing_spaces(runs: list[Run]) -> Line:
     """Return the runs as a line, without any trailing runs of whitespace."""
-    kept = list(runs)
-    while kept and kept[-1].text.isspace():
-        kept.pop()
-    return tuple(kept)
+    stripped = list(runs)
+    while stripped and stripped[-1].text.isspace():
+        stripped.pop()
+    return tuple(stripped)

@@ -20,9 +20,9 @@ def strip_of(pieces: Iterable[tuple[str, Style]], width: int) -> Strip:
     for text, style in pieces:
         if not text:
             continue
-        if styles and (styles[-1] == style or _blank_looks_alike(text, style, styles[-1])):
+        if styles and (styles[-1] == style or _is_same_whitespace(text, style, styles[-1])):
             texts[-1] += text
-        elif len(styles) == 1 and _blank_looks_alike(texts[0], styles[0], style):
+        elif len(styles) == 1 and _is_same_whitespace(texts[0], styles[0], style):
             texts[0] += text
             styles[0] = style
         else:
@@ -36,7 +36,7 @@ def line_strip(whole: Line, width: int, styles: ToneStyles) -> Strip:
     return strip_of(((run.text, styles[run.tone]) for run in fit_line(whole, width)), width)
 
 
-def _blank_looks_alike(text: str, style: Style, other: Style) -> bool:
+def _is_same_whitespace(text: str, style: Style, other: Style) -> bool:
     """Return whether `text` is whitespace that looks the same in both styles."""
     return (
         text.isspace()

@@ -109,18 +109,18 @@ class ToneStyles:
         """Return the style of a tone, computing it on first use."""
         style = self._styles.get(tone)
         if style is None:
-            style = self._styles[tone] = self._styled(TONE_CLASS[tone]).rich_style
+            style = self._styles[tone] = self._resolve_class(TONE_CLASS[tone]).rich_style
         return style
 
     def selected(self, tone: Tone) -> Style:
         """Return a tone's style on the selected row's background, so that its colour stays readable."""
         style = self._selected_styles.get(tone)
         if style is None:
-            background = self._styled(SELECTED_CLASS).partial_rich_style
+            background = self._resolve_class(SELECTED_CLASS).partial_rich_style
             style = self._selected_styles[tone] = self[tone] + background
         return style
 
-    def _styled(self, name: str) -> RenderStyles:
+    def _resolve_class(self, name: str) -> RenderStyles:
         """Return the styles that the stylesheet gives to a child of the widget with the CSS class `name`."""
         part = DOMNode(classes=name)
         if not hasattr(part, "_attach"):

@@ -27,10 +27,10 @@ async def check(
     """Check a schema file's compatibility with a subject, print the result and return the exit code."""
     text = read_text(file)
 
-    def ask() -> SchemaCheck:
+    def run_check() -> SchemaCheck:
         return check_schema(registry, subject, Candidate(text, kind, read_uses(registry, references)))
 
-    outcome = await in_thread(ask)
+    outcome = await in_thread(run_check)
     if as_json:
         print_json(outcome_document(subject, outcome))
     else:

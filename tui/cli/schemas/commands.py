@@ -39,19 +39,19 @@ def _registry_options(command: Callable[..., R]) -> Callable[..., R]:
 
     @wraps(command)
     def with_registry(target: ConnectionConfig, schema_registry: str | None, **given: Any) -> R:
-        return command(registry=_registry(schema_registry, target), **given)
+        return command(registry=_create_registry(schema_registry, target), **given)
 
     return _registry_option(connection_options(with_registry))
 
 
-def _registry(typed: str | None, target: ConnectionConfig) -> SubjectRegistry:
+def _create_registry(url_option: str | None, target: ConnectionConfig) -> SubjectRegistry:
     """Create a Schema Registry client for the given URL, or for the profile's URL.
 
     Raises ConfigError if neither is set.
     """
     from ktui.adapters.schemas.subjects import SubjectRegistry
 
-    url = typed or target.schema_registry
+    url = url_option or target.schema_registry
     if not url:
         raise ConfigError(
             "no Schema Registry specified. Use --schema-registry URL, set KTUI_SCHEMA_REGISTRY, or "
@@ -109,12 +109,15 @@ def diff(registry: SubjectRegistry, subject: str, old: int | None, new: int | No
     run_command(lambda: diff(registry, subject, old, new, as_json=as_json))
 
 
-class _SchemaChange(ChangeCommand):
+class _SchemaChangeCommand(ChangeCommand):
     """A change command that uses only the Schema Registry, so it needs no broker address."""
 
     def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """Create the registry client and run the command with the given options."""
-        values = {**values_given(operation, given), "registry": _registry(given["schema_registry"], target)}
+        values = {
+            **values_given(operation, given),
+            "registry": _create_registry(given["schema_registry"], target),
+        }
         run_command(lambda: self.make(operation, target, values, given))
 
     async def make(
@@ -124,13 +127,13 @@ class _SchemaChange(ChangeCommand):
         from ktui.adapters.schemas.subjects import in_thread
         from ktui.tui.cli.changes.change_service import change_service
 
-        asked = operation.asked(values)
-        operation.check(asked)
-        change = await in_thread(lambda: operation.with_files(asked))
+        request = operation.asked(values)
+        operation.check(request)
+        change = await in_thread(lambda: operation.with_files(request))
         return await change_service(target, change, confirmed=given.get(CONFIRMED))
 
 
-class _Check(_SchemaChange):
+class _CheckCommand(_SchemaChangeCommand):
     """The `schema check` command, which takes the arguments of `register` but changes nothing."""
 
     def is_strict(self, ctx: click.Context) -> bool:
@@ -151,7 +154,7 @@ class _Check(_SchemaChange):
         )
 
 
-class _Compatibility(_SchemaChange):
+class _CompatibilityCommand(_SchemaChangeCommand):
     """The `schema compatibility` command, which only prints the level unless `--set` is given."""
 
     def is_strict(self, ctx: click.Context) -> bool:
@@ -169,7 +172,7 @@ class _Compatibility(_SchemaChange):
         return await super().make(operation, target, values, given)
 
 
-check = _Check(
+check = _CheckCommand(
     "check",
     "register-schema",
     """Check if a schema is compatible with a subject.
@@ -178,8 +181,10 @@ check = _Check(
     shown and the exit code is 1. Any schema is compatible with a subject that does not exist yet.
     """,
 )
-register = _SchemaChange("register", "register-schema", "Register a new schema version, if it is compatible.")
-compatibility = _Compatibility(
+register = _SchemaChangeCommand(
+    "register", "register-schema", "Register a new schema version, if it is compatible."
+)
+compatibility = _CompatibilityCommand(
     "compatibility",
     "set-compatibility",
     """Get or set the compatibility level.
@@ -187,7 +192,7 @@ compatibility = _Compatibility(
     Without SUBJECT, this applies to the global level, which is used by subjects that have no level of their own.
     """,
 )
-delete = _SchemaChange(
+delete = _SchemaChangeCommand(
     "delete",
     "delete-schema",
     """Delete a subject or one of its versions.
