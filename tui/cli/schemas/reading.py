@@ -1,4 +1,4 @@
-"""What `ktui schema list`, `show` and `diff` ask and print."""
+"""The implementation of `ktui schema list`, `show` and `diff`."""
 
 from __future__ import annotations
 
@@ -34,11 +34,12 @@ from ktui.widgets.text.cells import Tone
 from ktui.widgets.text.fitting import text_width
 
 AT_ONCE: Final = 8
-"""Subjects that are asked about at the same time."""
+"""The maximum number of subjects fetched concurrently."""
 _TONES: Final = {"+": Tone.GOOD, "-": Tone.BAD, "~": Tone.WARN}
 
 
 async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool) -> int:
+    """Print the registry's subjects, or only their names if `is_short`, and return the exit code."""
     names = await in_thread(registry.names)
     if is_short:
         if as_json:
@@ -60,13 +61,18 @@ async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: b
 async def _subjects(
     registry: SubjectRegistry, names: Sequence[str], failed: list[str]
 ) -> AsyncIterator[tuple[str, SchemaSubject | None]]:
-    """In their order, several asked about at the same time; None for those that the registry does not tell of."""
+    """Fetch subjects concurrently and yield (name, subject) pairs in order.
+
+    If the registry refuses a subject, the subject is None and a message is appended to `failed`. Deleted
+    subjects are skipped.
+    """
     general_rule = None
-    with contextlib.suppress(RegistryDeclined):  # Who may not see it may see the rules of subjects.
+    with contextlib.suppress(RegistryDeclined):  # Subject levels may be readable even if this is not.
         general_rule = await in_thread(registry.general_rule)
     places = asyncio.Semaphore(AT_ONCE)
 
     async def ask(name: str) -> SchemaSubject | AdapterError:
+        """Fetch one subject, returning any adapter error instead of raising it."""
         async with places:
             try:
                 return await in_thread(partial(registry.subject, name, general_rule))
@@ -82,18 +88,19 @@ async def _subjects(
                 failed.append(f"{name}: {answer}")
                 yield name, None
             case NotInRegistry():
-                pass  # It was deleted meanwhile.
+                pass  # The subject was deleted after it was listed.
             case _:
                 raise answer
 
 
 async def _documents(found: AsyncIterator[tuple[str, SchemaSubject | None]]) -> AsyncIterator[dict[str, Any]]:
+    """Yield a JSON object for each subject, with null details if it could not be read."""
     async for name, subject in found:
         yield _unread_document(name) if subject is None else subject_document(subject)
 
 
 async def _print_rows(names: Sequence[str], found: AsyncIterator[tuple[str, SchemaSubject | None]]) -> None:
-    """Each as soon as it is known; a reader that has had enough ends it."""
+    """Print the table of subjects, one row as each arrives. A closed pipe ends the output early."""
     titles = ("SUBJECT", "TYPE", "VERSIONS", "COMPATIBILITY", "TOPIC")
     widths = [max(map(text_width, ("SUBJECT", *map(safe, names)))), 8, 8, 19, 0]
     output = Output()
@@ -106,6 +113,7 @@ async def _print_rows(names: Sequence[str], found: AsyncIterator[tuple[str, Sche
 
 
 async def show(registry: SubjectRegistry, subject: str, number: int | None, *, as_json: bool) -> int:
+    """Print a version of a schema (the latest by default) with its references, and return the exit code."""
     version = await in_thread(partial(registry.version, subject, number))
     users = await _users(registry, version)
     if as_json:
@@ -120,6 +128,7 @@ async def show(registry: SubjectRegistry, subject: str, number: int | None, *, a
 
 
 def schema_lines(version: Version, *, is_coloured: bool) -> Iterator[str]:
+    """Yield the lines of a formatted schema, with optional syntax highlighting except for Protobuf."""
     for text in version.laid_out.splitlines():
         if is_coloured and version.kind != PROTOBUF:
             yield "".join(toned(run.text, run.tone, is_coloured=True) for run in coloured(text))
@@ -128,7 +137,7 @@ def schema_lines(version: Version, *, is_coloured: bool) -> Iterator[str]:
 
 
 async def _users(registry: SubjectRegistry, version: Version) -> tuple[SubjectVersion, ...] | None:
-    """None: not known."""
+    """Return the subject versions that reference this version, or None if the request fails."""
     try:
         return await in_thread(partial(registry.referring, SubjectVersion(version.subject, version.number)))
     except AdapterError:
@@ -136,6 +145,7 @@ async def _users(registry: SubjectRegistry, version: Version) -> tuple[SubjectVe
 
 
 async def show_rule(registry: SubjectRegistry, subject: str | None) -> int:
+    """Print a subject's compatibility level, or the global level if `subject` is None, and return the exit code."""
     rule = await in_thread(registry.general_rule if subject is None else partial(registry.rule, subject))
     print_lines((safe(rule),))
     return Exit.DONE
@@ -144,6 +154,10 @@ async def show_rule(registry: SubjectRegistry, subject: str | None) -> int:
 async def diff(
     registry: SubjectRegistry, subject: str, old: int | None, new: int | None, *, as_json: bool
 ) -> int:
+    """Print the field changes between two versions of a subject, and return the exit code.
+
+    By default, the two latest versions are compared. Raises ConfigError if there is only one.
+    """
     if old is None:
         numbers = await in_thread(partial(registry.numbers, subject))
         if len(numbers) < 2:
@@ -162,11 +176,13 @@ async def diff(
 
 
 def _unread_document(name: str) -> dict[str, Any]:
+    """Return the JSON object for a subject whose details were not read, with those details null."""
     unknown = dict.fromkeys(("type", "versions", "compatibility"))
     return {"subject": name, **unknown, "topic": topic_of(name)}
 
 
 def subject_document(subject: SchemaSubject) -> dict[str, Any]:
+    """Return a subject's type, versions, compatibility level and topic as a JSON object."""
     return {
         "subject": subject.name,
         "type": subject.newest.kind,
@@ -177,6 +193,7 @@ def subject_document(subject: SchemaSubject) -> dict[str, Any]:
 
 
 def version_document(version: Version, users: Sequence[SubjectVersion] | None) -> dict[str, Any]:
+    """Return a schema version as a JSON object. `users` are the versions that reference it, or None if unknown."""
     return {
         "subject": version.subject,
         "version": version.number,
@@ -193,6 +210,7 @@ def version_document(version: Version, users: Sequence[SubjectVersion] | None) -
 
 
 def change_document(change: FieldChange) -> dict[str, Any]:
+    """Return a changed schema field as a JSON object with its old and new definitions."""
     return {
         "field": change.path,
         "old": _field_document(change.old),
@@ -201,4 +219,5 @@ def change_document(change: FieldChange) -> dict[str, Any]:
 
 
 def _field_document(field: Field | None) -> dict[str, Any] | None:
+    """Return a schema field's type and default as a JSON object, or None if the field is absent."""
     return None if field is None else {"type": field.type, "default": field.default}

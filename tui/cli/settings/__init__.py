@@ -1,1 +1,4 @@
-"""`ktui config`."""
+"""The `ktui config` commands.
+
+`commands.py` declares them, and `reading.py` implements `config get`.
+"""

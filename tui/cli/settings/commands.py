@@ -1,4 +1,4 @@
-"""`ktui config`: settings of topics and brokers, read, set and taken away."""
+"""The `ktui config` commands, which get, set and delete topic and broker configs."""
 
 from __future__ import annotations
 

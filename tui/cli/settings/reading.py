@@ -1,4 +1,4 @@
-"""What `ktui config get` prints."""
+"""The implementation of `ktui config get`."""
 
 from __future__ import annotations
 
@@ -27,6 +27,10 @@ async def get(
     is_documented: bool,
     as_json: bool,
 ) -> int:
+    """Print the configs of a topic or broker, and return the exit code.
+
+    Without `keys` or `is_all`, only overrides are printed. Raises RequestError if a key does not exist.
+    """
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
         admin = cluster.operator.admin
@@ -54,6 +58,10 @@ async def get(
 
 
 def _is_asked(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *, is_all: bool) -> bool:
+    """Return whether to print a config: a requested key, any config with `is_all`, or otherwise an override.
+
+    For a single broker, cluster-wide defaults and static settings also count as overrides.
+    """
     if keys:
         return value.name in keys
     if is_all:
@@ -65,6 +73,7 @@ def _is_asked(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *, is
 
 
 def _entry(value: ConfigValue, *, is_documented: bool) -> dict[str, object]:
+    """Return a config as a JSON object, with a sensitive value as null."""
     entry: dict[str, object] = {
         "name": value.name,
         "value": None if value.is_sensitive else value.value,
@@ -76,6 +85,7 @@ def _entry(value: ConfigValue, *, is_documented: bool) -> dict[str, object]:
 
 
 def _row(value: ConfigValue, *, is_documented: bool) -> tuple[str, ...]:
+    """Return the table cells of a config, with a sensitive value masked."""
     text = SECRET if value.is_sensitive else safe(value.value or "")
     row = (safe(value.name), text, value.source.value)
     return (*row, safe(" ".join((value.documentation or "").split()))) if is_documented else row

@@ -1,1 +1,5 @@
-"""`ktui topic`."""
+"""The `ktui topic` commands.
+
+`commands.py` declares them. `reading.py`, `producers.py` and `changing.py` implement them, and `text.py` and
+`json.py` format the output.
+"""

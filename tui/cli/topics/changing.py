@@ -1,4 +1,4 @@
-"""What `ktui topic delete` does: each topic is confirmed by its own name, and is a change of its own."""
+"""The implementation of `ktui topic delete`. Each topic is confirmed by name and deleted as a separate change."""
 
 from __future__ import annotations
 
@@ -21,11 +21,15 @@ from ktui.tui.text.sanitise import safe
 
 
 def delete_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
+    """Run `ktui topic delete` with the parsed command-line options in `given`."""
     run_command(lambda: delete_topics(target, given["topics"], given[CONFIRMED]))
 
 
 async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirmed: Sequence[str]) -> int:
-    """Plan all, have all names confirmed, then delete one after the other; stops at the first that is refused."""
+    """Plan and confirm the deletion of every topic, then delete them in turn and return the exit code.
+
+    Stops at the first deletion that is refused.
+    """
     asked = list(dict.fromkeys(names))
     _check_confirmed(asked, confirmed)
     async with open_cluster(target, for_change=True) as cluster:
@@ -47,7 +51,11 @@ async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirme
 
 
 def _check_confirmed(names: Sequence[str], confirmed: Sequence[str]) -> None:
-    """Before anybody is asked: a name that fits no topic is a mistake, a missing one can only be typed."""
+    """Validate the `--confirm` names before contacting the cluster or prompting the user.
+
+    Raises GuardRefused if a name matches none of the topics, or if a topic is unconfirmed and there is no
+    terminal to prompt on.
+    """
     for name in confirmed:
         if name not in names:
             raise GuardRefused(
@@ -64,7 +72,10 @@ def _check_confirmed(names: Sequence[str], confirmed: Sequence[str]) -> None:
 
 
 async def _typed_name(plan: Plan, confirmed: Sequence[str]) -> str | None:
-    """What was typed or given; None where a guard will refuse whatever is typed."""
+    """Return the name that confirms a deletion, from `--confirm` or by prompting the user.
+
+    Returns None if a guard will refuse the plan anyway.
+    """
     if plan.refusals:
         return None
     if plan.name in confirmed:
@@ -73,11 +84,12 @@ async def _typed_name(plan: Plan, confirmed: Sequence[str]) -> str | None:
 
 
 def _offender_or_all(plans: Sequence[Plan], typed: Mapping[str, str | None]) -> Sequence[Plan]:
-    """All or none: the first plan that the guard will refuse stands for all, so that no other is sent before it."""
+    """Return all plans, or only the first that a guard will refuse, so that nothing is deleted before the refusal."""
     return next(([plan] for plan in plans if plan.refusals or typed[plan.name] != plan.name), plans)
 
 
 def _impact_lines(plan: Plan) -> list[str]:
+    """Return a summary of the topic to be deleted, followed by the plan's warnings."""
     impact = plan.impact
     assert impact is not None
     partitions = "? partitions" if impact.partitions is None else counted(impact.partitions, "partition")

@@ -1,4 +1,4 @@
-"""`ktui topic`: list, describe, create and delete, with the options that kafka-topics has."""
+"""The `ktui topic` commands, whose options mirror those of kafka-topics."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The JSON documents of `ktui topic list` and `ktui topic describe`. What is not known is null."""
+"""The JSON output of `ktui topic list` and `ktui topic describe`. Unknown values are null."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Rates = Mapping[str, MeasuredRate]
 
 
 def list_document(snapshot: ClusterSnapshot, topics: Iterable[Topic], rates: Rates | None = None) -> Json:
-    """`{"complete": …, "topics": […], "faults": […]}`."""
+    """Return the JSON document of `ktui topic list`, with the keys `complete`, `topics` and `faults`."""
     return {
         "complete": not snapshot.is_partial,
         "topics": [topic_document(snapshot, topic, rates) for topic in topics],
@@ -31,7 +31,10 @@ def list_document(snapshot: ClusterSnapshot, topics: Iterable[Topic], rates: Rat
 
 
 def describe_document(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic, TopicDetails]]) -> Json:
-    """As the list, with the partitions in place of their number, and the configuration."""
+    """Return the JSON document of `ktui topic describe`.
+
+    It has the same form as the list, but adds configs and lists the partitions instead of counting them.
+    """
     topics, faults = [], list(snapshot.faults)
     for topic, details in described:
         document = topic_document(snapshot, topic)
@@ -45,7 +48,7 @@ def describe_document(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic
 
 
 def topic_document(snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None = None) -> Json:
-    """One topic of the list. `rates` is null where they were not asked for."""
+    """Return a topic's summary as a JSON object. Its `rates` is null unless rates were requested."""
     return {
         "name": topic.name,
         "id": topic_id_text(topic.id),
@@ -60,7 +63,10 @@ def topic_document(snapshot: ClusterSnapshot, topic: Topic, rates: Rates | None 
 
 
 def rate_document(measured: MeasuredRate | None) -> Json:
-    """`method` is how the bytes were found; where they were not, how the messages were."""
+    """Return a topic's measured rates as a JSON object.
+
+    `method` is how the byte rate was measured or, without a byte rate, how the message rate was measured.
+    """
     if measured is None:
         return {"messages_per_s": None, "bytes_per_s": None, "method": str(Method.OFFSETS)}
     return {
@@ -71,7 +77,7 @@ def rate_document(measured: MeasuredRate | None) -> Json:
 
 
 def partition_document(row: Partition, details: TopicDetails) -> Json:
-    """One partition; the offsets are those of its leader."""
+    """Return a partition's leader, replicas and offsets as a JSON object. The offsets are the leader's."""
     eligible = None if details.eligible_leaders is None else details.eligible_leaders.get(row.index)
     return {
         "partition": row.index,
@@ -87,7 +93,7 @@ def partition_document(row: Partition, details: TopicDetails) -> Json:
 
 
 def config_document(value: ConfigValue) -> Json:
-    """A sensitive value is null."""
+    """Return a topic config as a JSON object, with a sensitive value as null."""
     return {
         "name": value.name,
         "value": None if value.is_sensitive else value.value,

@@ -1,4 +1,4 @@
-"""`ktui topic producers`: who writes to a topic."""
+"""The implementation of `ktui topic producers`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ _TITLES = ("PRODUCER", "EPOCH", "TRANSACTIONAL ID", "PARTITIONS", "LAST WRITE", 
 
 
 async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
-    """Print them; those without an id are not known to anybody."""
+    """Print a topic's producers and their open transactions, and return the exit code.
+
+    Brokers do not track producers that have no producer ID.
+    """
     async with open_cluster(target) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         topic = snapshot.topics.get(name)
@@ -46,7 +49,7 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) 
 
 
 def producers_document(name: str, told: TopicProducers) -> dict[str, Any]:
-    """What is not known is null."""
+    """Return a topic's producers and any read failures as a JSON document. Unknown values are null."""
     return {
         "topic": name,
         "producers": [_document(one) for one in told.producers],
@@ -55,6 +58,7 @@ def producers_document(name: str, told: TopicProducers) -> dict[str, Any]:
 
 
 def _document(one: TopicProducer) -> dict[str, Any]:
+    """Return a producer, its transaction and its state on each partition as a JSON object."""
     transaction = one.transaction
     started = None if transaction is None else transaction.started_at
     return {
@@ -81,10 +85,12 @@ def _document(one: TopicProducer) -> dict[str, Any]:
 
 
 def _time(at_ms: int) -> str | None:
+    """Format a millisecond timestamp as ISO 8601, or return None if it is negative (unset)."""
     return None if at_ms < 0 else iso(at_ms / 1000)
 
 
 def _lines(told: TopicProducers) -> Iterator[str]:
+    """Return the lines of a table with one row per producer."""
     rows = [
         (
             str(one.id),
@@ -100,7 +106,10 @@ def _lines(told: TopicProducers) -> Iterator[str]:
 
 
 def open_text(one: TopicProducer) -> str:
-    """Format as `0 from 1,234, 3 from 77 (live)`: partitions with their first open offset, and the status."""
+    """Format a producer's open transactions as partitions with their first open offsets, grouped by status.
+
+    For example: `0 from 1,234, 3 from 77 (live)`.
+    """
     texts = (
         ", ".join(f"{index} from {number(offset)}" for index, offset in offsets.items()) + f" ({status})"
         for status, offsets in one.open_by_status.items()

@@ -1,4 +1,4 @@
-"""What `ktui topic list` and `ktui topic describe` ask and print."""
+"""The implementation of `ktui topic list` and `ktui topic describe`."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from ktui.tui.text.sanitise import safe
 
 @frozen
 class ListQuestion:
-    """What `topic list` was asked for."""
+    """The command-line options of `ktui topic list`."""
 
     under_replicated: bool = False
     unavailable: bool = False
@@ -33,14 +33,15 @@ class ListQuestion:
     exclude_internal: bool = False
     as_json: bool = False
     rates_s: float | None = None
-    """How long to measure rates; None: not at all."""
+    """The number of seconds to measure rates for, or None to skip measuring."""
 
     @property
     def is_about_partitions(self) -> bool:
+        """Return whether an option asks for unhealthy partitions instead of topics."""
         return self.under_replicated or self.unavailable or self.under_min_isr or self.at_min_isr
 
     def wants(self, problem: Problem) -> bool:
-        """Whether a partition that is not OK was asked for."""
+        """Return whether an unhealthy partition matches the selected filters."""
         topic, row, which = problem
         if self.exclude_internal and topic.is_internal:
             return False
@@ -53,7 +54,7 @@ class ListQuestion:
 
 
 async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
-    """Print all topics, or the partitions that were asked for."""
+    """Print all topics, or the unhealthy partitions that the options select, and return the exit code."""
     is_whole = not question.is_about_partitions
     async with open_cluster(
         target, with_log_dirs=is_whole, with_settings=is_whole, counts_hidden=is_whole, with_timeline=False
@@ -68,7 +69,7 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
             snapshot = replace(snapshot, faults=_without_repeats(snapshot.faults, measured.faults))
     if question.is_about_partitions:
         _print_partitions(snapshot, question)
-        return Exit.NO_CONNECTION if snapshot.is_partial else Exit.DONE  # there may be more of them
+        return Exit.NO_CONNECTION if snapshot.is_partial else Exit.DONE  # The list may be incomplete.
     topics = [topic for topic in snapshot.topics if not (question.exclude_internal and topic.is_internal)]
     if question.as_json:
         print_json(list_document(snapshot, topics, rates))
@@ -79,11 +80,12 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
 
 
 def _without_repeats(first: Iterable[Fault], second: Iterable[Fault]) -> tuple[Fault, ...]:
-    """What could not be read twice is told once."""
+    """Merge two lists of read failures, keeping one for each item and location."""
     return tuple({(fault.what, fault.where): fault for fault in (*second, *first)}.values())
 
 
 def _print_partitions(snapshot: ClusterSnapshot, question: ListQuestion) -> None:
+    """Print the unhealthy partitions that match the options, worst first, as a table or JSON."""
     problems = [problem for problem in worst_first(snapshot) if question.wants(problem)]
     if not question.as_json:
         if problems:
@@ -99,7 +101,7 @@ def _print_partitions(snapshot: ClusterSnapshot, question: ListQuestion) -> None
 
 
 async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_json: bool) -> int:
-    """Print the topics that there are, complain of those that there are not."""
+    """Print the details of the named topics, report any that do not exist, and return the exit code."""
     async with open_cluster(target, with_log_dirs=True, with_settings=True, with_timeline=False) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         asked = list(dict.fromkeys(names))
@@ -124,7 +126,11 @@ async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_
 
 
 async def _dead_letter_words(cluster: OpenCluster, topic: str) -> str | None:
-    """By its newest records, or by its name. Few topics need the modules that read records."""
+    """Describe the dead-letter records that a topic holds, judging by its newest records or its name.
+
+    Returns None for an ordinary topic. The imports are lazy because few topics need the modules that read
+    records.
+    """
     from ktui.adapters.changes.extras import best_effort, or_none
     from ktui.adapters.dead_letters.causes import writer_of
     from ktui.tui.text.dead_letters import topic_words
@@ -137,6 +143,7 @@ def _print_described(
     described: Iterable[tuple[Topic, TopicDetails]],
     dead_letters: Mapping[str, str | None],
 ) -> None:
+    """Print each topic's details and any dead-letter hint, followed by the read failures."""
     faults = list(snapshot.faults)
     for topic, details in described:
         print_lines(describe_lines(snapshot, topic, details, is_coloured=takes_colour()))

@@ -1,4 +1,4 @@
-"""`ktui topic list` and `describe` for people: aligned lines, nothing in them that could steer a terminal."""
+"""The text output of `ktui topic list` and `describe`: aligned tables without control characters."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def list_lines(
     *,
     is_coloured: bool,
 ) -> Iterator[str]:
-    """A line a topic; rates where they were measured."""
+    """Yield a table with one row per topic, including rate columns if rates were measured."""
     runs = [_health(topic, snapshot) for topic in topics]
     titles = (*_LIST_TITLES[:-1], *(() if rates is None else _RATE_TITLES), _LIST_TITLES[-1])
     rows = [
@@ -55,6 +55,7 @@ def list_lines(
 
 
 def _rate_words(measured: MeasuredRate | None) -> tuple[str, str]:
+    """Format a topic's message rate and byte rate, showing each as unknown if it was not measured."""
     if measured is None:
         return UNKNOWN, UNKNOWN
     method = measured.bytes_method
@@ -63,7 +64,7 @@ def _rate_words(measured: MeasuredRate | None) -> tuple[str, str]:
 
 
 def problem_lines(problems: Sequence[Problem], *, is_coloured: bool) -> Iterator[str]:
-    """A line a partition."""
+    """Yield a table with one row per unhealthy partition."""
     rows = [
         (
             safe(topic.name),
@@ -84,7 +85,7 @@ def problem_lines(problems: Sequence[Problem], *, is_coloured: bool) -> Iterator
 def describe_lines(
     snapshot: ClusterSnapshot, topic: Topic, details: TopicDetails, *, is_coloured: bool
 ) -> Iterator[str]:
-    """The topic, its partitions, and what is set on it."""
+    """Yield a topic's summary line, partition table and config overrides."""
     held = size_in_words(snapshot.sizes.by_topic.get(topic.name))
     internal = "  internal" if topic.is_internal else ""
     yield (
@@ -105,6 +106,7 @@ def describe_lines(
 
 
 def _partition_row(row: Partition, details: TopicDetails, which: PartitionClass | None) -> tuple[str, ...]:
+    """Return the table cells of a partition: its leader, replicas, offsets and health."""
     eligible = None if details.eligible_leaders is None else details.eligible_leaders.get(row.index)
     return (
         str(row.index),
@@ -121,6 +123,7 @@ def _partition_row(row: Partition, details: TopicDetails, which: PartitionClass 
 
 
 def _configs(details: TopicDetails) -> Iterator[str]:
+    """Yield a line for each config override, then a count of the inherited configs."""
     if details.configs is None:
         return
     for value in details.overrides:
@@ -130,16 +133,20 @@ def _configs(details: TopicDetails) -> Iterator[str]:
 
 
 def _class_of(row: Partition, topic: Topic) -> PartitionClass | None:
+    """Return a partition's health class, or None if the partition has not been loaded."""
     return topic.class_of(row) if row.is_loaded else None
 
 
 def _health(topic: Topic, snapshot: ClusterSnapshot) -> Run:
+    """Return a topic's health as styled text, or its deletion status if it is being deleted."""
     return Run(deletion_words(topic, snapshot), Tone.WARN) if topic.is_deleting else health_run(topic.health)
 
 
 def _leader(row: Partition) -> str:
+    """Format a partition's leader ID, or show "none" if it is offline and unknown if it is not loaded."""
     return str(row.leader) if row.leader >= 0 else "none" if row.is_loaded else UNKNOWN
 
 
 def _ids(brokers: Iterable[int]) -> str:
+    """Join broker IDs with commas, or return "-" if there are none."""
     return ",".join(map(str, brokers)) or "-"

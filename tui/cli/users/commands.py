@@ -1,4 +1,4 @@
-"""`ktui user`: list, set, delete."""
+"""The `ktui user` commands, which list, set and delete SCRAM users."""
 
 from __future__ import annotations
 

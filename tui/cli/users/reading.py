@@ -1,4 +1,4 @@
-"""What `ktui user list` asks and prints."""
+"""The implementation of `ktui user list`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ktui.tui.views.users.rows import USER_COLUMNS, user_rows
 
 
 async def list_users(target: ConnectionConfig, *, as_json: bool) -> int:
-    """Print names and mechanisms."""
+    """Print the SCRAM users with their mechanisms, and return the exit code."""
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
         users = await fetch_users(cluster.pool, timeout_s=target.timeout_s)
@@ -27,6 +27,7 @@ async def list_users(target: ConnectionConfig, *, as_json: bool) -> int:
 
 
 def user_document(user: ScramUser) -> dict[str, Any]:
+    """Return a SCRAM user's name, mechanisms and iteration counts as a JSON object."""
     return {
         "name": user.name,
         "mechanisms": [

@@ -1,1 +1,4 @@
-"""`ktui watch`: metrics, alerts and recordings while nobody looks."""
+"""The `ktui watch` command: unattended metrics, alerts and recordings.
+
+Start with `command.py` for the options. `selection.py` picks the clusters, and `runner.py` runs their watchers.
+"""

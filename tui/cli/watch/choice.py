@@ -1,4 +1,4 @@
-"""Which clusters are watched, by what was typed."""
+"""Select the clusters to watch from the command-line options."""
 
 from __future__ import annotations
 
@@ -30,28 +30,38 @@ _OF_ONE_CLUSTER: Final = (
 
 @frozen
 class Chosen:
+    """A cluster selected for watching: its name, a loader for its connection config, and its profile."""
+
     name: str
     open_target: Callable[[], ConnectionConfig]
     profile: Profile | None = None
 
     def receivers(self) -> list[Receiver]:
-        """Those of its profile. ConfigError."""
+        """Create the alert receivers configured in the profile. Raises ConfigError if one is invalid."""
         return [load() for load in self.receiver_loaders().values()]
 
     def receiver_loaders(self) -> dict[str, Callable[[], Receiver]]:
-        """Return a function for each receiver of the profile that reads its address and creates it."""
+        """Return a factory for each of the profile's alert receivers, keyed by setting name.
+
+        Each factory reads the receiver's address when it is called.
+        """
         setting = f"profiles.{self.name}.alerts"
         tables = () if self.profile is None else self.profile.alerts
         return {f"{setting}[{index}]": partial(_receiver, one, setting) for index, one in enumerate(tables)}
 
 
 def _receiver(table: Table, setting: str) -> Receiver:
+    """Create an HTTP alert receiver from an entry in a profile's `alerts` setting."""
     (address,) = alert_addresses([table])
     return WebReceiver(address, setting)
 
 
 def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> list[Chosen]:
-    """`names`: after -p. `given`: the other options of connections. ConfigError."""
+    """Return the clusters to watch: the named profiles, the address given, or by default all profiles.
+
+    `names` are the values of -p, and `given` holds the other connection options. Raises ConfigError if there is
+    no cluster, or if a single-cluster option is used without selecting exactly one.
+    """
     names = list(dict.fromkeys(names))
     if not names and (given["profile"] or any(given[name] for name in ADDRESSES)):
         return [_as_typed(given, connect)]
@@ -77,13 +87,14 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
 
 
 def _anew(profile: Profile, timeout_s: float) -> ConnectionConfig:
-    """As the file has it by now."""
+    """Reread a profile from the config file and return its non-interactive connection config."""
     now = profile if profile.reread is None else profile.reread()
     return replace(unattended_target(now), timeout_s=timeout_s)
 
 
 def _as_typed(given: dict[str, Any], connect: str | None) -> Chosen:
-    sys.stdin = io.StringIO()  # nobody is there to be asked for a password
+    """Return the one cluster that the connection options describe, and disable interactive prompts."""
+    sys.stdin = io.StringIO()  # Nobody is present to enter a password.
     target = require_address(with_connect(target_of(given), connect))
     if target.via is not None:
         target.via.ask_nobody()

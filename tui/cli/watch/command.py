@@ -1,4 +1,4 @@
-"""The options of `ktui watch`."""
+"""The `ktui watch` command and its options."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import add_connection_options
 
 _NOT_HERE: Final = {"profile": None, "read_only": False, "allow_writes": False}
-"""It takes several profiles, and changes nothing."""
+"""The standard options that `watch` omits, with their defaults. It takes several profiles and changes nothing."""
 
 
 def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
-    """The usual ones, with a -p that may be given again."""
+    """Add the standard connection options to a command, with a repeatable -p and no write options."""
     made: Any = add_connection_options(command)
     (one,) = (option for option in made.__click_params__ if option.name == "profile")
     made.__click_params__ = [option for option in made.__click_params__ if option.name not in _NOT_HERE]
@@ -131,7 +131,10 @@ def watch(
 
 
 def _take_from_before(given: dict[str, Any]) -> tuple[str, ...]:
-    """Options before the command's name count where they are not given after it; gives the profile typed there."""
+    """Fill `given` with options from before the subcommand, unless they are repeated after it.
+
+    Returns the profile named before the subcommand, as a tuple of at most one name.
+    """
     context = click.get_current_context()
     root = context.find_root()
     before: dict[str, Any] = root.obj or {}

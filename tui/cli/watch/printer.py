@@ -1,4 +1,4 @@
-"""Prints from a thread, so that a reader that stands still does not stop the watchers."""
+"""Print from a background thread, so that a blocked pipe does not stall the watchers."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from typing import Final
 
 BACKLOG_LINES: Final = 10_000
 WAIT_S: Final = 0.2
-"""How long the caller waits for a reader that has kept up so far: the line may be the last before the exit."""
+"""The time to wait for a line to be written if there is no backlog, since it may be the last before exit."""
 
 
 class Printer:
-    """Writes lines to one file descriptor, and drops new ones while `limit` are waiting."""
+    """A writer that prints lines to a file descriptor from a thread, dropping new lines while `limit` are queued."""
 
     def __init__(self, descriptor: int, limit: int = BACKLOG_LINES) -> None:
         self._descriptor = descriptor
@@ -25,7 +25,7 @@ class Printer:
         self._thread = threading.Thread(target=self._write_all, name="ktui-print", daemon=True)
 
     def print(self, line: str) -> int:
-        """Returns how many lines were dropped just before this one; 0 if it is dropped too."""
+        """Queue a line, and return how many lines were dropped just before it (0 if it is dropped too)."""
         ahead, written = self._waiting.unfinished_tasks, threading.Event()
         if ahead >= self._limit:
             self._dropped += 1
@@ -39,12 +39,15 @@ class Printer:
         return dropped
 
     def _write_all(self) -> None:
-        """Bypasses `sys.stdout`: the exit would wait for its lock."""
+        """Write queued lines to the file descriptor forever.
+
+        This bypasses `sys.stdout`, because the interpreter would wait for its lock at exit.
+        """
         encoding = getattr(sys.stdout, "encoding", "utf-8")
         while True:
             line, written = self._waiting.get()
             left = memoryview(f"{line}\n".encode(encoding, "backslashreplace"))
-            with contextlib.suppress(OSError):  # The watchers go on without a reader.
+            with contextlib.suppress(OSError):  # Keep watching even if the pipe is closed.
                 while left:
                     left = left[os.write(self._descriptor, left) :]
             self._waiting.task_done()

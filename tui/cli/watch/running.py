@@ -1,4 +1,4 @@
-"""Runs the watchers of all chosen clusters on one loop, and the server of their metrics beside it."""
+"""Run the watchers of all selected clusters on one event loop, alongside the metrics server."""
 
 from __future__ import annotations
 
@@ -30,12 +30,17 @@ from ktui.tui.cli.watch.words import annotate, print_alert, say
 from ktui.tui.text.sanitise import safe
 
 SWITCH_S: Final = 0.001
-"""A request for metrics waits a dozen times for the interpreter; Python's own 5 ms are more than a step of the loop."""
+"""The thread switch interval. A metrics request waits for the GIL about a dozen times, and Python's default of
+5 ms is longer than a step of the event loop.
+"""
 
 
 @frozen
 class Plan:
-    """What holds for all clusters."""
+    """The `ktui watch` options that apply to all clusters.
+
+    `keeping` is the retention policy for recordings.
+    """
 
     address: Address
     receivers: Sequence[Receiver]
@@ -46,7 +51,10 @@ class Plan:
 
 
 def listening_at(text: str) -> Address:
-    """Parse --listen. `:9308` has an empty host, which means every address. Raises ConfigError."""
+    """Parse the value of --listen, raising ConfigError if it is invalid.
+
+    An empty host, as in `:9308`, means all interfaces.
+    """
     text = text.strip()
     is_port_only = text.rfind(":") == 0
     first, *more = parse_addresses(f"0.0.0.0{text}" if is_port_only else text, "--listen")
@@ -56,13 +64,19 @@ def listening_at(text: str) -> Address:
 
 
 def receivers_of(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]:
-    """ConfigError."""
+    """Create alert receivers for the --alert URLs and --alert-command commands.
+
+    Raises ConfigError if one is invalid.
+    """
     web = [WebReceiver(Secret(url), "--alert or KTUI_ALERT") for url in urls]
     return [*web, *(CommandReceiver(command, "--alert-command") for command in commands)]
 
 
 async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
-    """Until it is cancelled. ConfigError where the settings of no cluster can be used."""
+    """Serve metrics and run a watcher for each cluster until cancelled.
+
+    Raises ConfigError if no cluster has usable settings.
+    """
     watchers = [Watcher(_orders(one, plan)) for one in chosen]
     sys.setswitchinterval(SWITCH_S)
     server = MetricsServer(plan.address, {one.orders.name: one.page for one in watchers})
@@ -79,7 +93,11 @@ async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
 
 
 async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
-    """One profile that cannot be used is an alert, and stops no other."""
+    """Wait for the watchers to load their settings, then print where metrics, alerts and recordings go.
+
+    Raises the first error if no profile is usable. Otherwise, an unusable profile becomes an alert and does not
+    stop the others.
+    """
     await asyncio.gather(*(part.has_tried.wait() for one in watchers for part in (one.sight, one.dispatch)))
     errors = [one.sight.bad_settings or next(iter(one.dispatch.errors.values()), None) for one in watchers]
     if errors[0] is not None and all(errors):
@@ -96,6 +114,7 @@ async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
 
 
 def _wish(watchers: Sequence[Watcher]) -> None:
+    """Make every watcher retry authentication and reload its alert receivers. This handles SIGUSR1."""
     say(None, "retrying authentication")
     for watcher in watchers:
         watcher.sight.wish()
@@ -103,6 +122,7 @@ def _wish(watchers: Sequence[Watcher]) -> None:
 
 
 def _orders(chosen: Chosen, plan: Plan) -> Orders:
+    """Build one cluster's watcher configuration from its target and the shared options."""
     return Orders(
         chosen.name,
         chosen.open_target,
@@ -117,7 +137,11 @@ def _orders(chosen: Chosen, plan: Plan) -> Orders:
 
 
 async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver], *, as_json: bool) -> int:
-    """One to each receiver, in the name of the first cluster that it is for; no cluster is asked."""
+    """Send a test alert to each receiver, print the results and return the exit code.
+
+    Each alert names the first cluster that uses the receiver. No cluster is contacted. Raises ConfigError if
+    there are no receivers.
+    """
     found: dict[str, tuple[Receiver, str]] = {}
     for one in chosen:
         for receiver in (*common, *one.receivers()):
@@ -148,6 +172,7 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
 
 
 async def _send_test(receiver: Receiver, cluster: str) -> NotDelivered | None:
+    """Send a test alert to a receiver, and return the delivery error or None on success."""
     words = {
         "summary": "test alert from ktui watch",
         "description": "This alert was sent by --test-alert. No action is needed.",

@@ -1,4 +1,4 @@
-"""What an alert says, and what the watcher writes of it."""
+"""The text of alerts, and the lines that `ktui watch` prints."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ _ERRORS: Final = Printer(2)
 
 
 def annotate(profile: str | None, problem: Problem) -> Mapping[str, str]:
-    """The suggested command names its profile, since the person on call has several."""
+    """Return the summary, description and next step for a problem's alert.
+
+    A suggested ktui command includes the profile, since the person on call may have several.
+    """
     step = shell_step(problem)
     if profile is not None and step.startswith("ktui "):
         step = f"ktui -p {shlex.quote(profile)} {step.removeprefix('ktui ')}"
@@ -30,7 +33,10 @@ def annotate(profile: str | None, problem: Problem) -> Mapping[str, str]:
 
 
 def alert_line(alert: Alert) -> str:
-    """`prod: red: broker 3 is missing: 2 partitions are offline. Next: start broker 3`."""
+    """Format a firing or resolved alert as one line.
+
+    For example: `prod: red: broker 3 is missing: 2 partitions are offline. Next: start broker 3`.
+    """
     words = alert.annotations
     summary = words.get("summary", alert.key)
     if alert.ends_at is not None:
@@ -42,16 +48,18 @@ def alert_line(alert: Alert) -> str:
 
 
 def print_alert(alert: Alert, *, as_json: bool) -> None:
+    """Print an alert to standard output as text or JSON, and warn if earlier alerts were dropped."""
     line = json.dumps(alert_document(alert)) if as_json else _stamped(alert_line(alert))
     if dropped := _OUTPUT.print(line):
         say(None, f"{counted(dropped, 'alert')} could not be printed: standard output was blocked")
 
 
 def say(cluster: str | None, sentence: str) -> None:
-    """Tell on standard error how the watcher itself is doing."""
+    """Print a timestamped message about the watcher itself to standard error."""
     if dropped := _ERRORS.print(_stamped(sentence if cluster is None else f"{cluster}: {sentence}")):
         say(None, f"{counted(dropped, 'line')} could not be printed: standard error was blocked")
 
 
 def _stamped(sentence: str) -> str:
+    """Sanitise a message and prefix it with the current UTC time."""
     return f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} {safe(sentence)}"
