@@ -43,22 +43,22 @@ async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: b
     names = await in_thread(registry.names)
     if is_short:
         if as_json:
-            print_json({"subjects": [_unread_document(name) for name in names]})
+            print_json({"subjects": [_name_only_document(name) for name in names]})
         else:
             print_lines(map(safe, names))
         return Exit.DONE
     failed: list[str] = []
-    found = _subjects(registry, names, failed)
+    subjects = _fetch_subjects(registry, names, failed)
     if as_json:
-        print_json({"subjects": [document async for document in _documents(found)]})
+        print_json({"subjects": [document async for document in _subject_documents(subjects)]})
     else:
-        await _print_rows(names, found)
-    for sentence in failed:
-        complain(f"could not read {sentence}")
+        await _print_rows(names, subjects)
+    for failure in failed:
+        complain(f"could not read {failure}")
     return Exit.NO_CONNECTION if failed else Exit.DONE
 
 
-async def _subjects(
+async def _fetch_subjects(
     registry: SubjectRegistry, names: Sequence[str], failed: list[str]
 ) -> AsyncIterator[tuple[str, SchemaSubject | None]]:
     """Fetch subjects concurrently and yield (name, subject) pairs in order.
@@ -69,61 +69,65 @@ async def _subjects(
     general_rule = None
     with contextlib.suppress(RegistryDeclined):  # Subject levels may be readable even if this is not.
         general_rule = await in_thread(registry.general_rule)
-    places = asyncio.Semaphore(AT_ONCE)
+    semaphore = asyncio.Semaphore(AT_ONCE)
 
-    async def ask(name: str) -> SchemaSubject | AdapterError:
+    async def fetch_subject(name: str) -> SchemaSubject | AdapterError:
         """Fetch one subject, returning any adapter error instead of raising it."""
-        async with places:
+        async with semaphore:
             try:
                 return await in_thread(partial(registry.subject, name, general_rule))
             except AdapterError as error:
                 return error
 
-    for name, asked in [(name, asyncio.create_task(ask(name))) for name in names]:
-        answer = await asked
-        match answer:
+    for name, task in [(name, asyncio.create_task(fetch_subject(name))) for name in names]:
+        result = await task
+        match result:
             case SchemaSubject():
-                yield name, answer
+                yield name, result
             case RegistryDeclined():
-                failed.append(f"{name}: {answer}")
+                failed.append(f"{name}: {result}")
                 yield name, None
             case NotInRegistry():
                 pass  # The subject was deleted after it was listed.
             case _:
-                raise answer
+                raise result
 
 
-async def _documents(found: AsyncIterator[tuple[str, SchemaSubject | None]]) -> AsyncIterator[dict[str, Any]]:
+async def _subject_documents(
+    subjects: AsyncIterator[tuple[str, SchemaSubject | None]],
+) -> AsyncIterator[dict[str, Any]]:
     """Yield a JSON object for each subject, with null details if it could not be read."""
-    async for name, subject in found:
-        yield _unread_document(name) if subject is None else subject_document(subject)
+    async for name, subject in subjects:
+        yield _name_only_document(name) if subject is None else subject_document(subject)
 
 
-async def _print_rows(names: Sequence[str], found: AsyncIterator[tuple[str, SchemaSubject | None]]) -> None:
+async def _print_rows(
+    names: Sequence[str], subjects: AsyncIterator[tuple[str, SchemaSubject | None]]
+) -> None:
     """Print the table of subjects, one row as each arrives. A closed pipe ends the output early."""
     titles = ("SUBJECT", "TYPE", "VERSIONS", "COMPATIBILITY", "TOPIC")
     widths = [max(map(text_width, ("SUBJECT", *map(safe, names)))), 8, 8, 19, 0]
     output = Output()
     await output.write((toned(row_line(titles, widths), Tone.TITLE, is_coloured=takes_colour()),))
-    async for name, subject in found:
-        facts = ("?",) * 3
+    async for name, subject in subjects:
+        details = ("?",) * 3
         if subject is not None:
-            facts = (subject.newest.kind, ranges_text(subject.versions), subject.rule or "?")
-        await output.write((row_line((safe(name), *map(safe, facts), topic_of(name) or ""), widths),))
+            details = (subject.newest.kind, ranges_text(subject.versions), subject.rule or "?")
+        await output.write((row_line((safe(name), *map(safe, details), topic_of(name) or ""), widths),))
 
 
 async def show(registry: SubjectRegistry, subject: str, number: int | None, *, as_json: bool) -> int:
     """Print a version of a schema (the latest by default) with its references, and return the exit code."""
     version = await in_thread(partial(registry.version, subject, number))
-    users = await _users(registry, version)
+    referrers = await _fetch_referrers(registry, version)
     if as_json:
-        print_json(version_document(version, users))
+        print_json(version_document(version, referrers))
         return Exit.DONE
     print_lines(schema_lines(version, is_coloured=takes_colour()))
-    for use in version.uses:
-        complain(f"note: references {use.name}: version {use.version} of {use.subject}")
-    for user in users or ():
-        complain(f"note: referenced by {user}")
+    for reference in version.uses:
+        complain(f"note: references {reference.name}: version {reference.version} of {reference.subject}")
+    for referrer in referrers or ():
+        complain(f"note: referenced by {referrer}")
     return Exit.DONE
 
 
@@ -136,7 +140,7 @@ def schema_lines(version: Version, *, is_coloured: bool) -> Iterator[str]:
             yield safe(text)
 
 
-async def _users(registry: SubjectRegistry, version: Version) -> tuple[SubjectVersion, ...] | None:
+async def _fetch_referrers(registry: SubjectRegistry, version: Version) -> tuple[SubjectVersion, ...] | None:
     """Return the subject versions that reference this version, or None if the request fails."""
     try:
         return await in_thread(partial(registry.referring, SubjectVersion(version.subject, version.number)))
@@ -146,8 +150,8 @@ async def _users(registry: SubjectRegistry, version: Version) -> tuple[SubjectVe
 
 async def show_rule(registry: SubjectRegistry, subject: str | None) -> int:
     """Print a subject's compatibility level, or the global level if `subject` is None, and return the exit code."""
-    rule = await in_thread(registry.general_rule if subject is None else partial(registry.rule, subject))
-    print_lines((safe(rule),))
+    level = await in_thread(registry.general_rule if subject is None else partial(registry.rule, subject))
+    print_lines((safe(level),))
     return Exit.DONE
 
 
@@ -163,19 +167,23 @@ async def diff(
         if len(numbers) < 2:
             raise ConfigError(f"cannot compare versions: {subject} has only one version")
         old, new = numbers[-2:]
-    then, now = [await in_thread(partial(registry.version, subject, number)) for number in (old, new)]
-    changes = await in_thread(lambda: differences(version_fields(then), version_fields(now)))
+    old_version, new_version = [
+        await in_thread(partial(registry.version, subject, number)) for number in (old, new)
+    ]
+    changes = await in_thread(lambda: differences(version_fields(old_version), version_fields(new_version)))
     if as_json:
         documents = [change_document(change) for change in changes]
-        print_json({"subject": subject, "old": then.number, "new": now.number, "changes": documents})
+        print_json(
+            {"subject": subject, "old": old_version.number, "new": new_version.number, "changes": documents}
+        )
         return Exit.DONE
     is_coloured = takes_colour()
     lines = [toned(safe(str(change)), _TONES[str(change)[0]], is_coloured=is_coloured) for change in changes]
-    print_lines(lines or [f"Versions {then.number} and {now.number} have the same fields."])
+    print_lines(lines or [f"Versions {old_version.number} and {new_version.number} have the same fields."])
     return Exit.DONE
 
 
-def _unread_document(name: str) -> dict[str, Any]:
+def _name_only_document(name: str) -> dict[str, Any]:
     """Return the JSON object for a subject whose details were not read, with those details null."""
     unknown = dict.fromkeys(("type", "versions", "compatibility"))
     return {"subject": name, **unknown, "topic": topic_of(name)}
@@ -201,11 +209,12 @@ def version_document(version: Version, users: Sequence[SubjectVersion] | None) -
         "type": version.kind,
         "schema": version.text,
         "references": [
-            {"name": use.name, "subject": use.subject, "version": use.version} for use in version.uses
+            {"name": reference.name, "subject": reference.subject, "version": reference.version}
+            for reference in version.uses
         ],
         "referenced_by": None
         if users is None
-        else [{"subject": user.subject, "version": user.number} for user in users],
+        else [{"subject": referrer.subject, "version": referrer.number} for referrer in users],
     }
 
 

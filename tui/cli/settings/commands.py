@@ -45,10 +45,14 @@ def get(
     """
     from ktui.tui.cli.settings.reading import get
 
-    ways = [(way, (value,) if way == "topic" else value) for way, value in whose.items() if is_given(value)]
-    if len(ways) != 1:
+    selectors = [
+        (option, (value,) if option == "topic" else value)
+        for option, value in whose.items()
+        if is_given(value)
+    ]
+    if len(selectors) != 1:
         raise click.UsageError("Specify exactly one of --topic, --broker or --broker-defaults.")
-    (owner,) = owners_of(*ways[0])
+    (owner,) = owners_of(*selectors[0])
     require_address(target)
     run_command(lambda: get(target, owner, keys, is_all=is_all, is_documented=is_documented, as_json=as_json))
 

@@ -37,7 +37,7 @@ async def get(
         if owner.kind is ResourceType.TOPIC:
             await topic_there(admin, owner.name)
         values = await read_configs(admin, owner, with_documentation=is_documented)
-    chosen = [value for value in values.values() if _is_asked(value, owner, keys, is_all=is_all)]
+    selected = [value for value in values.values() if _should_show(value, owner, keys, is_all=is_all)]
     missing = [key for key in keys if key not in values]
     if missing:
         raise RequestError(
@@ -46,18 +46,18 @@ async def get(
             f"{owner.text} has no config named {missing[0]}. Use --all to list its configs.",
         )
     if as_json:
-        entries = [_entry(value, is_documented=is_documented) for value in chosen]
+        entries = [_config_document(value, is_documented=is_documented) for value in selected]
         print_json({"configs": entries})
         return Exit.DONE
-    if not chosen:
+    if not selected:
         say(f"No overrides are set on {owner.text}. Use --all to show all effective values.")
         return Exit.DONE
     titles = ("NAME", "VALUE", "SOURCE", *(("DOCUMENTATION",) if is_documented else ()))
-    print_lines(table_lines(titles, [_row(value, is_documented=is_documented) for value in chosen]))
+    print_lines(table_lines(titles, [_config_row(value, is_documented=is_documented) for value in selected]))
     return Exit.DONE
 
 
-def _is_asked(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *, is_all: bool) -> bool:
+def _should_show(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *, is_all: bool) -> bool:
     """Return whether to print a config: a requested key, any config with `is_all`, or otherwise an override.
 
     For a single broker, cluster-wide defaults and static settings also count as overrides.
@@ -68,11 +68,11 @@ def _is_asked(value: ConfigValue, owner: ConfigOwner, keys: Sequence[str], *, is
         return True
     if value.source is owner.own_source:
         return True
-    is_whole_broker = owner.own_source is ConfigSource.BROKER
-    return is_whole_broker and value.source in (ConfigSource.BROKER_DEFAULT, ConfigSource.STATIC)
+    is_single_broker = owner.own_source is ConfigSource.BROKER
+    return is_single_broker and value.source in (ConfigSource.BROKER_DEFAULT, ConfigSource.STATIC)
 
 
-def _entry(value: ConfigValue, *, is_documented: bool) -> dict[str, object]:
+def _config_document(value: ConfigValue, *, is_documented: bool) -> dict[str, object]:
     """Return a config as a JSON object, with a sensitive value as null."""
     entry: dict[str, object] = {
         "name": value.name,
@@ -84,7 +84,7 @@ def _entry(value: ConfigValue, *, is_documented: bool) -> dict[str, object]:
     return entry | ({"documentation": value.documentation} if is_documented else {})
 
 
-def _row(value: ConfigValue, *, is_documented: bool) -> tuple[str, ...]:
+def _config_row(value: ConfigValue, *, is_documented: bool) -> tuple[str, ...]:
     """Return the table cells of a config, with a sensitive value masked."""
     text = SECRET if value.is_sensitive else safe(value.value or "")
     row = (safe(value.name), text, value.source.value)

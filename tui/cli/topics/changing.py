@@ -30,23 +30,23 @@ async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirme
 
     Stops at the first deletion that is refused.
     """
-    asked = list(dict.fromkeys(names))
-    _check_confirmed(asked, confirmed)
+    unique_names = list(dict.fromkeys(names))
+    _check_confirmed(unique_names, confirmed)
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         operator = cluster.operator
-        plans = [await operator.plan(DeleteTopic(name)) for name in asked]
-        typed = {plan.name: await _typed_name(plan, confirmed) for plan in plans}
+        plans = [await operator.plan(DeleteTopic(name)) for name in unique_names]
+        typed = {plan.name: await _get_confirmation(plan, confirmed) for plan in plans}
         codes = []
-        left = list(_offender_or_all(plans, typed))
+        remaining = list(_plans_to_apply(plans, typed))
         try:
-            while left:
-                plan = left.pop(0)
+            while remaining:
+                plan = remaining.pop(0)
                 outcome = await operator.apply(plan, typed=typed[plan.name], report=report_lost)
                 codes.append(tell(outcome))
         finally:
-            if left:
-                complain(f"not deleted: {safe(', '.join(plan.name for plan in left))}")
+            if remaining:
+                complain(f"not deleted: {safe(', '.join(plan.name for plan in remaining))}")
     return max(codes)
 
 
@@ -71,7 +71,7 @@ def _check_confirmed(names: Sequence[str], confirmed: Sequence[str]) -> None:
         )
 
 
-async def _typed_name(plan: Plan, confirmed: Sequence[str]) -> str | None:
+async def _get_confirmation(plan: Plan, confirmed: Sequence[str]) -> str | None:
     """Return the name that confirms a deletion, from `--confirm` or by prompting the user.
 
     Returns None if a guard will refuse the plan anyway.
@@ -83,7 +83,7 @@ async def _typed_name(plan: Plan, confirmed: Sequence[str]) -> str | None:
     return await typed_line("\n".join(_impact_lines(plan)) + "\nType the topic name to delete it: ")
 
 
-def _offender_or_all(plans: Sequence[Plan], typed: Mapping[str, str | None]) -> Sequence[Plan]:
+def _plans_to_apply(plans: Sequence[Plan], typed: Mapping[str, str | None]) -> Sequence[Plan]:
     """Return all plans, or only the first that a guard will refuse, so that nothing is deleted before the refusal."""
     return next(([plan] for plan in plans if plan.refusals or typed[plan.name] != plan.name), plans)
 

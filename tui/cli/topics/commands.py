@@ -56,12 +56,12 @@ def list_topics(target: ConnectionConfig, **given: Any) -> None:
     from ktui.tui.cli.topics.reading import ListQuestion, list_topics
 
     require_address(target)
-    question = ListQuestion(**given)
-    if question.rates_s is not None and question.is_about_partitions:
+    options = ListQuestion(**given)
+    if options.rates_s is not None and options.is_about_partitions:
         raise click.UsageError(
             "--rates applies to topics and cannot be combined with options that list partitions."
         )
-    run_command(lambda: list_topics(target, question))
+    run_command(lambda: list_topics(target, options))
 
 
 @topic.command("describe")

@@ -30,21 +30,21 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) 
         if topic is None:
             from ktui.tui.cli.missing_names import missing_messages
 
-            for message in missing_messages("Topic", [name], [each.name for each in snapshot.topics]):
+            for message in missing_messages("Topic", [name], [known.name for known in snapshot.topics]):
                 complain(message)
             return Exit.REFUSED
         brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
-        told = await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=target.timeout_s)
+        result = await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=target.timeout_s)
     if as_json:
-        print_json(producers_document(name, told))
+        print_json(producers_document(name, result))
         return Exit.DONE
-    if told.producers:
-        print_lines(_lines(told))
+    if result.producers:
+        print_lines(_producer_table_lines(result))
     else:
         complain(
             "No idempotent producers have written to this topic recently. Brokers do not track other producers."
         )
-    tell_faults(told.faults)
+    tell_faults(result.faults)
     return Exit.DONE
 
 
@@ -52,55 +52,55 @@ def producers_document(name: str, told: TopicProducers) -> dict[str, Any]:
     """Return a topic's producers and any read failures as a JSON document. Unknown values are null."""
     return {
         "topic": name,
-        "producers": [_document(one) for one in told.producers],
+        "producers": [_producer_document(producer) for producer in told.producers],
         "faults": fault_documents(told.faults),
     }
 
 
-def _document(one: TopicProducer) -> dict[str, Any]:
+def _producer_document(producer: TopicProducer) -> dict[str, Any]:
     """Return a producer, its transaction and its state on each partition as a JSON object."""
-    transaction = one.transaction
+    transaction = producer.transaction
     started = None if transaction is None else transaction.started_at
     return {
-        "producer_id": one.id,
-        "epoch": one.epoch,
+        "producer_id": producer.id,
+        "epoch": producer.epoch,
         "transactional_id": None if transaction is None else transaction.transactional_id,
         "transaction_state": None if transaction is None else transaction.state,
         "transaction_started": None if started is None else iso(started),
-        "last_write": _time(one.last_write_ms),
+        "last_write": _format_timestamp(producer.last_write_ms),
         "partitions": [
             {
                 "partition": index,
-                "epoch": seen.epoch,
-                "last_sequence": seen.last_sequence,
-                "last_write": _time(seen.last_write_ms),
-                "open_since_offset": seen.open_since_offset,
+                "epoch": state.epoch,
+                "last_sequence": state.last_sequence,
+                "last_write": _format_timestamp(state.last_write_ms),
+                "open_since_offset": state.open_since_offset,
                 "transaction_status": None
-                if seen.open_since_offset is None
-                else str(one.verdict(index).status),
+                if state.open_since_offset is None
+                else str(producer.verdict(index).status),
             }
-            for index, seen in sorted(one.on.items())
+            for index, state in sorted(producer.on.items())
         ],
     }
 
 
-def _time(at_ms: int) -> str | None:
+def _format_timestamp(timestamp_ms: int) -> str | None:
     """Format a millisecond timestamp as ISO 8601, or return None if it is negative (unset)."""
-    return None if at_ms < 0 else iso(at_ms / 1000)
+    return None if timestamp_ms < 0 else iso(timestamp_ms / 1000)
 
 
-def _lines(told: TopicProducers) -> Iterator[str]:
+def _producer_table_lines(result: TopicProducers) -> Iterator[str]:
     """Return the lines of a table with one row per producer."""
     rows = [
         (
-            str(one.id),
-            str(one.epoch),
-            "-" if one.transaction is None else safe(one.transaction.transactional_id),
-            str(len(one.on)),
-            _time(one.last_write_ms) or "-",
-            open_text(one),
+            str(producer.id),
+            str(producer.epoch),
+            "-" if producer.transaction is None else safe(producer.transaction.transactional_id),
+            str(len(producer.on)),
+            _format_timestamp(producer.last_write_ms) or "-",
+            open_text(producer),
         )
-        for one in told.producers
+        for producer in result.producers
     ]
     return table_lines(_TITLES, rows, right=("PRODUCER", "EPOCH", "PARTITIONS"))
 

@@ -42,22 +42,26 @@ class ListQuestion:
 
     def wants(self, problem: Problem) -> bool:
         """Return whether an unhealthy partition matches the selected filters."""
-        topic, row, which = problem
+        topic, row, partition_class = problem
         if self.exclude_internal and topic.is_internal:
             return False
         return (
             (self.under_replicated and len(row.isr) < len(row.replicas))
-            or (self.unavailable and which is PartitionClass.OFFLINE)
-            or (self.under_min_isr and which is PartitionClass.UNDER_MIN_ISR)
-            or (self.at_min_isr and which is PartitionClass.AT_MIN_ISR)
+            or (self.unavailable and partition_class is PartitionClass.OFFLINE)
+            or (self.under_min_isr and partition_class is PartitionClass.UNDER_MIN_ISR)
+            or (self.at_min_isr and partition_class is PartitionClass.AT_MIN_ISR)
         )
 
 
 async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
     """Print all topics, or the unhealthy partitions that the options select, and return the exit code."""
-    is_whole = not question.is_about_partitions
+    lists_topics = not question.is_about_partitions
     async with open_cluster(
-        target, with_log_dirs=is_whole, with_settings=is_whole, counts_hidden=is_whole, with_timeline=False
+        target,
+        with_log_dirs=lists_topics,
+        with_settings=lists_topics,
+        counts_hidden=lists_topics,
+        with_timeline=False,
     ) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         rates = None
@@ -66,7 +70,7 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
 
             measured = await measure_rates(cluster.pool, snapshot, question.rates_s)
             rates = measured.topics
-            snapshot = replace(snapshot, faults=_without_repeats(snapshot.faults, measured.faults))
+            snapshot = replace(snapshot, faults=_merge_failures(snapshot.faults, measured.faults))
     if question.is_about_partitions:
         _print_partitions(snapshot, question)
         return Exit.NO_CONNECTION if snapshot.is_partial else Exit.DONE  # The list may be incomplete.
@@ -79,15 +83,15 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
     return Exit.DONE
 
 
-def _without_repeats(first: Iterable[Fault], second: Iterable[Fault]) -> tuple[Fault, ...]:
+def _merge_failures(first: Iterable[Fault], second: Iterable[Fault]) -> tuple[Fault, ...]:
     """Merge two lists of read failures, keeping one for each item and location."""
     return tuple({(fault.what, fault.where): fault for fault in (*second, *first)}.values())
 
 
-def _print_partitions(snapshot: ClusterSnapshot, question: ListQuestion) -> None:
+def _print_partitions(snapshot: ClusterSnapshot, options: ListQuestion) -> None:
     """Print the unhealthy partitions that match the options, worst first, as a table or JSON."""
-    problems = [problem for problem in worst_first(snapshot) if question.wants(problem)]
-    if not question.as_json:
+    problems = [problem for problem in worst_first(snapshot) if options.wants(problem)]
+    if not options.as_json:
         if problems:
             print_lines(problem_lines(problems, is_coloured=takes_colour()))
         tell_faults(snapshot.faults)
@@ -95,8 +99,8 @@ def _print_partitions(snapshot: ClusterSnapshot, question: ListQuestion) -> None
     wanted = {(topic.name, row.index) for topic, row, _ in problems}
     names = {name for name, _ in wanted}
     document = list_document(snapshot, (topic for topic in snapshot.topics if topic.name in names))
-    told = status_document(snapshot, limit=None)["problems"]
-    document["problems"] = [one for one in told if (one["topic"], one["partition"]) in wanted]
+    all_problems = status_document(snapshot, limit=None)["problems"]
+    document["problems"] = [entry for entry in all_problems if (entry["topic"], entry["partition"]) in wanted]
     print_json(document)
 
 
@@ -104,19 +108,19 @@ async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_
     """Print the details of the named topics, report any that do not exist, and return the exit code."""
     async with open_cluster(target, with_log_dirs=True, with_settings=True, with_timeline=False) as cluster:
         snapshot = with_topics(await cluster.snapshot())
-        asked = list(dict.fromkeys(names))
-        topics = [found for name in asked if (found := snapshot.topics.get(name)) is not None]
+        unique_names = list(dict.fromkeys(names))
+        topics = [found for name in unique_names if (found := snapshot.topics.get(name)) is not None]
         described = [
             (topic, await fetch_topic_details(cluster.pool, topic, timeout_s=target.timeout_s))
             for topic in topics
         ]
-        likely = () if as_json else (topic.name for topic in topics if is_worth_a_look(topic.name))
-        dead_letters = {name: await _dead_letter_words(cluster, name) for name in likely}
+        dlq_candidates = () if as_json else (topic.name for topic in topics if is_worth_a_look(topic.name))
+        dead_letters = {name: await _describe_dead_letters(cluster, name) for name in dlq_candidates}
     if as_json:
         print_json(describe_document(snapshot, described))
     else:
-        _print_described(snapshot, described, dead_letters)
-    missing = [name for name in asked if name not in {topic.name for topic in topics}]
+        _print_descriptions(snapshot, described, dead_letters)
+    missing = [name for name in unique_names if name not in {topic.name for topic in topics}]
     if missing:
         from ktui.tui.cli.missing_names import missing_messages
 
@@ -125,7 +129,7 @@ async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_
     return Exit.REFUSED if missing else Exit.DONE
 
 
-async def _dead_letter_words(cluster: OpenCluster, topic: str) -> str | None:
+async def _describe_dead_letters(cluster: OpenCluster, topic: str) -> str | None:
     """Describe the dead-letter records that a topic holds, judging by its newest records or its name.
 
     Returns None for an ordinary topic. The imports are lazy because few topics need the modules that read
@@ -138,7 +142,7 @@ async def _dead_letter_words(cluster: OpenCluster, topic: str) -> str | None:
     return topic_words(topic, or_none(await best_effort(writer_of(cluster.operator.admin, topic))))
 
 
-def _print_described(
+def _print_descriptions(
     snapshot: ClusterSnapshot,
     described: Iterable[tuple[Topic, TopicDetails]],
     dead_letters: Mapping[str, str | None],
@@ -147,7 +151,7 @@ def _print_described(
     faults = list(snapshot.faults)
     for topic, details in described:
         print_lines(describe_lines(snapshot, topic, details, is_coloured=takes_colour()))
-        if words := dead_letters.get(topic.name):
-            print_lines((f"  contains {words} (see ktui dlq causes {safe(topic.name)})",))
+        if description := dead_letters.get(topic.name):
+            print_lines((f"  contains {description} (see ktui dlq causes {safe(topic.name)})",))
         faults += details.faults
     tell_faults(faults)

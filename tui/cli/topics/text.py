@@ -35,7 +35,7 @@ def list_lines(
     is_coloured: bool,
 ) -> Iterator[str]:
     """Yield a table with one row per topic, including rate columns if rates were measured."""
-    runs = [_health(topic, snapshot) for topic in topics]
+    runs = [_health_label(topic, snapshot) for topic in topics]
     titles = (*_LIST_TITLES[:-1], *(() if rates is None else _RATE_TITLES), _LIST_TITLES[-1])
     rows = [
         (
@@ -44,7 +44,7 @@ def list_lines(
             number(topic.replication_factor),
             number(topic.settings.min_isr),
             size(snapshot.sizes.by_topic.get(topic.name)),
-            *(() if rates is None else _rate_words(rates.get(topic.name))),
+            *(() if rates is None else _rate_cells(rates.get(topic.name))),
             run.text,
         )
         for topic, run in zip(topics, runs, strict=True)
@@ -54,13 +54,15 @@ def list_lines(
     )
 
 
-def _rate_words(measured: MeasuredRate | None) -> tuple[str, str]:
+def _rate_cells(measured: MeasuredRate | None) -> tuple[str, str]:
     """Format a topic's message rate and byte rate, showing each as unknown if it was not measured."""
     if measured is None:
         return UNKNOWN, UNKNOWN
     method = measured.bytes_method
-    told = None if measured.bytes_per_s is None or method is None else BytesRate(measured.bytes_per_s, method)
-    return rate(measured.messages_per_s), plain(bytes_cell(told))
+    bytes_rate = (
+        None if measured.bytes_per_s is None or method is None else BytesRate(measured.bytes_per_s, method)
+    )
+    return rate(measured.messages_per_s), plain(bytes_cell(bytes_rate))
 
 
 def problem_lines(problems: Sequence[Problem], *, is_coloured: bool) -> Iterator[str]:
@@ -69,15 +71,15 @@ def problem_lines(problems: Sequence[Problem], *, is_coloured: bool) -> Iterator
         (
             safe(topic.name),
             str(row.index),
-            _leader(row),
-            _ids(row.replicas),
-            _ids(row.isr),
+            _format_leader(row),
+            _format_broker_ids(row.replicas),
+            _format_broker_ids(row.isr),
             number(topic.settings.min_isr),
-            CLASS_WORD[which],
+            CLASS_WORD[health_class],
         )
-        for topic, row, which in problems
+        for topic, row, health_class in problems
     ]
-    tones = [CLASS_TONE[which] for _, _, which in problems]
+    tones = [CLASS_TONE[health_class] for _, _, health_class in problems]
     right = ("PARTITION", "LEADER", "MIN ISR")
     yield from table_lines(_PROBLEM_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured)
 
@@ -86,43 +88,45 @@ def describe_lines(
     snapshot: ClusterSnapshot, topic: Topic, details: TopicDetails, *, is_coloured: bool
 ) -> Iterator[str]:
     """Yield a topic's summary line, partition table and config overrides."""
-    held = size_in_words(snapshot.sizes.by_topic.get(topic.name))
+    size_text = size_in_words(snapshot.sizes.by_topic.get(topic.name))
     internal = "  internal" if topic.is_internal else ""
     yield (
         f"{safe(topic.name)}  id {topic_id(topic.id)}{internal}  {counted(topic.partition_count, 'partition')}"
         f"  RF {number(topic.replication_factor)}  min ISR {number(topic.settings.min_isr)}"
-        f"  size {held}  {_health(topic, snapshot).text}"
+        f"  size {size_text}  {_health_label(topic, snapshot).text}"
     )
-    classes = [_class_of(row, topic) for row in partitions(topic.table)]
+    classes = [_partition_class(row, topic) for row in partitions(topic.table)]
     rows = [
-        _partition_row(row, details, which)
-        for row, which in zip(partitions(topic.table), classes, strict=True)
+        _partition_row(row, details, health_class)
+        for row, health_class in zip(partitions(topic.table), classes, strict=True)
     ]
-    tones = [CLASS_TONE[which] if which is not None else Tone.MUTED for which in classes]
+    tones = [CLASS_TONE[health_class] if health_class is not None else Tone.MUTED for health_class in classes]
     right = ("PARTITION", "LEADER", "EPOCH", "EARLIEST", "LATEST")
     for line in table_lines(_PARTITION_TITLES, rows, right=right, tones=tones, is_coloured=is_coloured):
         yield f"  {line}"
-    yield from _configs(details)
+    yield from _config_lines(details)
 
 
-def _partition_row(row: Partition, details: TopicDetails, which: PartitionClass | None) -> tuple[str, ...]:
+def _partition_row(
+    row: Partition, details: TopicDetails, health_class: PartitionClass | None
+) -> tuple[str, ...]:
     """Return the table cells of a partition: its leader, replicas, offsets and health."""
     eligible = None if details.eligible_leaders is None else details.eligible_leaders.get(row.index)
     return (
         str(row.index),
-        _leader(row),
+        _format_leader(row),
         number(row.leader_epoch if row.leader_epoch >= 0 else None),
-        _ids(row.replicas),
-        _ids(row.isr),
-        UNKNOWN if row.offline is None else _ids(row.offline),
-        UNKNOWN if eligible is None else _ids(eligible),
+        _format_broker_ids(row.replicas),
+        _format_broker_ids(row.isr),
+        UNKNOWN if row.offline is None else _format_broker_ids(row.offline),
+        UNKNOWN if eligible is None else _format_broker_ids(eligible),
         number(details.earliest.get(row.index)),
         number(details.latest.get(row.index)),
-        NOT_LOADED_WORD if which is None else CLASS_WORD[which],
+        NOT_LOADED_WORD if health_class is None else CLASS_WORD[health_class],
     )
 
 
-def _configs(details: TopicDetails) -> Iterator[str]:
+def _config_lines(details: TopicDetails) -> Iterator[str]:
     """Yield a line for each config override, then a count of the inherited configs."""
     if details.configs is None:
         return
@@ -132,21 +136,21 @@ def _configs(details: TopicDetails) -> Iterator[str]:
     yield f"  {counted(others, 'other config')} inherited from the brokers or defaults (use --json to list all)"
 
 
-def _class_of(row: Partition, topic: Topic) -> PartitionClass | None:
+def _partition_class(row: Partition, topic: Topic) -> PartitionClass | None:
     """Return a partition's health class, or None if the partition has not been loaded."""
     return topic.class_of(row) if row.is_loaded else None
 
 
-def _health(topic: Topic, snapshot: ClusterSnapshot) -> Run:
+def _health_label(topic: Topic, snapshot: ClusterSnapshot) -> Run:
     """Return a topic's health as styled text, or its deletion status if it is being deleted."""
     return Run(deletion_words(topic, snapshot), Tone.WARN) if topic.is_deleting else health_run(topic.health)
 
 
-def _leader(row: Partition) -> str:
+def _format_leader(row: Partition) -> str:
     """Format a partition's leader ID, or show "none" if it is offline and unknown if it is not loaded."""
     return str(row.leader) if row.leader >= 0 else "none" if row.is_loaded else UNKNOWN
 
 
-def _ids(brokers: Iterable[int]) -> str:
+def _format_broker_ids(brokers: Iterable[int]) -> str:
     """Join broker IDs with commas, or return "-" if there are none."""
     return ",".join(map(str, brokers)) or "-"

@@ -23,7 +23,7 @@ from ktui.tui.profiles.opening import unattended_target
 from ktui.tui.profiles.profile import Profile
 from ktui.tui.profiles.values import Table
 
-_OF_ONE_CLUSTER: Final = (
+_SINGLE_CLUSTER_OPTIONS: Final = (
     *NO_ADDRESS, "via", "live_log", "expect_cluster_id",
 )  # fmt: skip
 
@@ -47,10 +47,13 @@ class Chosen:
         """
         setting = f"profiles.{self.name}.alerts"
         tables = () if self.profile is None else self.profile.alerts
-        return {f"{setting}[{index}]": partial(_receiver, one, setting) for index, one in enumerate(tables)}
+        return {
+            f"{setting}[{index}]": partial(_create_receiver, table, setting)
+            for index, table in enumerate(tables)
+        }
 
 
-def _receiver(table: Table, setting: str) -> Receiver:
+def _create_receiver(table: Table, setting: str) -> Receiver:
     """Create an HTTP alert receiver from an entry in a profile's `alerts` setting."""
     (address,) = alert_addresses([table])
     return WebReceiver(address, setting)
@@ -64,15 +67,17 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
     """
     names = list(dict.fromkeys(names))
     if not names and (given["profile"] or any(given[name] for name in ADDRESSES)):
-        return [_as_typed(given, connect)]
+        return [_target_from_options(given, connect)]
     given = without_environment(given)
-    typed = [f"--{name.replace('_', '-')}" for name in _OF_ONE_CLUSTER if given[name] is not None]
-    typed += ["--kafka-connect"] if connect else []
-    if typed and len(names) == 1:
-        return [_as_typed({**given, "profile": names[0]}, connect)]
-    if typed:
+    single_cluster_flags = [
+        f"--{name.replace('_', '-')}" for name in _SINGLE_CLUSTER_OPTIONS if given[name] is not None
+    ]
+    single_cluster_flags += ["--kafka-connect"] if connect else []
+    if single_cluster_flags and len(names) == 1:
+        return [_target_from_options({**given, "profile": names[0]}, connect)]
+    if single_cluster_flags:
         raise ConfigError(
-            f"{typed[0]} applies to a single cluster. Select the cluster with -p or -b, or set the "
+            f"{single_cluster_flags[0]} applies to a single cluster. Select the cluster with -p or -b, or set the "
             "value in its profile."
         )
     config = read_config()
@@ -83,16 +88,19 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
         raise ConfigError(
             f"no cluster to watch. Specify brokers with -b HOST:PORT, or add a profile to {config.file}"
         )
-    return [Chosen(one.name, partial(_anew, one, given["timeout_s"]), one) for one in profiles]
+    return [
+        Chosen(profile.name, partial(_reload_connection_config, profile, given["timeout_s"]), profile)
+        for profile in profiles
+    ]
 
 
-def _anew(profile: Profile, timeout_s: float) -> ConnectionConfig:
+def _reload_connection_config(profile: Profile, timeout_s: float) -> ConnectionConfig:
     """Reread a profile from the config file and return its non-interactive connection config."""
-    now = profile if profile.reread is None else profile.reread()
-    return replace(unattended_target(now), timeout_s=timeout_s)
+    current = profile if profile.reread is None else profile.reread()
+    return replace(unattended_target(current), timeout_s=timeout_s)
 
 
-def _as_typed(given: dict[str, Any], connect: str | None) -> Chosen:
+def _target_from_options(given: dict[str, Any], connect: str | None) -> Chosen:
     """Return the one cluster that the connection options describe, and disable interactive prompts."""
     sys.stdin = io.StringIO()  # Nobody is present to enter a password.
     target = require_address(with_connect(target_of(given), connect))

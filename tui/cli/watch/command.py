@@ -15,26 +15,28 @@ from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import add_connection_options
 
-_NOT_HERE: Final = {"profile": None, "read_only": False, "allow_writes": False}
+_OMITTED_OPTIONS: Final = {"profile": None, "read_only": False, "allow_writes": False}
 """The standard options that `watch` omits, with their defaults. It takes several profiles and changes nothing."""
 
 
 def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the standard connection options to a command, with a repeatable -p and no write options."""
-    made: Any = add_connection_options(command)
-    (one,) = (option for option in made.__click_params__ if option.name == "profile")
-    made.__click_params__ = [option for option in made.__click_params__ if option.name not in _NOT_HERE]
-    several = click.option(
+    decorated: Any = add_connection_options(command)
+    (profile_option,) = (option for option in decorated.__click_params__ if option.name == "profile")
+    decorated.__click_params__ = [
+        option for option in decorated.__click_params__ if option.name not in _OMITTED_OPTIONS
+    ]
+    repeatable_profile = click.option(
         "-p",
         "--profile",
         "names",
         multiple=True,
         metavar="NAME",
-        shell_complete=lambda context, _, begun: one.shell_complete(context, begun),
+        shell_complete=lambda context, _, incomplete: profile_option.shell_complete(context, incomplete),
         help="Watch this profile from config.toml (repeatable).  [default: all profiles, unless you "
         "specify an address]",
     )
-    return several(command)
+    return repeatable_profile(command)
 
 
 @click.command(cls=Command)
@@ -119,27 +121,27 @@ def watch(
 
     if not record and (record is not None or record_keep or record_max_size):
         raise click.UsageError("recording requires a directory. Specify it with --record DIR")
-    names = (*_take_from_before(given), *names)
+    names = (*_inherit_root_options(given), *names)
     start_log(given["log_file"], given["log_level"])
     address, common = running.listening_at(listen), running.receivers_of(urls, commands)
-    chosen = choose(names, given, connect)
+    targets = choose(names, given, connect)
     if test_alert:
-        run_command(lambda: running.send_test_alerts(chosen, common, as_json=as_json))
+        run_command(lambda: running.send_test_alerts(targets, common, as_json=as_json))
     keeping = Keeping(record_keep or Keeping().seconds, record_max_size or Keeping().bytes)
     plan = running.Plan(address, common, each_partition, as_json, Path(record) if record else None, keeping)
-    run_command(lambda: running.watch(chosen, plan))
+    run_command(lambda: running.watch(targets, plan))
 
 
-def _take_from_before(given: dict[str, Any]) -> tuple[str, ...]:
+def _inherit_root_options(given: dict[str, Any]) -> tuple[str, ...]:
     """Fill `given` with options from before the subcommand, unless they are repeated after it.
 
     Returns the profile named before the subcommand, as a tuple of at most one name.
     """
     context = click.get_current_context()
     root = context.find_root()
-    before: dict[str, Any] = root.obj or {}
-    for name in given.keys() & before.keys():
+    root_options: dict[str, Any] = root.obj or {}
+    for name in given.keys() & root_options.keys():
         if context.get_parameter_source(name) is not ParameterSource.COMMANDLINE:
-            given[name] = before[name]
-    given |= {**_NOT_HERE, "profile": before.get("profile")}
+            given[name] = root_options[name]
+    given |= {**_OMITTED_OPTIONS, "profile": root_options.get("profile")}
     return (given["profile"],) if root.get_parameter_source("profile") is ParameterSource.COMMANDLINE else ()

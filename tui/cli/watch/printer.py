@@ -26,14 +26,14 @@ class Printer:
 
     def print(self, line: str) -> int:
         """Queue a line, and return how many lines were dropped just before it (0 if it is dropped too)."""
-        ahead, written = self._waiting.unfinished_tasks, threading.Event()
-        if ahead >= self._limit:
+        backlog, written = self._waiting.unfinished_tasks, threading.Event()
+        if backlog >= self._limit:
             self._dropped += 1
             return 0
         if self._thread.ident is None:
             self._thread.start()
         self._waiting.put((line, written))
-        if not ahead:
+        if not backlog:
             written.wait(WAIT_S)
         dropped, self._dropped = self._dropped, 0
         return dropped
@@ -46,9 +46,9 @@ class Printer:
         encoding = getattr(sys.stdout, "encoding", "utf-8")
         while True:
             line, written = self._waiting.get()
-            left = memoryview(f"{line}\n".encode(encoding, "backslashreplace"))
+            remaining = memoryview(f"{line}\n".encode(encoding, "backslashreplace"))
             with contextlib.suppress(OSError):  # Keep watching even if the pipe is closed.
-                while left:
-                    left = left[os.write(self._descriptor, left) :]
+                while remaining:
+                    remaining = remaining[os.write(self._descriptor, remaining) :]
             self._waiting.task_done()
             written.set()

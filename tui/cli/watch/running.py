@@ -77,14 +77,14 @@ async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
 
     Raises ConfigError if no cluster has usable settings.
     """
-    watchers = [Watcher(_orders(one, plan)) for one in chosen]
+    watchers = [Watcher(_watch_config(target, plan)) for target in chosen]
     sys.setswitchinterval(SWITCH_S)
-    server = MetricsServer(plan.address, {one.orders.name: one.page for one in watchers})
+    server = MetricsServer(plan.address, {watcher.orders.name: watcher.page for watcher in watchers})
     server.start()
-    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, _wish, watchers)
+    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, _retry_authentication, watchers)
     running = [asyncio.create_task(watcher.run()) for watcher in watchers]
     try:
-        await asyncio.gather(*running, _begin(watchers, server.address))
+        await asyncio.gather(*running, _report_startup(watchers, server.address))
     finally:
         for task in running:
             if not task.cancelling():
@@ -92,14 +92,19 @@ async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
         await asyncio.wait(running)
 
 
-async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
+async def _report_startup(watchers: Sequence[Watcher], address: Address) -> None:
     """Wait for the watchers to load their settings, then print where metrics, alerts and recordings go.
 
     Raises the first error if no profile is usable. Otherwise, an unusable profile becomes an alert and does not
     stop the others.
     """
-    await asyncio.gather(*(part.has_tried.wait() for one in watchers for part in (one.sight, one.dispatch)))
-    errors = [one.sight.bad_settings or next(iter(one.dispatch.errors.values()), None) for one in watchers]
+    await asyncio.gather(
+        *(part.has_tried.wait() for watcher in watchers for part in (watcher.sight, watcher.dispatch))
+    )
+    errors = [
+        watcher.sight.bad_settings or next(iter(watcher.dispatch.errors.values()), None)
+        for watcher in watchers
+    ]
     if errors[0] is not None and all(errors):
         raise errors[0]
     say(None, f"serving metrics at http://{address}{PATH}")
@@ -113,7 +118,7 @@ async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
             orders.say(f"recording to {orders.recording.path}")
 
 
-def _wish(watchers: Sequence[Watcher]) -> None:
+def _retry_authentication(watchers: Sequence[Watcher]) -> None:
     """Make every watcher retry authentication and reload its alert receivers. This handles SIGUSR1."""
     say(None, "retrying authentication")
     for watcher in watchers:
@@ -121,18 +126,18 @@ def _wish(watchers: Sequence[Watcher]) -> None:
         watcher.dispatch.reload()
 
 
-def _orders(chosen: Chosen, plan: Plan) -> Orders:
+def _watch_config(target: Chosen, options: Plan) -> Orders:
     """Build one cluster's watcher configuration from its target and the shared options."""
     return Orders(
-        chosen.name,
-        chosen.open_target,
-        plan.receivers,
-        partial(annotate, None if chosen.profile is None else chosen.name),
-        partial(say, chosen.name),
-        partial(print_alert, as_json=plan.as_json),
-        plan.each_partition,
-        None if plan.recordings is None else Recording(plan.recordings, chosen.name, plan.keeping),
-        chosen.receiver_loaders(),
+        target.name,
+        target.open_target,
+        options.receivers,
+        partial(annotate, None if target.profile is None else target.name),
+        partial(say, target.name),
+        partial(print_alert, as_json=options.as_json),
+        options.each_partition,
+        None if options.recordings is None else Recording(options.recordings, target.name, options.keeping),
+        target.receiver_loaders(),
     )
 
 
@@ -142,18 +147,18 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
     Each alert names the first cluster that uses the receiver. No cluster is contacted. Raises ConfigError if
     there are no receivers.
     """
-    found: dict[str, tuple[Receiver, str]] = {}
-    for one in chosen:
-        for receiver in (*common, *one.receivers()):
-            found.setdefault(receiver.id, (receiver, one.name))
-    if not found:
+    receivers: dict[str, tuple[Receiver, str]] = {}
+    for target in chosen:
+        for receiver in (*common, *target.receivers()):
+            receivers.setdefault(receiver.id, (receiver, target.name))
+    if not receivers:
         raise ConfigError("--test-alert: no receivers are configured. Add --alert URL or --alert-command CMD")
-    errors = await asyncio.gather(*(_send_test(*pair) for pair in found.values()))
-    told = [(*pair, error) for pair, error in zip(found.values(), errors, strict=True)]
+    errors = await asyncio.gather(*(_send_test(*pair) for pair in receivers.values()))
+    results = [(*pair, error) for pair, error in zip(receivers.values(), errors, strict=True)]
     if as_json:
         rows = [
             {"receiver": receiver.name, "cluster_name": name, "error": error and str(error)}
-            for receiver, name, error in told
+            for receiver, name, error in results
         ]
         print_json({"receivers": rows})
     else:
@@ -163,7 +168,7 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
                 if error
                 else f"delivered the test alert to {receiver.name}"
             )
-            for receiver, _, error in told
+            for receiver, _, error in results
         )
     codes = (
         Exit.REFUSED if isinstance(error, AlertRefused) else Exit.NO_CONNECTION for error in errors if error
@@ -173,11 +178,11 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
 
 async def _send_test(receiver: Receiver, cluster: str) -> NotDelivered | None:
     """Send a test alert to a receiver, and return the delivery error or None on success."""
-    words = {
+    annotations = {
         "summary": "test alert from ktui watch",
         "description": "This alert was sent by --test-alert. No action is needed.",
     }
-    alert = Alert(cluster, TEST, TEST, Severity.AMBER, time.time(), words)
+    alert = Alert(cluster, TEST, TEST, Severity.AMBER, time.time(), annotations)
     outcome = await daemon_thread.start(partial(receiver.send, [alert]), "ktui-alert")
     if outcome is None or isinstance(outcome, NotDelivered):
         return outcome

@@ -37,29 +37,29 @@ def alert_line(alert: Alert) -> str:
 
     For example: `prod: red: broker 3 is missing: 2 partitions are offline. Next: start broker 3`.
     """
-    words = alert.annotations
-    summary = words.get("summary", alert.key)
+    annotations = alert.annotations
+    summary = annotations.get("summary", alert.key)
     if alert.ends_at is not None:
         return f"{alert.cluster}: resolved after {age(alert.ends_at - alert.starts_at)}: {summary}"
-    told = ": ".join(dict.fromkeys((summary, words.get("description", summary))))
-    return f"{alert.cluster}: {alert.severity}: {told}" + (
-        f". Next: {words['next']}" if "next" in words else ""
+    text = ": ".join(dict.fromkeys((summary, annotations.get("description", summary))))
+    return f"{alert.cluster}: {alert.severity}: {text}" + (
+        f". Next: {annotations['next']}" if "next" in annotations else ""
     )
 
 
 def print_alert(alert: Alert, *, as_json: bool) -> None:
     """Print an alert to standard output as text or JSON, and warn if earlier alerts were dropped."""
-    line = json.dumps(alert_document(alert)) if as_json else _stamped(alert_line(alert))
+    line = json.dumps(alert_document(alert)) if as_json else _with_timestamp(alert_line(alert))
     if dropped := _OUTPUT.print(line):
         say(None, f"{counted(dropped, 'alert')} could not be printed: standard output was blocked")
 
 
 def say(cluster: str | None, sentence: str) -> None:
     """Print a timestamped message about the watcher itself to standard error."""
-    if dropped := _ERRORS.print(_stamped(sentence if cluster is None else f"{cluster}: {sentence}")):
+    if dropped := _ERRORS.print(_with_timestamp(sentence if cluster is None else f"{cluster}: {sentence}")):
         say(None, f"{counted(dropped, 'line')} could not be printed: standard error was blocked")
 
 
-def _stamped(sentence: str) -> str:
+def _with_timestamp(message: str) -> str:
     """Sanitise a message and prefix it with the current UTC time."""
-    return f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} {safe(sentence)}"
+    return f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} {safe(message)}"
