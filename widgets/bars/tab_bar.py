@@ -74,9 +74,8 @@ def _tab_runs(tab: Tab, is_current: bool, tab_format: _TabFormat) -> Iterator[Ru
     key, label = (Tone.CURRENT, Tone.CURRENT) if is_current else (Tone.KEY, Tone.MUTED)
     yield Run(f" {tab.key}", key)
     if not tab_format.has_news and tab.news is not None:
-        yield Run(
-            _short_badge(tab.news.text), tab.news.tone
-        )  # Replaces the space, so a full line does not grow.
+        # The badge replaces the space, so that a full line does not grow.
+        yield Run(_short_badge(tab.news.text), tab.news.tone)
     elif tab_format.has_title or is_current:
         yield Run(" ", label)
     if tab_format.has_title or is_current:

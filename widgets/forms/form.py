@@ -107,7 +107,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._intro.display = bool(self._intro.lines)
         if self._rows:
             self._rows[0].field.focus()
-        self._follow_values()
+        self._update_from_values()
         if self._initial_error:
             self._show_message(self._initial_error, Tone.BAD)
 
@@ -151,7 +151,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         for row in self._rows:
             row.touched = True
         errors = self.errors()
-        self._follow_values()
+        self._update_from_values()
         if errors:
             self._show_message(self._non_field_errors(errors), Tone.BAD)
             self._focus_first(errors)
@@ -177,7 +177,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._unlock([*outcome.errors, *(spec.key for spec in outcome.fields)])
         tone = Tone.WARN if outcome.fields else Tone.BAD
         self._show_message(outcome.sentence or self._non_field_errors(outcome.errors), tone)
-        self._follow_values()
+        self._update_from_values()
 
     async def ask_for(self, field: FieldSpec) -> None:
         """Add a field to the form if it is missing, and focus it."""
@@ -245,7 +245,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
                 row.field.focus()
                 return
 
-    def _follow_values(self) -> None:
+    def _update_from_values(self) -> None:
         """Update field visibility, error messages and the preview to match the current values."""
         errors, values = self.errors(), self.values()
         for row in self._rows:
@@ -275,7 +275,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
     def _handle_field_changed(self, event: FieldRow.Changed) -> None:
         """Revalidate the form when a field changes."""
         event.stop()
-        self._follow_values()
+        self._update_from_values()
 
     @on(FieldRow.Entered)
     def _handle_field_entered(self, event: FieldRow.Entered) -> None:

@@ -40,10 +40,10 @@ def row_runs(row: Row, columns: Sequence[Placed], width: int, *, is_selected: bo
     yield from fit_line(_gutter_symbol(row), GUTTER - 1)
     used = GUTTER
     for placed in columns:
-        cell_width = min(placed.width, width - used)
+        column_width = min(placed.width, width - used)
         cell: Cell = row.cells[placed.index] if placed.index < len(row.cells) else ()
-        yield from _fit_cell(cell, cell_width, placed.spec)
-        used += cell_width
+        yield from _fit_cell(cell, column_width, placed.spec)
+        used += column_width
         gap = min(GAP, width - used)
         yield Run(" " * gap)
         used += gap

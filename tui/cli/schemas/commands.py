@@ -137,7 +137,7 @@ class _CheckCommand(_SchemaChangeCommand):
     """The `schema check` command, which takes the arguments of `register` but changes nothing."""
 
     def is_strict(self, ctx: click.Context) -> bool:
-        """Return False, because a compatibility check is read-only."""
+        """Return False to allow repeated options, since a compatibility check is read-only."""
         del ctx
         return False
 
@@ -158,7 +158,7 @@ class _CompatibilityCommand(_SchemaChangeCommand):
     """The `schema compatibility` command, which only prints the level unless `--set` is given."""
 
     def is_strict(self, ctx: click.Context) -> bool:
-        """Return whether this invocation changes the level instead of printing it."""
+        """Return whether to reject repeated options, which is only when `--set` changes the level."""
         return ctx.params["rule"] is not None
 
     async def make(

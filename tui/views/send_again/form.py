@@ -105,7 +105,7 @@ class SendAgainForm(FormScreen):
         self.styles.layout = "horizontal"
         self._fit_to_terminal()
         self.call_after_refresh(self._focus_first, ("value",))
-        self.set_interval(_PREVIEW_INTERVAL_S, self._follow_values)
+        self.set_interval(_PREVIEW_INTERVAL_S, self._update_from_values)
         if self._draft.original.key is not None:
             self.run_worker(self._poll_newer_records(), group="newer", exit_on_error=False)
 
@@ -147,7 +147,7 @@ class SendAgainForm(FormScreen):
             finally:
                 self._newer = known
             self._fit_to_terminal()
-            self._follow_values()
+            self._update_from_values()
             if known.end is None:
                 return
             last_checked = last_checked._replace(offset=known.end - 1)
