@@ -43,13 +43,13 @@ class CommandBar(PromptBar):
         Binding(
             "shift+tab",
             "complete(-1)",
-            "Complete back",
+            "Previous completion",
             show=False,
             priority=True,
             id="command.complete_back",
         ),
-        Binding("up", "recall(-1)", "Earlier command", show=False, id="command.earlier"),
-        Binding("down", "recall(1)", "Later command", show=False, id="command.later"),
+        Binding("up", "recall(-1)", "Previous command", show=False, id="command.earlier"),
+        Binding("down", "recall(1)", "Next command", show=False, id="command.later"),
     ]
 
     class BarMessage(Message):

@@ -23,8 +23,8 @@ from ktui.widgets.text.cells import Run, Tone, line
 
 LABEL_WIDTH = 22
 ARROWS: Final = (
-    Binding("up", "app.focus_previous", "Field above", show=False),
-    Binding("down", "app.focus_next", "Field below", show=False),
+    Binding("up", "app.focus_previous", "Previous field", show=False),
+    Binding("down", "app.focus_next", "Next field", show=False),
 )
 
 

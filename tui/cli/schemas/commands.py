@@ -67,7 +67,7 @@ _VERSION = click.IntRange(min=1)
 
 @schema.command("list")
 @click.option(
-    "--names", "is_short", is_flag=True, help="List only the subject names, which takes a single request."
+    "--names", "is_short", is_flag=True, help="List only the subject names. This takes a single request."
 )
 @_as_json
 @_registry_options
@@ -187,10 +187,8 @@ register = _SchemaChangeCommand(
 compatibility = _CompatibilityCommand(
     "compatibility",
     "set-compatibility",
-    """Get or set the compatibility level.
-
-    Without SUBJECT, this applies to the global level, which is used by subjects that have no level of their own.
-    """,
+    "Get or set the compatibility level.\n\n    Without SUBJECT, the command applies to the global level. "
+    "Subjects with no level of their own use that level.\n    ",
 )
 delete = _SchemaChangeCommand(
     "delete",

@@ -122,10 +122,8 @@ topic.add_command(delete_topics)
 alter_topic = ChangeCommand(
     "alter",
     "add-partitions",
-    """Increase a topic's partition count.
-
-    This cannot be undone, and it changes which partition each key is written to.
-    """,
+    "Increase a topic's partition count.\n\n    Adding partitions cannot be undone, and changes which "
+    "partition each key is written to.\n    ",
 )
 topic.add_command(alter_topic)
 delete_records = ChangeCommand(

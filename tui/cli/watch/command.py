@@ -52,7 +52,8 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     "--each-partition",
     "each_partition",
     is_flag=True,
-    help="Export per-partition metrics even above 10,000 partitions, instead of per-topic metrics.",
+    help="Always export per-partition metrics. By default, clusters with more than 10,000 partitions export "
+    "per-topic metrics.",
 )
 @click.option(
     "--alert",
@@ -60,15 +61,16 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     multiple=True,
     envvar="KTUI_ALERT",
     metavar="URL",
-    help="Send alerts to this webhook, or to Alertmanager if the path ends in /api/v2/alerts "
-    "(repeatable). If the URL contains a token, set KTUI_ALERT or the profile's alerts instead.",
+    help="Send alerts to this webhook, or to Alertmanager if the path ends in /api/v2/alerts (repeatable). Put a "
+    "URL that contains a token in KTUI_ALERT or the profile's alerts setting instead.",
 )
 @click.option(
     "--alert-command",
     "commands",
     multiple=True,
     metavar="CMD",
-    help="Run this command for each alert, without a shell. It receives the alert as JSON on standard input.",
+    help="Run this command for each alert, without a shell. The command receives the alert as JSON on standard "
+    "input.",
 )
 @click.option(
     "--record",
@@ -120,7 +122,7 @@ def watch(
     from ktui.tui.cli.watch.choice import choose
 
     if not record and (record is not None or record_keep or record_max_size):
-        raise click.UsageError("recording requires a directory. Specify it with --record DIR")
+        raise click.UsageError("recording requires a directory. Use --record DIR")
     names = (*_inherit_root_options(given), *names)
     start_log(given["log_file"], given["log_level"])
     address, common = running.listening_at(listen), running.receivers_of(urls, commands)
