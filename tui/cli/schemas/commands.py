@@ -118,9 +118,9 @@ class _SchemaChangeCommand(ChangeCommand):
             **values_given(operation, given),
             "registry": _create_registry(given["schema_registry"], target),
         }
-        run_command(lambda: self.make(operation, target, values, given))
+        run_command(lambda: self.execute(operation, target, values, given))
 
-    async def make(
+    async def execute(
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Validate the change, read its files, apply it to the registry and return the exit code."""
@@ -141,7 +141,7 @@ class _CheckCommand(_SchemaChangeCommand):
         del ctx
         return False
 
-    async def make(
+    async def execute(
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Check the schema file's compatibility and return the exit code."""
@@ -161,7 +161,7 @@ class _CompatibilityCommand(_SchemaChangeCommand):
         """Return whether to reject repeated options, which is only when `--set` changes the level."""
         return ctx.params["rule"] is not None
 
-    async def make(
+    async def execute(
         self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
     ) -> int:
         """Print the compatibility level, or change it if `--set` was given, and return the exit code."""
@@ -169,7 +169,7 @@ class _CompatibilityCommand(_SchemaChangeCommand):
 
         if values["rule"] is None:
             return await show_rule(values["registry"], values["subject"])
-        return await super().make(operation, target, values, given)
+        return await super().execute(operation, target, values, given)
 
 
 check = _CheckCommand(
