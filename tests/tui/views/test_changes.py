@@ -204,7 +204,7 @@ async def test_settings_that_could_not_be_read_are_not_left_out_in_silence(
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
-        assert "Its configs could not be read, so they are not copied." in ui.text
+        assert "Could not read the source topic's configs, so none are copied." in ui.text
 
 
 async def test_the_command_can_be_copied(cluster: Any) -> None:

@@ -45,7 +45,7 @@ class OverviewView(View):
         (
             ("Top panel", "the worst problem, its impact and the next step"),
             ("Brokers", "● up, ▲ fenced, ▼ shutting down, ✕ missing"),
-            ("Busiest topics", "30-second average; before: the preceding minutes"),
+            ("Busiest topics", '30-second average; "before" is the earlier rate'),
             ("Groups", "lagging groups first, with their lag and time lag"),
         ),
         (

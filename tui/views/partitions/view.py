@@ -199,7 +199,7 @@ class PartitionsView(PartitionTableView):
             *HEALTH,
         ),
         (
-            ("open", "open its topic"),
+            ("open", "open the partition's topic"),
             ("problems-only", "show only unhealthy partitions"),
             ("elect", "elect preferred leaders"),
         ),
@@ -251,8 +251,8 @@ class BrokerView(PartitionTableView):
         "The replicas on one broker and the disk space they use.",
         (*REPLICAS, ("SIZE", "size of the replica on this broker"), *HEALTH),
         (
-            ("leaders-only", "show only the partitions it leads"),
-            ("out-of-sync", "show only its out-of-sync replicas"),
+            ("leaders-only", "show only the partitions that this broker leads"),
+            ("out-of-sync", "show only this broker's out-of-sync replicas"),
             ("move", "reassign this topic or the marked partitions elsewhere"),
         ),
     )

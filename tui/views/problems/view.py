@@ -74,8 +74,8 @@ class ProblemsView(DetailedTableView):
         (
             ("open", "open the affected broker, topic, group or connector"),
             ("next-tab", "list unhealthy partitions, by topic or individually"),
-            ("put-off", "snooze until it resolves or worsens (or :snooze 2h)"),
-            ("events", "show the events that led to it"),
+            ("put-off", "snooze until resolved or worse (or :snooze 2h)"),
+            ("events", "show the events that led to the problem"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -245,7 +245,7 @@ class ProblemsView(DetailedTableView):
                 self.post_message(Say("Dismissed until the next unclean election."))
             elif not problem.is_put_off:
                 self.post_message(
-                    Say("Snoozed until it resolves or gets worse. To set a duration, use :snooze 2h")
+                    Say("Snoozed until the problem resolves or worsens. To set a time, use :snooze 2h")
                 )
         else:
             super().run_command(name)
@@ -258,7 +258,7 @@ class ProblemsView(DetailedTableView):
         if name != "put-off" or problem is None:
             return super().run_typed(name, argument)
         self.state.put_off(problem, _parse_snooze_duration(argument))
-        return f"Snoozed for {safe(argument)}, unless it gets worse."
+        return f"Snoozed for {safe(argument)}, unless the problem gets worse."
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -39,10 +39,10 @@ class SchemasView(DetailedTableView):
     """The Schemas screen, which lists registry subjects and shows the selected schema with its latest changes."""
 
     ABOUT = HelpPage(
-        "Schema Registry subjects, and what changed in each version.",
+        "Schema Registry subjects and the changes in each version.",
         (
             ("COMPATIBILITY", "the compatibility level that new versions must meet"),
-            ("TOPIC", "topics that match its name or were seen using it"),
+            ("TOPIC", "topics that match the subject's name or use its schemas"),
             ("+ - ~", "a field that was added, removed or changed"),
         ),
         (

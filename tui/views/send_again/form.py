@@ -91,7 +91,7 @@ class SendAgainForm(FormScreen):
 
     def compose(self) -> ComposeResult:
         placeholders = {
-            "partition": f"{self._draft.original.partition} (original), or by key if you change the key"
+            "partition": f"{self._draft.original.partition} (original), or chosen by the key if edited"
         }
         self._rows = [TightRow(spec, placeholders.get(spec.key, "")) for spec in self._specs]
         self._fields = VerticalScroll(*self._rows, id="fields", can_focus=False)

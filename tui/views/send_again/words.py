@@ -74,6 +74,8 @@ def newer(found: Newer | None, *, is_compacted: bool) -> Line:
         return (Run("▲ Could not check for newer records with this key.", Tone.WARN),)
     count = f"{'' if found.is_all else 'at least '}{counted(found.found, 'newer record')}"
     consequence = (
-        "compaction will keep this one instead" if is_compacted else "this one will become the latest"
+        "compaction will keep the resent record instead"
+        if is_compacted
+        else "the resent record will become the latest"
     )
     return (Run(f"▲ This key has {count}: {consequence}.", Tone.BAD if is_compacted else Tone.WARN),)

@@ -36,7 +36,9 @@ def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: 
     filters = dict(ways_to_follow(record, decoder))
     if not filters:
         reason = "has no key" if record.key is None else "has a masked key"
-        view.post_message(Say(f"Nothing to search for: this record {reason} and no trace or correlation ID."))
+        view.post_message(
+            Say(f"Nothing to search for: this record {reason} and has no trace or correlation ID.")
+        )
         return
 
     def start_search(values: dict[str, str] | None) -> None:

@@ -50,7 +50,7 @@ ABOUT: Final = HelpPage(
     "Tail and search the records of a topic.",
     (
         ("order", "by timestamp; each partition keeps its offset order"),
-        ("38 of 1,204", "matching records out of all records read"),
+        ("38 of 1,204", "38 records matched the filter, out of 1,204 read"),
         ("to read", "records that remain to be read"),
         ("MB/s", "the current read rate and its limit"),
     ),

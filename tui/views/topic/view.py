@@ -43,7 +43,7 @@ class TopicView(TabbedView):
         ),
         (
             ("next-tab", "go to the next tab"),
-            ("tail-here", "tail its records"),
+            ("tail-here", "tail the topic's records"),
             ("edit-config", "edit a config"),
         ),
     )

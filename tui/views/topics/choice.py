@@ -30,8 +30,8 @@ class TopicChoice(TopicsView):
         "Select a topic to view its records.",
         (("MSG/S", "messages per second (30-second average), busiest first"),),
         (
-            ("open", "tail its records"),
-            ("filter", "filter by name; orders c42 finds key c42 in orders"),
+            ("open", "tail the topic's records"),
+            ("filter", 'filter by name; "orders c42" searches orders for key c42'),
             ("tail", "return to the last topic you tailed"),
             ("internal", "show or hide internal topics"),
         ),
@@ -39,7 +39,7 @@ class TopicChoice(TopicsView):
 
     FILTER_HINTS = (
         ("TOPIC KEY", "search for a key, e.g. orders c42"),
-        ("FULL NAME", "tail it"),
+        ("FULL NAME", "tail that topic"),
         ("esc", "clear"),
     )
     KEYS: ClassVar[Mapping[str, str]] = {

@@ -96,7 +96,7 @@ class CreateTopicForm(FormScreen):
         title = title if again is None else f"Recreate {safe(again.name)} as an empty topic"
         intro = Run("ctrl+y copies the shell command. ctrl+n completes a config name.", Tone.MUTED)
         if like is not None and like.overrides is None:
-            intro = Run("▲ Its configs could not be read, so they are not copied.", Tone.WARN)
+            intro = Run("▲ Could not read the source topic's configs, so none are copied.", Tone.WARN)
         initial = _InitialValues.choose(
             defaults, _count_up_brokers(state.newest), like, again, len(state.newest.brokers)
         )

@@ -56,13 +56,13 @@ def _iter_deletion_lines(
     yield line("   ".join(facts))
     yield line(f"{rate(per_s)} msg/s now   {_describe_records(impact, now)}")
     if impact.topic_id is not None:
-        yield line(Run(f"Will be deleted by topic ID {topic_id(impact.topic_id)}", Tone.MUTED))
+        yield line(Run(f"The deletion targets topic ID {topic_id(impact.topic_id)}", Tone.MUTED))
     if impact.is_internal:
         yield (Run("▲ This is an internal topic: Kafka stores its own state in it.", Tone.BAD),)
     if per_s:
-        yield (Run("▲ It is being written to right now.", Tone.BAD),)
+        yield (Run("▲ This topic is being written to right now.", Tone.BAD),)
     elif _has_recent_write(impact, now):
-        yield (Run("▲ It was written to within the last minute.", Tone.BAD),)
+        yield (Run("▲ This topic was written to within the last minute.", Tone.BAD),)
     yield from warning_lines(plan)
     if not plan.refusals:
         yield line("The topic's definition will be saved, but its data will be lost.")

@@ -54,10 +54,10 @@ class TopicsView(DetailedTableView):
     ABOUT = HelpPage(
         "Topics with their health, throughput, size and consumer groups.",
         (
-            ("HEALTH", "the worst partition state and how many are in it"),
+            ("HEALTH", "the worst partition state and its partition count"),
             ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
             ("RF", "replication factor; ▲ warns of a single replica"),
-            ("GROUPS", "consumer groups, worst first; no standalone consumers"),
+            ("GROUPS", "consumer groups, worst first (not standalone consumers)"),
             ("RETENTION", "retention time; compact keeps each key's latest record"),
             ("BYTES/S", "est. means estimated from the growth of the leaders' logs"),
             ("SIZE", "total size of the leader replicas"),
@@ -67,8 +67,8 @@ class TopicsView(DetailedTableView):
         ),
         (
             ("open", "show topic details"),
-            ("tail-here", "tail its records"),
-            ("chart", "chart its throughput"),
+            ("tail-here", "tail the topic's records"),
+            ("chart", "chart the topic's throughput"),
             ("mark", "mark several topics to change them together"),
             ("filter", "filter by name"),
         ),

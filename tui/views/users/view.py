@@ -25,7 +25,7 @@ class UsersView(AccessView[ScramUser]):
 
     ABOUT = HelpPage(
         "Users that have SCRAM credentials.",
-        (("MECHANISMS", "with iteration counts; brokers never return passwords"),),
+        (("MECHANISMS", "SCRAM mechanisms and iteration counts, never passwords"),),
         (
             ("add-rule", "create a user"),
             ("edit-config", "change the selected user's password"),

@@ -25,7 +25,7 @@ async def test_the_help_begins_with_the_screen_and_the_users_own_keys() -> None:
     async with console(small(), size=(80, 40), keymap={"chart": "f5"}) as shown:
         await shown.press("3", "question_mark")
         assert "Topics with their health, throughput, size and consumer groups." in shown.lines[2]
-        assert "f5" in shown.line_with("chart its throughput")
+        assert "f5" in shown.line_with("chart the topic's throughput")
         assert "by name" in shown.text
 
 

@@ -41,7 +41,7 @@ def test_what_dies_with_a_topic() -> None:
         "invoices   in  prod-eu (production)",
         "6 partitions   RF 3   size 4.0 KiB",
         "? msg/s now   newest record ?",
-        "Will be deleted by topic ID AAAAAAAAAAAAAAAAAAAAAA",
+        "The deletion targets topic ID AAAAAAAAAAAAAAAAAAAAAA",
         "▲ It is\\x1b read.",
         "The topic's definition will be saved, but its data will be lost.",
     ]
@@ -50,10 +50,10 @@ def test_what_dies_with_a_topic() -> None:
 def test_a_topic_in_use_is_told_as_such() -> None:
     written = plan(impact=Impact(1, 1, last_write_ms=int((NOW - 3) * 1000)), warnings=())
     assert "0 msg/s now   newest record 3s ago" in card(written, 0.0)
-    assert "▲ It was written to within the last minute." in card(written, 0.0)
+    assert "▲ This topic was written to within the last minute." in card(written, 0.0)
     long_ago = plan(impact=Impact(1, 1, last_write_ms=int((NOW - 7200) * 1000)), warnings=())
     assert not any("written to" in text for text in card(long_ago, 0.0))
-    assert "▲ It is being written to right now." in card(long_ago, 12.0)
+    assert "▲ This topic is being written to right now." in card(long_ago, 12.0)
 
 
 def test_only_a_topic_without_records_is_called_so() -> None:

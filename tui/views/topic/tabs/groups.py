@@ -43,7 +43,7 @@ class GroupsTab(TopicTab):
         if self.state.player is not None and self.state.groups is EMPTY_GROUPS:
             return "Groups are not in this recording."
         if self.state.player is not None and consumers is not None and not consumers.is_complete:
-            return "None of the groups recorded up to this point consumes this topic."
+            return "No group in the recording has consumed this topic so far."
         if consumers is None or not consumers.is_complete:
             return "Checking consumer groups…"
         if not self.name_filter.is_empty:
