@@ -130,7 +130,7 @@ class SchemasView(DetailedTableView):
         self._load_visible_subjects()
 
     @on(BigTable.Highlighted)
-    def _cursor_moved(self) -> None:
+    def _subject_highlighted(self) -> None:
         """Reset the displayed version and the scroll position, and load the details of the highlighted subject."""
         if self._version is not None and self._version.subject != self._selected_subject:
             self._version = None

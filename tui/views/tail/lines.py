@@ -230,7 +230,7 @@ class RecordLines:
 
     window: Window
     look: TailLook
-    _cache: dict[int, Line] = field(default_factory=dict)
+    _made: dict[int, Line] = field(default_factory=dict)
 
     @property
     def first(self) -> int:
@@ -244,19 +244,19 @@ class RecordLines:
 
     def line(self, number: int) -> Line:
         """Return the line with the given number, or an empty line if it is outside the window."""
-        formatted = self._cache.get(number)
+        formatted = self._made.get(number)
         if formatted is None:
             record = self.window.get(number)
             if record is None:
                 return ()
-            if len(self._cache) >= _MAX_CACHED_LINES:
-                self._cache.clear()
-            formatted = self._cache[number] = self.look.line(record, self.window.get(number - 1))
+            if len(self._made) >= _MAX_CACHED_LINES:
+                self._made.clear()
+            formatted = self._made[number] = self.look.line(record, self.window.get(number - 1))
         return formatted
 
     def then(self, window: Window) -> RecordLines:
         """Return a source for a later window of the same list that shares the cached lines."""
-        return RecordLines(window, self.look, self._cache)
+        return RecordLines(window, self.look, self._made)
 
 
 def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked: bool) -> Line:
