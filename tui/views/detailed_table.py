@@ -1,4 +1,4 @@
-"""A table with the details of its selected row below it, where its rows leave room for them."""
+"""The base class for table views that show the details of the selected row below the table."""
 
 from __future__ import annotations
 
@@ -19,12 +19,15 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width
 
 MOST_OF_TABLE: Final = 0.6
-"""The table's share of the height; a table that needs more takes all of it."""
+"""The largest share of the height that the table can use while the detail panel is shown.
+
+A table that needs more takes the full height, unless the view sets `KEEPS_DETAILS`.
+"""
 BLANK: Final = 1
 
 
 class Details(LinesPanel):
-    """Lines that are made to fit, and made anew for another height."""
+    """A panel that calls `make` whenever it is resized, so that its lines can be rebuilt to fit."""
 
     def __init__(self, make: Callable[[], None]) -> None:
         super().__init__(classes="details")
@@ -35,8 +38,10 @@ class Details(LinesPanel):
 
 
 class DetailedTableView(TableView):
+    """A table view with a panel below it that describes the selected row, if there is enough space."""
+
     KEEPS_DETAILS: ClassVar[bool] = False
-    """Whether the details keep their room beside a longer table, since no other screen shows them."""
+    """Whether the detail panel stays visible below a long table, because no other screen shows its content."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -45,13 +50,14 @@ class DetailedTableView(TableView):
         self._detailing: Rebuild[Sequence[Line]] = Rebuild(self, self.details, self.detail_panel.show)
 
     def details(self) -> Steps[Sequence[Line]]:
-        """The steps to what is told of the row under the cursor; as many lines as one likes."""
+        """Build the detail lines for the selected row incrementally. The number of lines is not limited."""
         raise NotImplementedError
 
     def content(self) -> Sequence[Widget]:
         return (self.table, self.detail_panel)
 
     def show_model(self, model: RowModel) -> None:
+        """Display new rows and resize the table and the detail panel to fit them."""
         super().show_model(model)
         self._share_room()
 
@@ -61,9 +67,11 @@ class DetailedTableView(TableView):
 
     @on(BigTable.Highlighted)
     def _other_row(self) -> None:
+        """Refresh the detail panel when the cursor moves to another row."""
         self._tell()
 
     def _share_room(self) -> None:
+        """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
         rows = HEADER_HEIGHT + self.table.model.count
         fits = rows <= MOST_OF_TABLE * self.size.height
         has_room = rows > HEADER_HEIGHT and (fits or self.KEEPS_DETAILS)
@@ -75,16 +83,17 @@ class DetailedTableView(TableView):
         self._tell()
 
     def _tell(self) -> None:
+        """Schedule a rebuild of the detail panel if it is visible and a row is selected."""
         if self.detail_panel.display and self.table.cursor_key is not None:
             self._detailing.ask()
 
     @property
     def detail_height(self) -> int:
-        """Lines that can be seen, or a guess before there is a panel."""
+        """Return the detail panel's height in lines, or the view's height until the panel has been laid out."""
         return self.detail_panel.size.height or self.size.height
 
 
 def heading(title: Sequence[Run], width: int) -> Line:
-    """A line across the screen with a title in it."""
+    """Return a horizontal rule of `width` cells that contains a title."""
     left = (Run("─ ", Tone.RULE), *title, Run(" "))
     return (*left, Run("─" * max(0, width - cell_width(left)), Tone.RULE))

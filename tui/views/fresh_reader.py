@@ -1,4 +1,4 @@
-"""Something that is asked for while it is looked at, again and again, through the thread of the feed."""
+"""Repeats a request on the feed's thread for as long as a view needs its result."""
 
 from __future__ import annotations
 
@@ -17,11 +17,15 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 RETRY_S: Final = 10.0
-"""A request that failed is repeated within this time, however long its usual period is."""
+"""The longest wait before a failed request is retried, regardless of its normal period."""
 
 
 class FreshReader(Generic[T]):
-    """`value` is that of the newest answer, `error` why the newest question had none."""
+    """A cache for the result of one request, which is repeated when the owning view finds it out of date.
+
+    `value` holds the last successful result. `error` holds the error of the last request, or None if it
+    succeeded.
+    """
 
     def __init__(
         self,
@@ -33,7 +37,11 @@ class FreshReader(Generic[T]):
         period_s: float,
         rests: float = 0.0,
     ) -> None:
-        """`rests`: pauses that many times as long as the last answer took, where a question costs brokers much."""
+        """Create a reader that runs `ask` on the feed's thread and calls `changed` after each attempt.
+
+        `rests` throttles requests that are expensive for brokers: the period is at least `rests` times the
+        duration of the last request.
+        """
         self._state = state
         self._owner = owner
         self._changed = changed
@@ -50,7 +58,10 @@ class FreshReader(Generic[T]):
         self._heard_at: float | None = None
 
     def keep_fresh(self) -> None:
-        """Ask again after a period or after a refresh, unless a request is under way."""
+        """Start a background request if the period has elapsed or the user has requested a refresh.
+
+        Does nothing while a request is in flight, the console is paused or the brokers are not loaded yet.
+        """
         state, now = self._state, self._state.monotonic()
         period_s = max(self._period_s, self._rests * self._took_s)
         period_s = period_s if self.error is None else min(period_s, RETRY_S)
@@ -63,20 +74,24 @@ class FreshReader(Generic[T]):
         self._owner.run_worker(self._go(), group=f"fresh-{id(self)}", exclusive=True, exit_on_error=False)
 
     def make_stale(self) -> None:
-        """The question has changed: ask at the next occasion."""
+        """Make the next refresh due immediately, for example because the request has changed. The value is kept."""
         self._asked_at = None
 
     def age_s(self) -> float | None:
-        """Of `value`."""
+        """Return the seconds since the last successful request, or None if there has been none."""
         return None if self._heard_at is None else self._state.monotonic() - self._heard_at
 
     def faults(self, what: str, where: str = "cluster") -> tuple[Fault, ...]:
-        """Why `value` is an old one; without any, the empty place says why."""
+        """Return a read failure if the last request failed and `value` is therefore stale.
+
+        Returns an empty tuple if there is no value, because the view's empty text then shows the error.
+        """
         if self.error is None or self.value is None:
             return ()
         return (Fault(what, where, str(self.error), self._failing_since),)
 
     async def _go(self) -> None:
+        """Run the request on the feed's thread, store its result or error, and notify the owner."""
         began = self._state.monotonic()
         try:
             self.value, self.error = await on_feed(self._state.feed, self._ask), None

@@ -1,4 +1,4 @@
-"""What the help says of a screen: what it answers, what its columns and words mean, and what to press next."""
+"""The per-screen help text, and legend entries that several screens share."""
 
 from __future__ import annotations
 
@@ -9,11 +9,14 @@ from ktui.frozen import frozen
 
 @frozen
 class HelpPage:
+    """The help for one screen: its purpose, its legend and its most useful commands."""
+
     answers: str
+    """A sentence that describes the screen's purpose."""
     words: tuple[tuple[str, str], ...] = ()
-    """A column or word as it stands on the screen, and what it means."""
+    """The legend, as pairs of a column title or term and its meaning."""
     next: tuple[tuple[str, str], ...] = ()
-    """The name of a command, and what one would press it for."""
+    """The suggested commands, as pairs of a command name and its purpose on this screen."""
 
 
 REPLICAS: Final = (

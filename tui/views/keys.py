@@ -1,4 +1,4 @@
-"""Which keys the last line shows: what can be done here, and always the help."""
+"""Selects the key hints for the bar at the bottom of the screen."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.widgets.text.fitting import text_width
 
 KeyEntry = tuple[str, str]
+"""A key and the label shown next to it."""
 NOTHING_FIRST: Final[Mapping[str, str]] = {}
 
 _ORDER: Final = (
@@ -18,12 +19,16 @@ _ORDER: Final = (
     "all-partitions", "schema-here", "mark", "unmark", "internal", "export", "copy", "pause", "create-like", "reverse",
     "utc", "refresh",
 )  # fmt: skip
-"""The most useful first, behind what a view has to say of its own."""
+"""The commands in order of usefulness. They follow the view's own priority keys."""
 _CREATE: Final = "create"
 _OF_OTHERS: Final = frozenset(name for name, command in BY_NAME.items() if command.stands_for == "delete")
-"""Where these work, "new" would be taken for another of the same, and `create` makes a topic."""
+"""The commands that delete something other than a topic.
+
+Where one of them is offered, the hint for `create` is hidden: it creates a topic, but "new" would suggest
+another resource of the listed type.
+"""
 _DELETE: Final = "delete"
-"""Where neither this works, nobody knows what would be new."""
+"""The generic delete command. Where it is not offered, the hint for `create` is hidden as ambiguous."""
 _ALWAYS: Final = ("command", "help")
 WHILE_FILTERING: Final[tuple[KeyEntry, ...]] = (
     ("enter", "apply"), ("esc", "clear"), ("!text", "exclude"), ("~expr", "regular expression"),
@@ -46,15 +51,16 @@ def bar(
     has_way_back: bool,
     first: Mapping[str, str] = NOTHING_FIRST,
 ) -> tuple[KeyEntry, ...]:
-    """The entries that fit into `width` cells: a wider line never shows less.
+    """Return the key hints that fit into `width` cells, most useful first. A wider bar never shows fewer.
 
-    `first`: the commands that a view puts before all others, and what they do there. Where it names the
-    command line among them, that gives way to those before it.
+    `first` maps the view's priority commands to their labels. If it includes the command line, that hint is no
+    longer reserved and can be displaced by those before it.
     """
     is_of_topics = _DELETE in offered and _OF_OTHERS.isdisjoint(offered)
     strange = {_CREATE: not is_of_topics, "chart": "tail-here" not in offered}
 
     def entry(name: str) -> KeyEntry:
+        """Return a command's key and label."""
         command = BY_NAME[name]
         return key_text(command, keymap), first.get(name, command.title)
 
@@ -73,5 +79,6 @@ def bar(
 
 
 def _fits(entries: Sequence[KeyEntry], width: int) -> bool:
+    """Return whether the key hints, with the gaps between them, fit into `width` cells."""
     used = sum(text_width(key) + 1 + text_width(title) for key, title in entries)
     return used + _GAP * (len(entries) - 1) <= width

@@ -1,4 +1,4 @@
-"""What views tell the application."""
+"""The Textual messages that views and background tasks post to the application."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ktui.tui.actions.page_stack import Place
 
 
 class Go(Message):
-    """Show another place; the way back leads here."""
+    """A request to open another location. The current location stays in the navigation history."""
 
     def __init__(self, place: Place) -> None:
         super().__init__()
@@ -16,11 +16,11 @@ class Go(Message):
 
 
 class OffersChanged(Message):
-    """The commands that work in this view have changed."""
+    """A notification that the commands available in a view have changed."""
 
 
 class Say(Message):
-    """A sentence for a moment."""
+    """A request to show a transient notification to the user."""
 
     def __init__(self, sentence: str) -> None:
         super().__init__()
@@ -28,15 +28,15 @@ class Say(Message):
 
 
 class OthersInSight(Message):
-    """The rows in sight have changed."""
+    """A notification that the set of visible rows has changed."""
 
 
 class NewsArrived(Message):
-    """Posted on the feed's thread: there is a snapshot to take, or more is known of groups."""
+    """A notification from the feed's thread that a new snapshot or new consumer group data is available."""
 
 
 class TaskFailed(Message):
-    """A background task ended with an error that nobody expected."""
+    """A notification that a background task raised an unexpected error."""
 
     def __init__(self, error: BaseException) -> None:
         super().__init__()
@@ -44,7 +44,7 @@ class TaskFailed(Message):
 
 
 class TopicGone(Message):
-    """A topic was deleted: there is nothing to go back to."""
+    """A notification that a topic was deleted, so the user can no longer navigate back to it."""
 
     def __init__(self, name: str) -> None:
         super().__init__()

@@ -1,4 +1,4 @@
-"""How often a screen draws that could always draw: some ten times a second, less on a busy machine."""
+"""Limits a constantly changing screen to about ten redraws per second, or fewer on a busy machine."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from textual.widget import Widget
 
 QUICK_S: Final = 0.1
 RACING_S: Final = 0.25
-"""While every line is another one at each drawing, which nobody reads."""
+"""The interval between redraws while each redraw replaces every line, which is too fast to read anyway."""
 SLOWEST_S: Final = 2.0
 _LATE_S: Final = 0.15
 
 
 class Pacing:
-    """`ask` whenever there is something to draw; `draw` is called soon, but not sooner than is good.
+    """A rate limiter that coalesces redraw requests.
 
-    Where there is more to do than time, a timer comes late, and the next one is set later.
+    A timer that fires late indicates an overloaded event loop, so the interval is then increased.
     """
 
     def __init__(self, owner: Widget, draw: Callable[[], bool], clock: Callable[[], float]) -> None:
-        """`draw` tells whether it races."""
+        """Create a throttle for `draw`, which returns True if the content changes too fast to read."""
         self._owner = owner
         self._draw = draw
         self._clock = clock
@@ -32,6 +32,7 @@ class Pacing:
         self.gap_s = QUICK_S
 
     def ask(self) -> None:
+        """Draw now if the interval since the last redraw has elapsed, or schedule a single redraw for then."""
         if self._timer is not None:
             return
         now = self._clock()
@@ -42,6 +43,7 @@ class Pacing:
             self._timer = self._owner.set_timer(self._due - now, self._at_last)
 
     def _at_last(self) -> None:
+        """Run the scheduled redraw, and double the interval if the timer fired late."""
         late = self._clock() - self._due
         self._timer = None
         if late > _LATE_S:
@@ -49,7 +51,7 @@ class Pacing:
         self.draw_now(is_late=late > _LATE_S)
 
     def draw_now(self, *, is_late: bool = False) -> None:
-        """At once, whatever was drawn last."""
+        """Draw immediately, ignoring the interval. Unless `is_late`, move the interval back towards normal."""
         is_racing = self._draw()
         self._drawn_at = self._clock()
         if not is_late:

@@ -1,4 +1,4 @@
-"""Holds the views and shows one of them; a view is made when it is first wanted."""
+"""The container that creates views on demand and shows one at a time."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 def view_of(screen: str, *, is_choice: bool = False) -> type[View]:
-    """The class of a view; loads its module if nothing has yet."""
+    """Import and return the view class of a screen, or of its subject picker if `is_choice` is set."""
     found = BY_NAME[screen]
     module, _, name = (found.choice if is_choice else found.view).rpartition(".")
     view: type[View] = getattr(import_module(f"ktui.tui.views.{module}"), name)
@@ -25,6 +25,8 @@ def view_of(screen: str, *, is_choice: bool = False) -> type[View]:
 
 
 class Pages(Vertical):
+    """A container that creates each view on first use, caches it and shows one view at a time."""
+
     def __init__(self, state: ConsoleState, first: Place) -> None:
         self._state = state
         self._first = first
@@ -36,18 +38,19 @@ class Pages(Vertical):
         self.view.show_place(self._first)
 
     def _made(self, place: Place) -> View:
+        """Create and cache the view for a location."""
         is_choice = _is_choice(place)
         view = view_of(place.screen, is_choice=is_choice)(self._state)
         self._views[place.screen, is_choice] = view
         return view
 
     def pinned(self) -> Iterator[str]:
-        """What is marked on any screen."""
+        """Yield the topics that are marked in any view."""
         for view in self._views.values():
             yield from view.pinned()
 
     async def show(self, place: Place, places: Sequence[Place] = ()) -> None:
-        """Put this place on the screen. `places`: the way to it."""
+        """Switch to the view for `place`, mounting it if necessary. `places` is the navigation history."""
         view = self._views.get((place.screen, _is_choice(place)))
         if view is None:
             view = self._made(place)
@@ -62,4 +65,5 @@ class Pages(Vertical):
 
 
 def _is_choice(place: Place) -> bool:
+    """Return whether a location has no subject and its screen has a picker for choosing one."""
     return place.subject is None and bool(BY_NAME[place.screen].choice)

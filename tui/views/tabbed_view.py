@@ -1,4 +1,4 @@
-"""A screen about one thing: what is known of it, and below that tabs with a table each."""
+"""The base class for screens that describe a single resource in several tabs."""
 
 from __future__ import annotations
 
@@ -21,13 +21,15 @@ from ktui.widgets.text.cells import Line, Run, Tone, plain
 
 
 class TabbedView(View):
+    """A view of one resource, with a summary at the top and a table for each tab below it."""
+
     def __init__(
         self, state: ConsoleState, tables: Mapping[str, BigTable], *, wraps_facts: bool = False
     ) -> None:
-        """`tables` by what the line of tabs calls them."""
+        """Create a view with one tab for each entry in `tables`, which is keyed by tab name."""
         super().__init__(state)
         self.subject = ""
-        """The name of what is shown."""
+        """The name of the resource being shown."""
         self.tables = tables
         self.tab = next(iter(tables))
         self.name_filter = NameFilter()
@@ -39,16 +41,18 @@ class TabbedView(View):
 
     @property
     def table(self) -> BigTable:
+        """Return the table of the active tab."""
         return self.tables[self.tab]
 
     def begin(self, subject: str) -> None:
-        """The subject has changed: forget the previous one."""
+        """Switch to another resource, and reset the active tab, the filter and all tables."""
         self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()
         for table in self.tables.values():
             table.show(EMPTY_MODEL)
             table.move_to_index(0)
 
     def show_place(self, place: Place) -> None:
+        """Show the location's resource, and activate the tab named by its `aspect` if there is one."""
         if str(place.subject) != self.subject:
             self.begin(str(place.subject))
         if place.aspect is not None and place.aspect in self.tables:
@@ -56,7 +60,7 @@ class TabbedView(View):
         super().show_place(place)
 
     def update_view(self) -> None:
-        """Subclasses fill the table before."""
+        """Refresh the parts common to all tabs. Subclasses fill the active table before calling this."""
         self.table.empty_text = self.unless_paused(self.table.empty_text)
         super().update_view()
 
@@ -64,11 +68,12 @@ class TabbedView(View):
         self.table.focus()
 
     def show_facts(self, lines: Sequence[Line]) -> None:
+        """Display summary lines above the tabs, unless they are unchanged."""
         if tuple(lines) != tuple(self._facts.lines):
             self._facts.show(lines)
 
     def show_tabs(self, note: Line = ()) -> None:
-        """`note` stands at the right of their names."""
+        """Draw the tab names with `note` at the right, and display only the active tab's table."""
         for tab, table in self.tables.items():
             table.display = tab == self.tab
         names = (
@@ -78,16 +83,19 @@ class TabbedView(View):
         self._tab_line.show([StatusSegment(tuple(names)), StatusSegment(note, grow_right=True)])
 
     def go_to_tab(self, tab: str) -> None:
+        """Activate a tab and focus its table."""
         self.tab = tab
         self.update_view()
         self.focus_content()
 
     def run_command(self, name: str) -> None:
+        """Handle `next-tab` by cycling to the next tab."""
         if name == "next-tab":
             tabs = list(self.tables)
             self.go_to_tab(tabs[(tabs.index(self.tab) + 1) % len(tabs)])
 
     def filter_remark(self) -> Line:
+        """Return the title-line note that describes the name filter."""
         return self.name_filter.remark
 
     @property
@@ -100,10 +108,12 @@ class TabbedView(View):
 
     @on(BigTable.Highlighted)
     def _cursor_moved(self, event: BigTable.Highlighted) -> None:
+        """Update the title and the offered commands after a cursor move, without rebuilding the table."""
         event.stop()
         super().update_view()
 
     def copied_text(self) -> str | None:
+        """Return the selected row as tab-separated text, or the resource's name if no row is selected."""
         if self.table.cursor_key is None:
             return safe(self.subject)
         return "\t".join(plain(cell).strip() for cell in self.table.model.row(self.table.cursor_index).cells)

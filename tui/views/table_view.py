@@ -1,4 +1,4 @@
-"""A view that is one big table: sorted, filtered, and rebuilt in slices when the picture changes."""
+"""The base class for screens that consist of one sortable, filterable table."""
 
 from __future__ import annotations
 
@@ -22,20 +22,24 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, plain
 
 SAME_ROWS_S = 10.0
-"""Rows are made anew after this long also while nothing moves: the lines of idle topics become whole."""
+"""The interval at which rows are rebuilt even if nothing changed, so that idle topics' sparklines fill up."""
 
 
 class TableView(View):
-    """Subclasses build the model; the cursor stays on its key by itself."""
+    """A view of one large table with sorting, filtering and row marking.
+
+    Subclasses implement `build`, which runs incrementally whenever the cluster state changes. The cursor stays
+    on the same row key across rebuilds.
+    """
 
     COLUMNS: ClassVar[tuple[ColumnSpec, ...]]
     SORTS: ClassVar[tuple[str, ...]] = ()
-    """Columns one can sort by; the first is the order at the start."""
+    """The keys of the sortable columns. The first is the initial sort column."""
     GREATEST_FIRST: ClassVar[frozenset[str]] = frozenset()
-    """Those whose order begins with the greatest, unless it is reversed."""
+    """The columns that sort in descending order by default."""
     HAS_FILTER: ClassVar[bool] = True
     CAN_MARK: ClassVar[bool] = False
-    """Whether rows can be marked, so that a change is about all of them."""
+    """Whether rows can be marked, so that a change applies to all marked rows."""
     SPARKS: ClassVar[SparkWidths] = IN_TABLES
 
     def __init__(self, state: ConsoleState) -> None:
@@ -43,7 +47,7 @@ class TableView(View):
         self.sort: tuple[str, bool] = (self.SORTS[0] if self.SORTS else "", False)
         self.name_filter = NameFilter()
         self.marks: frozenset[Hashable] = frozenset()
-        """Keys of the marked rows, in sight or not."""
+        """The keys of the marked rows, including rows that are not visible."""
         self.table = BigTable(self.COLUMNS, sort=self.shown_sort)
         self.table.can_mark = self.CAN_MARK
         self.rebuild: Rebuild[RowModel] = Rebuild(self, self.build, self.show_model)
@@ -53,16 +57,17 @@ class TableView(View):
         self._is_filtered_anew = False
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        """The columns for this width of a sparkline; their number and order never change."""
+        """Return the columns for a given sparkline width. The width never affects their number or order."""
         return self.COLUMNS
 
     @property
     def spark_width(self) -> int:
+        """Return the sparkline width for the current terminal width."""
         return self.SPARKS.at(self.room)
 
     def on_resize(self) -> None:
         self._fit_columns()
-        self.rebuild.ask()  # Other rows may be in sight, and what they tell may have to be asked for.
+        self.rebuild.ask()  # Other rows may now be visible, and their data may have to be requested.
 
     def _fit_columns(self) -> None:
         """Fit the columns to the width of the terminal."""
@@ -75,22 +80,23 @@ class TableView(View):
         self.table.focus()
 
     def build(self) -> Steps[RowModel]:
-        """The steps to the model of what is wanted now."""
+        """Build the row model for the current state, filter and sort order, yielding to the event loop."""
         raise NotImplementedError
 
     def show_model(self, model: RowModel) -> None:
+        """Display a newly built row model. After a filter change, move the cursor to an exact match if there is one."""
         self.table.empty_text = self.unless_paused(self.empty_text(model))
         before = self.table.cursor_key
         self.table.show(model)
         if self._is_filtered_anew:
             self._is_filtered_anew = False
-            # Who types a whole name means that row, not one whose name merely has it.
+            # If the user typed a full name, prefer that row to rows that only contain the name.
             if not self.table.move_to_key(self.name_filter.text.strip()) and self.table.cursor_key != before:
                 self.table.move_to_index(0)
         self.show_title()
 
     def empty_text(self, model: RowModel) -> str:
-        """The text of a table without rows."""
+        """Return the message to show when the table has no rows."""
         if not self.state.snapshot.is_loaded:
             return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
@@ -100,6 +106,7 @@ class TableView(View):
         return "Nothing to show."
 
     def update_view(self) -> None:
+        """Drop obsolete marks, refresh the title and schedule a rebuild of the rows."""
         self._end_used_marks()
         if self.marks and self.state.newest.is_loaded:
             self.marks = frozenset(filter(self._is_there, self.marks))
@@ -108,6 +115,7 @@ class TableView(View):
         self.rebuild.ask()
 
     def tick(self) -> None:
+        """Refresh the view once per second, rebuilding the rows only if they may have changed."""
         rates, groups = self._made_with
         is_same = groups is self.state.groups and self.state.rates.is_like(rates)
         is_same = is_same and self._changes_done == self.state.changes_done
@@ -118,20 +126,21 @@ class TableView(View):
 
     @property
     def rows_tell_time(self) -> bool:
-        """Whether the rows can change although the cluster and its rates do not."""
+        """Return whether the rows can change while the cluster and its rates stay the same."""
         return True
 
     def rebuild_from_start(self) -> None:
-        """The user wants other rows than before."""
+        """Restart the row rebuild from scratch, because the user has changed which rows to show or their order."""
         super().update_view()
         self.rebuild.ask(from_start=True)
 
     def show_place(self, place: Place) -> None:
+        """Fit the columns to the terminal and show the view at the given location."""
         self._fit_columns()
         super().show_place(place)
         self.table.sort = self.shown_sort
 
-    # The filter and the order
+    # Filtering and sorting
 
     @property
     def filter_text(self) -> str:
@@ -144,23 +153,26 @@ class TableView(View):
             self.rebuild_from_start()
 
     def set_sort(self, column: str, is_descending: bool) -> None:
+        """Sort by a column and rebuild the rows. `is_descending` reverses the column's default direction."""
         self.sort = (column, is_descending)
         self.table.sort = self.shown_sort
         self.rebuild_from_start()
 
     @property
     def shown_sort(self) -> tuple[str, bool] | None:
-        """The column, and whether its greatest value stands at the top."""
+        """Return the sort column and whether the order is descending, or None if the table is not sortable."""
         column, is_reversed = self.sort
         return (column, is_reversed != (column in self.GREATEST_FIRST)) if self.SORTS else None
 
     @on(BigTable.HeaderClicked)
     def _sort_by_column(self, event: BigTable.HeaderClicked) -> None:
+        """Sort by the clicked column, or reverse the order if it is already the sort column."""
         event.stop()
         if event.column in self.SORTS:
             self.set_sort(event.column, event.column == self.sort[0] and not self.sort[1])
 
     def sort_remark(self) -> Line:
+        """Return the title-line note that shows the sort column and direction."""
         if self.shown_sort is None:
             return ()
         column, is_descending = self.shown_sort
@@ -168,40 +180,45 @@ class TableView(View):
         return (Run(f"sort: {title} {'↓' if is_descending else '↑'}", Tone.MUTED),)
 
     def mark_remark(self) -> Line:
+        """Return the title-line note that counts the marked rows and the marked rows that are hidden."""
         if hidden := len(self.marks) - len(self.shown_marks):
             return (Run(f"{len(self.shown_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
         return (Run(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
 
     @property
     def shown_marks(self) -> frozenset[Hashable]:
-        """Those that count: a change is never about rows that a filter or a key such as `z` hides."""
+        """Return the marks that a change applies to, which excludes rows hidden by a filter or a key such as `z`."""
         if not self.HAS_FILTER:
             return self.marks
         listed = (key for key in self.marks if self.table.model.index_of(key) is not None)
-        matches = self.name_filter.matches  # The rows may still be those of the filter before.
+        matches = self.name_filter.matches  # The rows may still reflect the previous filter.
         return frozenset(key for key in listed if matches(str(key[0] if isinstance(key, tuple) else key)))
 
     def remarks(self) -> Sequence[Line]:
+        """Return the title-line notes about marks and sort order."""
         return tuple(filter(None, (self.mark_remark(), self.sort_remark())))
 
     def filter_remark(self) -> Line:
+        """Return the title-line note that describes the name filter."""
         return self.name_filter.remark
 
     # Marks
 
     @on(BigTable.MarkToggled)
     def _mark(self, event: BigTable.MarkToggled) -> None:
+        """Mark or unmark a row, if the view supports marks."""
         event.stop()
         if self.CAN_MARK:
             self._end_used_marks()
             self.set_marks(self.marks ^ {event.key})
 
     def _end_used_marks(self) -> None:
+        """Clear the marks if a change has been applied since they were set."""
         if self._changes_done != self.state.changes_done:
             self._changes_done, self.marks = self.state.changes_done, frozenset()
 
     def _is_there(self, marked: Hashable) -> bool:
-        """Whether the cluster still has this topic or partition."""
+        """Return whether a marked topic or partition still exists in the cluster."""
         name, index = marked if isinstance(marked, tuple) else (marked, 0)
         topic = self.state.newest.topics.get(name)
         return topic is not None and index < topic.partition_count
@@ -214,6 +231,7 @@ class TableView(View):
     # Commands
 
     def offers(self) -> frozenset[str]:
+        """Return the names of the copy, history, filter, mark and sort commands that currently apply."""
         offered = {"copy"} if self.table.cursor_key is not None else set()
         if self.history_here() is not None:
             offered.add("history")
@@ -228,6 +246,7 @@ class TableView(View):
         return frozenset(offered)
 
     def run_command(self, name: str) -> None:
+        """Handle the `mark`, `unmark`, `sort` and `reverse` commands."""
         match name:
             case "mark":
                 self.table.action_mark()
@@ -241,12 +260,13 @@ class TableView(View):
 
     @on(BigTable.Highlighted)
     def _cursor_moved(self, event: BigTable.Highlighted) -> None:
+        """Update the title and the offered commands, and report that the visible rows may have changed."""
         event.stop()
         super().update_view()
         self.post_message(OthersInSight())
 
     def copied_text(self) -> str | None:
-        """The row under the cursor as on the screen, columns by tabs."""
+        """Return the selected row as tab-separated text, or None if no row is selected."""
         if self.table.cursor_key is None:
             return None
         row = self.table.model.row(self.table.cursor_index)

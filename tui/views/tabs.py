@@ -1,4 +1,4 @@
-"""The tabs at the top: the numbered screens, with what is wrong on each."""
+"""The tab bar at the top of the console, with a tab and a problem count for each numbered screen."""
 
 from __future__ import annotations
 
@@ -22,8 +22,10 @@ _NUMBERED_NAMES: Final = frozenset(screen.name for screen in NUMBERED)
 
 
 class ScreenTabs(TabBar):
+    """The tab bar that lists the numbered screens."""
+
     def follow(self, state: ConsoleState, offered: Collection[str], places: Sequence[Place]) -> None:
-        """`places`: the way to what is shown."""
+        """Refresh the tabs, their badges and the active tab. `places` is the navigation history."""
         news = news_of(state.problems, state.timeline)
         useful = {
             screen.name for screen in NUMBERED if screen.name in offered and screen.is_useful(state.picture)
@@ -32,7 +34,10 @@ class ScreenTabs(TabBar):
 
 
 def tabs(offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str, Run]) -> tuple[Tab, ...]:
-    """Those that can be shown here: a replay has no records."""
+    """Return a tab for each numbered screen in `offered`, with its key and its badge from `news`.
+
+    Not every screen is always offered. For example, a replay has no records.
+    """
     return tuple(
         Tab(screen.name, key_text(BY_NAME[screen.name], keymap), *screen.tab, news.get(screen.name))
         for screen in NUMBERED
@@ -41,13 +46,16 @@ def tabs(offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str,
 
 
 def current_tab(places: Sequence[Place]) -> str | None:
-    """The tab of the thing that is shown; for a screen without a tab, the one that the user came from."""
+    """Return the tab to highlight for a navigation history, or None if no location belongs to a tab.
+
+    A screen without a tab highlights the tab that the user came from.
+    """
     tabs = (SCREENS[place.screen].under or place.screen for place in reversed(places))
     return next((name for name in tabs if name in _NUMBERED_NAMES), None)
 
 
 def news_of(problems: ProblemsView, timeline: TimelineView = EMPTY_TIMELINE) -> dict[str, Run]:
-    """By screen, how many of its things are not well, only where some are not."""
+    """Return the count of problems or ongoing events for each screen that has any, keyed by screen name."""
     found = {screen.name: _counted(problems.of(*screen.problems)) for screen in NUMBERED if screen.problems}
     found["problems"] = _counted(problems.wrong)
     found["events"] = _events(timeline)
@@ -55,7 +63,7 @@ def news_of(problems: ProblemsView, timeline: TimelineView = EMPTY_TIMELINE) -> 
 
 
 def _counted(problems: Sequence[Problem]) -> Run | None:
-    """In the colour of the worst."""
+    """Return the number of problems in the colour of the worst severity, or None if there are none."""
     if not problems:
         return None
     is_red = any(problem.severity is Severity.RED for problem in problems)
@@ -63,5 +71,6 @@ def _counted(problems: Sequence[Problem]) -> Run | None:
 
 
 def _events(timeline: TimelineView) -> Run | None:
+    """Return the number of unresolved event groups, or None if there are none."""
     is_open = sum(story.is_open for story in timeline.stories)
     return Run(number(is_open), Tone.WARN) if is_open else None

@@ -1,4 +1,4 @@
-"""What every view has: a title line, its content, and the sentences of what could not be read."""
+"""The base class of all views."""
 
 from __future__ import annotations
 
@@ -34,18 +34,24 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width
 
 OF_CONTROLLER: Final = frozenset({"reassignments"})
-"""Faults that follow from having no controller."""
+"""The reads that are expected to fail while the cluster has no controller."""
 
 
 class View(Vertical):
-    """Shows one thing about the cluster; does nothing while it is not visible."""
+    """The base class for a console screen, with a title line, content and a panel that lists read failures.
+
+    The application queries the view for its selection, its commands and the data that it needs. A view does no
+    work while it is hidden.
+    """
 
     ABOUT: ClassVar[HelpPage]
+    """The help page for this screen."""
     FILTER_HINTS: ClassVar[tuple[KeyEntry, ...]] = WHILE_FILTERING
-    """What may be typed behind `/`."""
+    """The hints shown while the user types a filter after `/`."""
     KEYS: ClassVar[Mapping[str, str]] = NOTHING_FIRST
-    """The commands that the last line names first, and what they do here."""
+    """The commands that the key bar lists first, mapped to their labels in this view."""
     FAULTS_SHOWN: ClassVar[int] = SHOWN
+    """The maximum number of read failures listed below the content."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(classes="view")
@@ -54,7 +60,7 @@ class View(Vertical):
         self.fault_panel = LinesPanel(wrap=True, classes="faults")
         self.is_shown = False
         self.places: Sequence[Place] = ()
-        """The way here, and what is shown."""
+        """The navigation history, ending with the current location."""
         self._inputs_before = 0
         self._offers: tuple[frozenset[str], Mapping[str, str]] = (frozenset(), self.KEYS)
 
@@ -64,10 +70,11 @@ class View(Vertical):
         yield self.fault_panel
 
     def content(self) -> Sequence[Widget]:
+        """Return the widgets to place between the title line and the read failures."""
         raise NotImplementedError
 
     def show_place(self, place: Place) -> None:
-        """Become visible with this subject."""
+        """Make the view visible at the given location, refresh it and focus its content."""
         self._inputs_before = self._inputs
         self.is_shown = True
         self.display = True
@@ -79,10 +86,14 @@ class View(Vertical):
         self.display = False
 
     def focus_content(self) -> None:
+        """Move the keyboard focus to the view's main widget."""
         raise NotImplementedError
 
     def update_view(self) -> None:
-        """The picture, the time or the user's choice has changed."""
+        """Refresh the view after a change in the cluster state, the time or the user's selection.
+
+        Posts `OffersChanged` if the available commands have changed.
+        """
         self.show_title()
         self.show_faults()
         offers = self.offers(), self.first_keys()
@@ -91,133 +102,150 @@ class View(Vertical):
             self.post_message(OffersChanged())
 
     def tick(self) -> None:
-        """A second has passed."""
+        """Refresh the view. The application calls this once per second."""
         self.update_view()
 
     @property
     def picture(self) -> ClusterPicture:
-        """What is shown of the cluster."""
+        """Return the cluster state that is being displayed."""
         return self.state.picture
 
     @property
     def _inputs(self) -> int:
+        """Return the number of key presses and clicks that the application has received."""
         return self.app.inputs if isinstance(self.app, KeysInOrder) else 0
 
     @property
     def is_untouched(self) -> bool:
-        """Whether nothing was pressed or clicked since it was shown: only then the cursor may seek its row."""
+        """Return whether there has been no key press or click since the view was shown.
+
+        A view may move the cursor automatically only while this is true.
+        """
         return self._inputs == self._inputs_before
 
     @property
     def room(self) -> int:
-        """Cells across: known also before the view has a size."""
+        """Return the terminal width in cells, which is known even before the view has been laid out."""
         return self.app.size.width
 
     def unless_paused(self, text: str) -> str:
-        """A text such as `Reading…` waits for an answer, and a console that is paused asks for none."""
+        """Return `text`, or a pause notice if `text` is a loading message and the console is paused.
+
+        A loading message, such as `Reading…`, ends with an ellipsis. It would be misleading while paused,
+        because a paused console sends no requests.
+        """
         if self.state.is_paused and text.endswith("…"):
             return f"The console is paused. Press {self.state.key('pause')} to resume."
         return text
 
-    # What a view answers
+    # Hooks for subclasses
 
     def title(self) -> Line:
+        """Return the text at the left of the title line."""
         raise NotImplementedError
 
     def remarks(self) -> Sequence[Line]:
-        """Short remarks at the right of the title."""
+        """Return short notes to show at the right of the title line."""
         return ()
 
     def filter_remark(self) -> Line:
-        """The filter that hides rows here, or why it cannot be used."""
+        """Return the title-line note that shows the active filter, or the reason why it is invalid."""
         return ()
 
     def offers(self) -> frozenset[str]:
-        """The names of the local commands that work here and now."""
+        """Return the names of the view-specific commands that are currently available."""
         return frozenset()
 
     def run_command(self, name: str) -> None:
-        """One of the commands offered."""
+        """Run one of the commands that this view offers."""
 
     def looked_at(self) -> Collection[str]:
-        """The topics in sight."""
+        """Return the names of the topics that are currently visible in this view."""
         return ()
 
     def wanted_groups(self) -> Wanted:
-        """The groups that this view shows."""
+        """Return the consumer group data that must be polled for this view."""
         return NOTHING
 
     def first_keys(self) -> Mapping[str, str]:
-        """`KEYS`, where they do not depend on what is shown."""
+        """Return the commands that the key bar lists first, mapped to their labels. The default is `KEYS`."""
         return self.KEYS
 
     def topic_here(self) -> str | None:
-        """The topic under the cursor or shown."""
+        """Return the topic under the cursor or the topic being shown, or None if there is neither."""
         return None
 
     def select_for(self, command: str) -> None:
-        """Select the row that advises this command, if the selected one has no use for it."""
+        """Move the cursor to a row that recommends `command`, if the command does not apply to the selected row."""
 
     def leads(self, command: str) -> Place | None:
-        """Where a command leads from the row here, if the view knows it better than the kind of that command."""
+        """Return the location that `command` opens from the selected row, or None to use the command's default."""
         return None
 
     def history_here(self) -> Place | None:
-        """Where the history of what is under the cursor or shown stands."""
+        """Return the location of the selected resource's history, or None if it has no history."""
         topic = self.topic_here()
         return None if topic is None else Place(ScreenName.TOPIC, topic, "history")
 
     def chosen(self) -> Selection:
-        """What a change would be about."""
+        """Return the selected resources, which a change command would apply to."""
         topic = self.topic_here()
         return Selection() if topic is None else Selection(topics=(topic,))
 
     def chosen_for(self, command: str) -> Selection:
-        """The same, unless the view aims this command at something other than the cursor."""
+        """Return the resources that `command` applies to. The default is the current selection."""
         del command
         return self.chosen()
 
     def pinned(self) -> Collection[str]:
-        """Topics whose partitions keep their history, in sight or not: those that are marked here."""
+        """Return the topics marked in this view, whose partition history is kept even while they are not visible."""
         chosen = self.chosen()
         return chosen.topics or tuple(chosen.partitions) if chosen.is_marked else ()
 
     def copied_text(self) -> str | None:
+        """Return the text for the copy command, or None if there is nothing to copy."""
         return None
 
-    # The filter
+    # Filtering
 
     @property
     def filter_text(self) -> str:
         return ""
 
     def set_filter(self, text: str) -> None:
-        """Show only what matches."""
+        """Apply a filter, so that only matching rows are shown."""
 
     def keep_filter(self, text: str) -> None:
-        """The screen is left while the filter is being typed."""
+        """Keep a partly typed filter when the user leaves the screen."""
         self.set_filter(text)
 
     def try_filter(self, text: str) -> None:
-        """The filter is being typed."""
+        """Apply a filter while the user is still typing it."""
         self.set_filter(text)
 
-    # Words of one screen
+    # Screen-specific commands
 
     def run_typed(self, name: str, argument: str) -> str:
-        """A command with an argument that only some views know; says what it did. NotUnderstood."""
+        """Run a screen-specific command with a typed argument, and return a message that describes the result.
+
+        Raises `CommandError` if the view does not support the command.
+        """
         screen = "Problems" if name == "put-off" else "Records"
         raise NotUnderstood(f"{BY_NAME[name].spoken} works only on the {screen} screen.")
 
     def change_pace(self, factor: float) -> str | None:
-        """Read less (above 1) or more, and say so; None where that means the whole console."""
+        """Adjust the view's own read rate and return a message, or None if the change applies to the whole console.
+
+        A `factor` above 1 slows reading down.
+        """
         return None
 
-    # The common parts
+    # Shared rendering
 
     def show_title(self) -> None:
+        """Draw the title line: the title, the filter, the breadcrumbs and the notes."""
         title, filtered = self.title(), self.filter_remark()
-        # Beside a long title it would be the first thing to be cut.
+        # Next to a long title, the filter would be truncated first.
         is_right = cell_width(title) + cell_width(filtered) > 2 * self.room // 3
         segments = [StatusSegment(title), StatusSegment(filtered, grow_right=is_right)]
         if filtered and not is_right:
@@ -227,7 +255,7 @@ class View(Vertical):
         self.title_line.show(segments)
 
     def faults(self) -> Sequence[Fault]:
-        """What could not be read, except for what follows from a loss that is reported anyway."""
+        """Return the read failures to display, except those caused by a problem that is already reported."""
         snapshot = self.state.snapshot
         follows = OF_CONTROLLER if snapshot.has_no_controller else frozenset()
         return [
@@ -235,6 +263,7 @@ class View(Vertical):
         ]
 
     def show_faults(self) -> None:
+        """Update the panel below the content with the read failures, or with the connection error if there is one."""
         lines = fault_lines(self.faults(), self.state.now(), self.FAULTS_SHOWN)
         snapshot = self.state.snapshot
         is_cut_off = snapshot.is_unanswered or snapshot.reaches_other_cluster or not snapshot.brokers_loaded
@@ -248,7 +277,7 @@ class View(Vertical):
             self.fault_panel.show(lines)
 
     def _outlook(self) -> str:
-        """What is waited for."""
+        """Return a message that explains when the failed connection will be retried or how to recover from it."""
         if self.state.snapshot.reaches_other_cluster and self.state.snapshot.brokers_loaded:
             key = self.state.key("refresh")
             return f"Showing stale data. {key} switches clusters, unless --expect-cluster-id is set."
@@ -261,5 +290,6 @@ class View(Vertical):
         return f"Retrying authentication in {age(wait_s)}. {now}"
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
+        """Report the error of a failed worker to the application."""
         if event.state is WorkerState.ERROR and event.worker.error is not None:
             self.post_message(TaskFailed(event.worker.error))

@@ -1,4 +1,4 @@
-"""What access rules, SCRAM users and quotas have in common: a table of one answer, asked for while it is on screen."""
+"""The base class for the ACL, SCRAM user and quota screens."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ PERIOD_S: Final = 5.0
 
 
 class AccessView(TableView, Generic[T]):
-    """A table of what one question is answered with."""
+    """A table of ACLs, SCRAM users or quotas, filled by one request that is repeated while the view is visible."""
 
     TITLE: ClassVar[str]
     NONE: ClassVar[str]
-    """What stands where there is none."""
+    """The message shown when the cluster has no entries."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -37,22 +37,27 @@ class AccessView(TableView, Generic[T]):
         )
 
     async def fetch(self, cluster: Cluster) -> tuple[T, ...]:
+        """Fetch all entries from the cluster. Runs on the feed's thread."""
         raise NotImplementedError
 
     def rows(self, values: tuple[T, ...]) -> list[Row]:
+        """Return the table rows for the fetched entries."""
         raise NotImplementedError
 
     def build(self) -> Steps[RowModel]:
+        """Build the row model from the last fetched entries, reversed if the user has reversed the sort order."""
         yield from ()
         rows = self.rows(self.reader.value or ())
         return TupleModel(rows[::-1] if self.SORTS and self.sort[1] else rows)
 
     def update_view(self) -> None:
+        """Fetch the entries again if they are due, and refresh the view."""
         if self.is_shown:
             self.reader.keep_fresh()
         super().update_view()
 
     def title(self) -> Line:
+        """Return the title with the numbers of shown and fetched entries."""
         name = Run(self.TITLE, Tone.TITLE)
         if self.reader.value is None:
             return (name,)
@@ -60,6 +65,7 @@ class AccessView(TableView, Generic[T]):
         return (name, Run(words, Tone.MUTED))
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus any failure to refresh the entries."""
         return (*super().faults(), *self.reader.faults(self.TITLE))
 
     def empty_text(self, model: RowModel) -> str:

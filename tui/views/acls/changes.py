@@ -1,4 +1,4 @@
-"""Opens the changes of access rules. Each runs in a worker."""
+"""Opens the dialogs that create and delete ACLs. Each function runs in a worker."""
 
 from __future__ import annotations
 
@@ -11,11 +11,12 @@ from ktui.tui.kinds.acls import RuleHere
 
 
 async def add_rule(app: DialogHost, chosen: Selection) -> None:
-    """About the topic here, unless another is typed."""
+    """Open the form that creates ACLs, prefilled with the selected topic."""
     await ask(app, BY_NAME["create-acls"], Selection(), {"topic": chosen.topic or ""})
 
 
 async def delete_rule(app: DialogHost, chosen: Selection) -> None:
+    """Open the dialog that deletes the selected ACL, or show an error if no ACL is selected."""
     here = chosen.one(RuleHere)
     if here is None:
         app.refuse("No ACL is selected.")

@@ -1,4 +1,4 @@
-"""Rules and users as rows; what a principal may do with a topic as marks, and why as sentences."""
+"""Formats ACLs as table rows, and shows and explains each principal's access to a topic."""
 
 from __future__ import annotations
 
@@ -57,7 +57,10 @@ SUPER_USERS: Final = "Super users bypass ACLs. Brokers do not report who they ar
 
 
 def acl_rows(entries: Iterable[AclEntry], matches: Callable[[str], bool], column: str) -> list[Row]:
-    """The key of a row is the rule itself."""
+    """Return a row for each ACL whose principal or resource name matches, keyed by the ACL itself.
+
+    The rows are sorted by resource if `column` is "name", and otherwise keep their order.
+    """
     shown = [entry for entry in entries if matches(entry.principal) or matches(entry.name)]
     if column == "name":
         shown.sort(key=lambda entry: (entry.kind, entry.name, entry))
@@ -78,7 +81,7 @@ def _acl_row(entry: AclEntry) -> Row:
 
 
 def name_cell(entry: AclEntry) -> Line:
-    """A prefix ends in `*`, which alone stands for every name."""
+    """Return the cell for an ACL's resource name, with a highlighted `*` for a prefix or the wildcard."""
     if entry.kind == ResourceKind.CLUSTER:
         return (Run("", Tone.MUTED),)
     text = safe(entry.name_text)
@@ -88,7 +91,7 @@ def name_cell(entry: AclEntry) -> Line:
 
 
 def principals_about(entries: Iterable[AclEntry], topic: str) -> list[str]:
-    """Whom rules about the topic name; everybody last."""
+    """Return the sorted principals whose ACLs cover a topic, with the wildcard principal last."""
     named = {entry.principal for entry in entries if entry.covers(ResourceKind.TOPIC, topic)}
     return [*sorted(named - {ANY_PRINCIPAL}), *sorted(named & {ANY_PRINCIPAL})]
 
@@ -96,7 +99,10 @@ def principals_about(entries: Iterable[AclEntry], topic: str) -> list[str]:
 def topic_rows(
     entries: Sequence[AclEntry], topic: str, matches: Callable[[str], bool], *, has_cidr: bool | None = None
 ) -> list[Row]:
-    """A row a principal, with a mark for each operation; the key is the principal."""
+    """Return a row for each matching principal with ACLs on a topic, showing its access for each operation.
+
+    The rows are keyed by principal.
+    """
     return [
         Row(principal, (_principal(principal), *_marks(entries, principal, topic, has_cidr)))
         for principal in principals_about(entries, topic)
@@ -105,12 +111,17 @@ def topic_rows(
 
 
 def _principal(principal: str) -> Run:
+    """Return the cell for a principal, showing the wildcard as "all other principals"."""
     if principal == ANY_PRINCIPAL:
         return Run("all other principals", Tone.MUTED)
     return Run(safe(exact(principal)))
 
 
 def _marks(entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bool | None) -> Iterable[Run]:
+    """Yield a symbol for each topic operation that shows whether the principal may perform it.
+
+    An asterisk means that the decision differs for some hosts.
+    """
     told = verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
     for verdict in told.values():
         mark = _MARKS[verdict.answer]
@@ -120,7 +131,7 @@ def _marks(entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bo
 def why_lines(
     entries: Sequence[AclEntry], principal: str, topic: str, *, has_cidr: bool | None = None
 ) -> tuple[Line, ...]:
-    """What may be done, and which rule decides, a line or two for each operation."""
+    """Return lines that explain, for each topic operation, whether a principal is allowed and which ACL decides."""
     lines: list[Line] = []
     for which, verdict in verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr).items():
         lines.append(
@@ -133,11 +144,12 @@ def why_lines(
 
 
 def sentence(verdict: AccessVerdict) -> str:
+    """Return the explanation of an access decision, sanitised for the terminal."""
     return safe(verdict.sentence)
 
 
 def absence(error: Exception | None, *, no_authorizer: bool, what: str) -> str:
-    """What stands where no row does."""
+    """Return the message for an empty table: no authorizer is configured, the read failed, or it is still loading."""
     if no_authorizer:
         return "No authorizer is configured, so all operations are allowed."
     if error is not None:

@@ -1,4 +1,4 @@
-"""Who may do what. The rules are asked for while they are on screen."""
+"""The screen that lists ACLs."""
 
 from __future__ import annotations
 
@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 
 class AclsView(AccessView[AclEntry]):
+    """A table of the cluster's ACLs, which are polled while the view is visible."""
+
     ABOUT = HelpPage(
         "ACLs: which principal can perform which operation.",
         (
@@ -39,15 +41,18 @@ class AclsView(AccessView[AclEntry]):
         return acl_rows.acl_rows(values, self.name_filter.matches, self.sort[0])
 
     def topic_here(self) -> str | None:
+        """Return the topic that the selected ACL names literally, or None for any other ACL."""
         key = self.table.cursor_key
         is_topic = isinstance(key, AclEntry) and key.kind == "Topic" and key.pattern == "literal"
         return key.name if is_topic and isinstance(key, AclEntry) and key.name != "*" else None
 
     def offers(self) -> frozenset[str]:
+        """Return the table commands, plus those that create ACLs and delete the selected ACL."""
         on_rule = {"delete", "delete-rule"} if self.table.cursor_key is not None else set()
         return super().offers() | {"add-rule", "make-rule"} | on_rule
 
     def chosen(self) -> Selection:
+        """Return the ACL under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(thing=RuleHere(key) if isinstance(key, AclEntry) else None)
 

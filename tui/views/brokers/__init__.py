@@ -1,1 +1,5 @@
-"""Who is in, who left, who is the controller; the settings of one broker."""
+"""The broker list and the config screen of a single broker.
+
+Start with `view.py`, which takes its table from `rows.py` and its detail panel from `details.py`.
+`settings_view.py` shows one broker's configs.
+"""

@@ -1,4 +1,4 @@
-"""What stands below the table of brokers: the partitions in trouble of the selected one, else what fills its disk."""
+"""Builds the detail panel of the broker list: the broker's unhealthy partitions, or else its largest topics."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cut_start, fit, text_width
 
 MOST: Final = 1_000
-"""Partitions of which the worst are looked for."""
+"""The maximum number of unhealthy partitions that are collected before the worst are picked."""
 MOST_LARGE: Final = 100
 _BAR: Final = 24
 INDENT: Final = 3
@@ -34,7 +34,7 @@ _INDENT: Final = Run(" " * INDENT)
 
 
 class BrokerDetails:
-    """Remembers what it found in topics that did not change."""
+    """A builder for one broker's detail panel that caches its results for unchanged topics."""
 
     def __init__(self, broker: int) -> None:
         self.broker = broker
@@ -45,6 +45,11 @@ class BrokerDetails:
         self._largest: Sequence[NameAndBytes] = ()
 
     def lines(self, state: ConsoleState, width: int, height: int) -> Steps[Sequence[Line]]:
+        """Build the detail lines incrementally.
+
+        After a heading and the impact of any outage, they list the broker's unhealthy partitions. If there are
+        none, they list its largest topics or, without size data, the partitions that it leads.
+        """
         snapshot = state.snapshot
         broker = snapshot.broker(self.broker)
         if broker is None:
@@ -71,7 +76,7 @@ class BrokerDetails:
     def _largest_lines(
         self, held: Mapping[str, Mapping[int, int]], width: int, height: int
     ) -> Steps[Sequence[Line]]:
-        """Its topics by the bytes that they take on it; nothing where no size is known."""
+        """Build a table of the topics that use the most disk space on the broker, or no lines if sizes are unknown."""
         if held is not self._measured:
             sums = ((name, sum(replicas.values())) for name, replicas in held.items())
             self._largest, self._measured = (yield from largest_of(sums, MOST_LARGE)), held
@@ -87,7 +92,7 @@ class BrokerDetails:
         return ((_INDENT, Run(f"{'TOPIC BY SIZE':<{names}} REPLICAS   SIZE", Tone.MUTED)), *rows)
 
     def _lost(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
-        """What its absence costs, and what it set off."""
+        """Build lines that describe how the broker's outage affects partitions and which events it has caused."""
         damage = yield from self._damage.find(state.snapshot.topics)
         lines = [(_INDENT, *loss_line(damage, loss, width - INDENT)) for loss in Loss if loss in damage.of]
         stories = (story for story in reversed(state.timeline.stories) if story.broker == self.broker)
@@ -99,7 +104,7 @@ class BrokerDetails:
 
 
 def _name(broker: Broker, state: ConsoleState) -> Iterator[Run]:
-    """`✕ Broker 2 left at 18:39:44  127.0.0.1:9092  rack r2`."""
+    """Yield the parts of a broker's heading, such as `✕ Broker 2 left at 18:39:44  127.0.0.1:9092, rack r2`."""
     is_up = broker.state is BrokerState.UP
     yield Run(f"{STATE_SIGN[broker.state]} ", Tone.GOOD if is_up else STATE_TONE[broker.state])
     yield Run(f"Broker {broker.id}", Tone.TITLE)
@@ -111,6 +116,7 @@ def _name(broker: Broker, state: ConsoleState) -> Iterator[Run]:
 
 
 def _what_follows(broker: Broker, share: BrokerShare, *, is_troubled: bool) -> str:
+    """Return the end of a broker's heading, which introduces the partition list below it."""
     if broker.state is not BrokerState.UP:
         return "" if is_troubled else "  no partitions affected"
     if is_troubled:

@@ -1,4 +1,4 @@
-"""The rows of the broker table, and the line of controllers below it."""
+"""Builds the broker table's columns, rows and title, and the controller summary below it."""
 
 from __future__ import annotations
 
@@ -23,16 +23,20 @@ from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone, li
 
 
 def leaders_bar(spark_width: int) -> int:
-    """The width of the bar, given that of sparklines; 0 where words need the room."""
+    """Return the width of the LEADERS bar for a sparkline width, or 0 if the terminal is too narrow for it."""
     return max(0, spark_width - 5)
 
 
 def disk_bar(spark_width: int) -> int:
+    """Return the width of the disk usage bar for a sparkline width."""
     return max(0, spark_width // 2 - 1)
 
 
 def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec, ...]:
-    """`has_counters`: whether brokers tell of their own what goes out and how idle they are."""
+    """Return the broker table's columns.
+
+    `has_counters` adds the outgoing rate and the idle ratio, which only the brokers' own metrics provide.
+    """
     told = (
         ColumnSpec("bytes-out", "OUT/S", 7, Align.RIGHT, rank=3),
         ColumnSpec("idle", "IDLE", 5, Align.RIGHT, rank=4),
@@ -61,12 +65,12 @@ SPARKS: Final = SparkWidths(0, 10, 14)
 COLUMNS: Final = columns(SPARKS.narrow)
 
 LOG_DIRECTORIES: Final = "log dirs"
-"""What the fault is called when a broker's log directories could not be read."""
+"""The name of the read failure that is reported when a broker's log directories cannot be read."""
 
 
 @frozen
 class Disk:
-    """The volumes of a broker's log directories together, in bytes."""
+    """The total and usable bytes of all volumes that hold a broker's log directories."""
 
     total: int
     usable: int
@@ -77,7 +81,10 @@ class Disk:
 
 
 def disk_of(directories: Sequence[DirectoryUse] | None) -> Disk | None:
-    """None when it is not known of all of them; equal volumes (same total and free) are counted once."""
+    """Sum the disk space of log directories, or return None if there are none or any size is unknown.
+
+    Directories with the same total and usable size are assumed to share a volume and are counted once.
+    """
     if not directories:
         return None
     volumes: set[tuple[int, int]] = set()
@@ -91,7 +98,7 @@ def disk_of(directories: Sequence[DirectoryUse] | None) -> Disk | None:
 SORTS: Final = ("id", "leaders", "replicas", "out", "size", "disk", rates.RATE)
 GREATEST_FIRST: Final = frozenset(SORTS[1:])
 FULL: Final = (0.95, 0.85)
-"""From here on a disk is nearly full, and soon will be."""
+"""The disk usage ratios at which the bar turns critical and warning, respectively."""
 _DAY_S: Final = 86_400
 NO_RATES: Final = RateLook(spark_width=SPARKS.narrow)
 
@@ -105,7 +112,10 @@ def rows(
     look: RateLook = NO_RATES,
     order: Sequence[int] | None = None,
 ) -> list[Row]:
-    """One row a broker, the missing ones included; in the given order of ids where there is one."""
+    """Return a row for each broker, including missing brokers.
+
+    The rows follow the broker IDs in `order` if it is given, and `sort` otherwise.
+    """
     leaders = _Leaders.of(snapshot)
     by_id = {broker.id: broker for broker in snapshot.brokers}
     ids = sorted_ids(snapshot, sort, look) if order is None else order
@@ -113,7 +123,7 @@ def rows(
 
 
 def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateLook = NO_RATES) -> list[int]:
-    """The brokers in the order of a column: ids rising, all else falling, unless reversed."""
+    """Return the broker IDs sorted by a column: ascending for the ID and descending for others, unless reversed."""
     column, is_reversed = sort
 
     def place(broker: Broker) -> tuple[float, int]:
@@ -126,6 +136,7 @@ def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateLook
 
 
 def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float:
+    """Return a broker's numeric value in a sort column, or -1 if its size or disk usage is unknown."""
     share = snapshot.shares.get(broker.id, BrokerShare())
     if column == "size":
         held = _held_bytes(snapshot, broker)
@@ -138,7 +149,7 @@ def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float
 
 
 def _held_bytes(snapshot: ClusterSnapshot, broker: Broker) -> int | None:
-    """Of all its replicas; None where it is away, or has not told of those that it has."""
+    """Return the total size of a broker's replicas, or None if it is not up or has not reported their sizes."""
     if broker.state is not BrokerState.UP or broker.id not in snapshot.sizes.directories:
         return None
     is_empty = snapshot.knows_topics and broker.id not in snapshot.shares
@@ -147,7 +158,7 @@ def _held_bytes(snapshot: ClusterSnapshot, broker: Broker) -> int | None:
 
 @frozen
 class _Leaders:
-    """How many partitions are led, by how many brokers."""
+    """The number of partitions led by live brokers, and the number of live brokers."""
 
     all: int
     brokers: int
@@ -158,6 +169,7 @@ class _Leaders:
         return _Leaders(sum(snapshot.shares[id].leaders for id in up if id in snapshot.shares), len(up))
 
     def skew(self, led: int) -> str:
+        """Format the deviation of a broker's leader count from the average as a signed percentage."""
         return signed_percent(led * self.brokers / self.all - 1) if self.all else "-"
 
 
@@ -180,40 +192,48 @@ def _row(
 
 
 def address(broker: Broker) -> str:
+    """Return a broker's `host:port`, or the unknown marker if its host is not known."""
     return UNKNOWN if broker.host is None else safe(f"{broker.host}:{broker.port}")
 
 
 def whereabouts(broker: Broker) -> str:
-    """Address and rack as far as they are known: nothing tells them of a broker that left before ktui came."""
+    """Return a broker's address and rack, omitting unknown parts.
+
+    Neither is known for a broker that left before ktui connected.
+    """
     rack = f"rack {safe(broker.rack)}" if broker.rack else ""
     return ", ".join(filter(None, (address(broker) if broker.host else "", rack)))
 
 
 def _sign(snapshot: ClusterSnapshot, broker: Broker) -> str:
+    """Return the symbol in front of a broker's row: its state if it is not up, or the controller symbol."""
     if broker.state is not BrokerState.UP:
         return STATE_SIGN[broker.state]
     return CONTROLLER_SIGN if is_controller(snapshot, broker.id) else ""
 
 
 def is_controller(snapshot: ClusterSnapshot, broker: int) -> bool:
-    """Whether this broker is the active controller: in ZooKeeper mode, or with combined roles in KRaft."""
+    """Return whether a broker is the active controller, as is possible with ZooKeeper or combined KRaft roles."""
     return snapshot.controller is not None and snapshot.controller.id == broker
 
 
 def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Cell:
-    """`up`, while brokers answer; the others with how long by now."""
+    """Return a broker's STATE cell, including the duration if it is missing or fenced.
+
+    If `is_unanswered`, no broker responds, so `up` is shown as `no response`.
+    """
     if is_unanswered and broker.state is BrokerState.UP:
         return Run("no response", Tone.BAD)
     word = STATE_WORD[broker.state]
     tone = STATE_TONE[broker.state]
-    # Shutting down takes seconds, and the words leave no room for them.
+    # A shutdown takes only seconds, and its label leaves no space for a duration.
     if broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN) or broker.since is None:
         return Run(word, tone)
     return Run(f"{word} {age(now - broker.since)}", tone)
 
 
 def absence(broker: Broker, times: Times, now: float) -> str:
-    """Of one that is not up: `left at 18:39:44`, `left on Nov 12`, `is fenced since 18:39:44`."""
+    """Describe a broker that is not up, such as `left at 18:39:44` or `has been fenced since 18:39:44`."""
     is_gone = broker.state is BrokerState.MISSING
     word = "left" if is_gone else f"has been {STATE_WORD[broker.state]}"
     if broker.since is None:
@@ -224,12 +244,14 @@ def absence(broker: Broker, times: Times, now: float) -> str:
 
 
 def _since(broker: Broker, times: Times, now: float) -> str:
+    """Format the time at which a live broker registered, or at which any other broker entered its state."""
     if broker.state is BrokerState.UP and broker.registered_at is not None:
         return times.short(broker.registered_at, now)
     return UNKNOWN if broker.since is None else times.short(broker.since, now)
 
 
 def _share_cells(snapshot: ClusterSnapshot, broker: Broker, leaders: _Leaders, bar: int) -> tuple[Cell, ...]:
+    """Return a broker's LEADERS, REPLICAS, OUT OF SYNC and SKEW cells."""
     if not snapshot.knows_topics:
         return (Run(UNKNOWN),) * 4
     share = snapshot.shares.get(broker.id, BrokerShare())
@@ -246,6 +268,7 @@ def _share_cells(snapshot: ClusterSnapshot, broker: Broker, leaders: _Leaders, b
 
 
 def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar: int) -> tuple[Cell, Run]:
+    """Return a broker's disk usage and free space cells."""
     directories: Mapping[int, Sequence[DirectoryUse]] = snapshot.sizes.directories
     disk = disk_of(directories.get(broker.id)) if broker.state is BrokerState.UP else None
     if disk is None:
@@ -258,6 +281,7 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar: int) -> tuple[Ce
 
 
 def _rate_cells(broker: int, look: RateLook) -> tuple[Cell, ...]:
+    """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
     cells = (look.cell(broker), bytes_cell(look.rates.bytes_per_s(broker)))
     if not look.rates.exact:
         return cells
@@ -270,7 +294,7 @@ def _rate_cells(broker: int, look: RateLook) -> tuple[Cell, ...]:
 
 
 def title(snapshot: ClusterSnapshot) -> Line:
-    """`Brokers  3 known, 1 missing`."""
+    """Return the title of the broker list, such as `Brokers  3 known, 1 missing`."""
     if not snapshot.brokers_loaded:
         return line(Run("Brokers", Tone.TITLE), Run("  loading…", Tone.MUTED))
     parts = [f"{len(snapshot.brokers):,} known"]
@@ -285,7 +309,10 @@ def title(snapshot: ClusterSnapshot) -> Line:
 
 
 def controllers_line(snapshot: ClusterSnapshot) -> Line:
-    """`Controllers  101 ◆ leader e7   102 caught up   103 caught up`; empty where there is no quorum."""
+    """Return a line that shows the quorum leader and whether each other voter has caught up.
+
+    The line is empty if there is no quorum.
+    """
     quorum = snapshot.quorum
     if quorum is None:
         return ()
