@@ -15,25 +15,27 @@ from ktui.widgets.text.fitting import cut_start
 MOST: Final = 4
 """The maximum number of locations shown. A longer history is cut to its most recent entries."""
 NAME: Final = 30
-_THINGS: Final = frozenset(kind.page for kind in KINDS)
+_RESOURCE_SCREENS: Final = frozenset(kind.page for kind in KINDS)
 
 
 def breadcrumb_line(places: Sequence[Place]) -> Line:
     """Return the breadcrumbs for a navigation history, or an empty line if it has fewer than two locations."""
     if len(places) < 2:
         return ()
-    words = [_words(place) for place in places[-MOST:]]
+    labels = [_breadcrumb_label(location) for location in places[-MOST:]]
     # Avoid `Records › records`.
-    if words[-1].lower() == words[-2].lower() and places[-1].subject is not None:
-        words[-1] = cut_start(safe(str(places[-1].subject)), NAME)
-    return (Run(" › ".join(["…", *words] if len(places) > MOST else words), Tone.MUTED),)
+    if labels[-1].lower() == labels[-2].lower() and places[-1].subject is not None:
+        labels[-1] = cut_start(safe(str(places[-1].subject)), NAME)
+    return (Run(" › ".join(["…", *labels] if len(places) > MOST else labels), Tone.MUTED),)
 
 
-def _words(place: Place) -> str:
+def _breadcrumb_label(location: Place) -> str:
     """Return a location's label: the resource name on a resource's own screen, otherwise the screen's name."""
-    if place.subject is None:
-        return BY_NAME[place.screen].label
-    if place.screen in _THINGS:
-        kind = f"{place.screen} " if isinstance(place.subject, int) else ""  # A bare ID would be unclear.
-        return kind + cut_start(safe(str(place.subject)), NAME)
-    return BY_NAME[place.screen].short or place.screen
+    if location.subject is None:
+        return BY_NAME[location.screen].label
+    if location.screen in _RESOURCE_SCREENS:
+        prefix = (
+            f"{location.screen} " if isinstance(location.subject, int) else ""
+        )  # A bare ID would be unclear.
+        return prefix + cut_start(safe(str(location.subject)), NAME)
+    return BY_NAME[location.screen].short or location.screen

@@ -31,10 +31,10 @@ class Details(LinesPanel):
 
     def __init__(self, make: Callable[[], None]) -> None:
         super().__init__(classes="details")
-        self._make = make
+        self._rebuild = make
 
     def on_resize(self) -> None:
-        self._make()
+        self._rebuild()
 
 
 class DetailedTableView(TableView):
@@ -47,7 +47,7 @@ class DetailedTableView(TableView):
         super().__init__(state)
         self.detail_panel = Details(self._tell)
         self.detail_panel.display = False
-        self._detailing: Rebuild[Sequence[Line]] = Rebuild(self, self.details, self.detail_panel.show)
+        self._detail_rebuilder: Rebuild[Sequence[Line]] = Rebuild(self, self.details, self.detail_panel.show)
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected row incrementally. The number of lines is not limited."""
@@ -59,33 +59,33 @@ class DetailedTableView(TableView):
     def show_model(self, model: RowModel) -> None:
         """Display new rows and resize the table and the detail panel to fit them."""
         super().show_model(model)
-        self._share_room()
+        self._update_layout()
 
     def on_resize(self) -> None:
         super().on_resize()
-        self._share_room()
+        self._update_layout()
 
     @on(BigTable.Highlighted)
-    def _other_row(self) -> None:
+    def _handle_row_highlighted(self) -> None:
         """Refresh the detail panel when the cursor moves to another row."""
         self._tell()
 
-    def _share_room(self) -> None:
+    def _update_layout(self) -> None:
         """Divide the height between the table and the detail panel, and hide the panel if it does not fit."""
         rows = HEADER_HEIGHT + self.table.model.count
         fits = rows <= MOST_OF_TABLE * self.size.height
-        has_room = rows > HEADER_HEIGHT and (fits or self.KEEPS_DETAILS)
-        wanted = "1fr" if not has_room else str(rows + BLANK) if fits else f"{MOST_OF_TABLE:.0%}"
-        if wanted != str(self.table.styles.height).removesuffix(".0"):
-            self.table.styles.height = wanted
-        if self.detail_panel.display != has_room:
-            self.detail_panel.display = has_room
+        shows_details = rows > HEADER_HEIGHT and (fits or self.KEEPS_DETAILS)
+        table_height = "1fr" if not shows_details else str(rows + BLANK) if fits else f"{MOST_OF_TABLE:.0%}"
+        if table_height != str(self.table.styles.height).removesuffix(".0"):
+            self.table.styles.height = table_height
+        if self.detail_panel.display != shows_details:
+            self.detail_panel.display = shows_details
         self._tell()
 
     def _tell(self) -> None:
         """Schedule a rebuild of the detail panel if it is visible and a row is selected."""
         if self.detail_panel.display and self.table.cursor_key is not None:
-            self._detailing.ask()
+            self._detail_rebuilder.ask()
 
     @property
     def detail_height(self) -> int:

@@ -44,18 +44,18 @@ class FreshReader(Generic[T]):
         """
         self._state = state
         self._owner = owner
-        self._changed = changed
-        self._ask = ask
+        self._on_change = changed
+        self._fetch = ask
         self._period_s = period_s
-        self._rests = rests
-        self._took_s = 0.0
-        self._asked_at: float | None = None
+        self._duration_factor = rests
+        self._last_duration_s = 0.0
+        self._requested_at: float | None = None
         self._refreshes = state.refreshes
-        self._is_asking = False
+        self._is_in_flight = False
         self.value: T | None = None
         self.error: AdapterError | None = None
         self._failing_since = 0.0
-        self._heard_at: float | None = None
+        self._received_at: float | None = None
 
     def keep_fresh(self) -> None:
         """Start a background request if the period has elapsed or the user has requested a refresh.
@@ -63,23 +63,29 @@ class FreshReader(Generic[T]):
         Does nothing while a request is in flight, the console is paused or the brokers are not loaded yet.
         """
         state, now = self._state, self._state.monotonic()
-        period_s = max(self._period_s, self._rests * self._took_s)
+        period_s = max(self._period_s, self._duration_factor * self._last_duration_s)
         period_s = period_s if self.error is None else min(period_s, RETRY_S)
         period_s *= max(1.0, state.pace)
-        is_wanted = self._refreshes != state.refreshes
-        is_fresh = self._asked_at is not None and now - self._asked_at < period_s and not is_wanted
-        if self._is_asking or is_fresh or state.is_paused or not state.newest.brokers_loaded:
+        is_refresh_requested = self._refreshes != state.refreshes
+        is_fresh = (
+            self._requested_at is not None
+            and now - self._requested_at < period_s
+            and not is_refresh_requested
+        )
+        if self._is_in_flight or is_fresh or state.is_paused or not state.newest.brokers_loaded:
             return
-        self._asked_at, self._refreshes, self._is_asking = now, state.refreshes, True
-        self._owner.run_worker(self._go(), group=f"fresh-{id(self)}", exclusive=True, exit_on_error=False)
+        self._requested_at, self._refreshes, self._is_in_flight = now, state.refreshes, True
+        self._owner.run_worker(
+            self._run_request(), group=f"fresh-{id(self)}", exclusive=True, exit_on_error=False
+        )
 
     def make_stale(self) -> None:
         """Make the next refresh due immediately, for example because the request has changed. The value is kept."""
-        self._asked_at = None
+        self._requested_at = None
 
     def age_s(self) -> float | None:
         """Return the seconds since the last successful request, or None if there has been none."""
-        return None if self._heard_at is None else self._state.monotonic() - self._heard_at
+        return None if self._received_at is None else self._state.monotonic() - self._received_at
 
     def faults(self, what: str, where: str = "cluster") -> tuple[Fault, ...]:
         """Return a read failure if the last request failed and `value` is therefore stale.
@@ -90,16 +96,16 @@ class FreshReader(Generic[T]):
             return ()
         return (Fault(what, where, str(self.error), self._failing_since),)
 
-    async def _go(self) -> None:
+    async def _run_request(self) -> None:
         """Run the request on the feed's thread, store its result or error, and notify the owner."""
-        began = self._state.monotonic()
+        started_at = self._state.monotonic()
         try:
-            self.value, self.error = await on_feed(self._state.feed, self._ask), None
-            self._heard_at = self._state.monotonic()
+            self.value, self.error = await on_feed(self._state.feed, self._fetch), None
+            self._received_at = self._state.monotonic()
         except AdapterError as error:
             if self.error is None:
                 self._failing_since = self._state.now()
             self.error = error
         finally:
-            self._is_asking, self._took_s = False, self._state.monotonic() - began
-        self._changed()
+            self._is_in_flight, self._last_duration_s = False, self._state.monotonic() - started_at
+        self._on_change()

@@ -12,7 +12,7 @@ KeyEntry = tuple[str, str]
 """A key and the label shown next to it."""
 NOTHING_FIRST: Final[Mapping[str, str]] = {}
 
-_ORDER: Final = (
+_COMMAND_ORDER: Final = (
     "next-problem", "step", "open", "follow", "next-tab", "why-here", "filter", "from", "leaders-only", "out-of-sync",
     "tail-here", "sort", "create", "delete", "edit-config", "produce", "cancel-move", "clear-throttle", "elect", "move",
     "chart", "shorter", "longer", "history", "connected", "describe", "add-partitions", "problems-only",
@@ -21,7 +21,9 @@ _ORDER: Final = (
 )  # fmt: skip
 """The commands in order of usefulness. They follow the view's own priority keys."""
 _CREATE: Final = "create"
-_OF_OTHERS: Final = frozenset(name for name, command in BY_NAME.items() if command.stands_for == "delete")
+_NON_TOPIC_DELETES: Final = frozenset(
+    name for name, command in BY_NAME.items() if command.stands_for == "delete"
+)
 """The commands that delete something other than a topic.
 
 Where one of them is offered, the hint for `create` is hidden: it creates a topic, but "new" would suggest
@@ -29,7 +31,7 @@ another resource of the listed type.
 """
 _DELETE: Final = "delete"
 """The generic delete command. Where it is not offered, the hint for `create` is hidden as ambiguous."""
-_ALWAYS: Final = ("command", "help")
+_ALWAYS_SHOWN: Final = ("command", "help")
 WHILE_FILTERING: Final[tuple[KeyEntry, ...]] = (
     ("enter", "apply"), ("esc", "clear"), ("!text", "exclude"), ("~expr", "regular expression"),
 )  # fmt: skip
@@ -56,26 +58,26 @@ def bar(
     `first` maps the view's priority commands to their labels. If it includes the command line, that hint is no
     longer reserved and can be displaced by those before it.
     """
-    is_of_topics = _DELETE in offered and _OF_OTHERS.isdisjoint(offered)
-    strange = {_CREATE: not is_of_topics, "chart": "tail-here" not in offered}
+    is_topic_screen = _DELETE in offered and _NON_TOPIC_DELETES.isdisjoint(offered)
+    misleading = {_CREATE: not is_topic_screen, "chart": "tail-here" not in offered}
 
     def entry(name: str) -> KeyEntry:
         """Return a command's key and label."""
         command = BY_NAME[name]
         return key_text(command, keymap), first.get(name, command.title)
 
-    always = [entry(name) for name in _ALWAYS if name not in first]
-    always.append((entry("quit")[0], "back" if has_way_back else "quit"))
-    while len(always) > 1 and not _fits(always, width):
-        always.pop(0)
-    kept: list[KeyEntry] = []
-    for name in dict.fromkeys((*first, *_ORDER)):
-        if name not in offered or (strange.get(name) and name not in first):
+    fixed_entries = [entry(name) for name in _ALWAYS_SHOWN if name not in first]
+    fixed_entries.append((entry("quit")[0], "back" if has_way_back else "quit"))
+    while len(fixed_entries) > 1 and not _fits(fixed_entries, width):
+        fixed_entries.pop(0)
+    entries: list[KeyEntry] = []
+    for name in dict.fromkeys((*first, *_COMMAND_ORDER)):
+        if name not in offered or (misleading.get(name) and name not in first):
             continue
-        if not _fits([*kept, entry(name), *always], width):
+        if not _fits([*entries, entry(name), *fixed_entries], width):
             break
-        kept.append(entry(name))
-    return (*kept, *always)
+        entries.append(entry(name))
+    return (*entries, *fixed_entries)
 
 
 def _fits(entries: Sequence[KeyEntry], width: int) -> bool:

@@ -12,7 +12,7 @@ QUICK_S: Final = 0.1
 RACING_S: Final = 0.25
 """The interval between redraws while each redraw replaces every line, which is too fast to read anyway."""
 SLOWEST_S: Final = 2.0
-_LATE_S: Final = 0.15
+_LATE_THRESHOLD_S: Final = 0.15
 
 
 class Pacing:
@@ -40,20 +40,20 @@ class Pacing:
         if self._due <= now:
             self.draw_now()
         else:
-            self._timer = self._owner.set_timer(self._due - now, self._at_last)
+            self._timer = self._owner.set_timer(self._due - now, self._draw_when_due)
 
-    def _at_last(self) -> None:
+    def _draw_when_due(self) -> None:
         """Run the scheduled redraw, and double the interval if the timer fired late."""
-        late = self._clock() - self._due
+        delay_s = self._clock() - self._due
         self._timer = None
-        if late > _LATE_S:
+        if delay_s > _LATE_THRESHOLD_S:
             self.gap_s = min(SLOWEST_S, self.gap_s * 2)
-        self.draw_now(is_late=late > _LATE_S)
+        self.draw_now(is_late=delay_s > _LATE_THRESHOLD_S)
 
     def draw_now(self, *, is_late: bool = False) -> None:
         """Draw immediately, ignoring the interval. Unless `is_late`, move the interval back towards normal."""
-        is_racing = self._draw()
+        is_too_fast = self._draw()
         self._drawn_at = self._clock()
         if not is_late:
-            usual = RACING_S if is_racing else QUICK_S
-            self.gap_s = usual if self.gap_s <= RACING_S else max(usual, self.gap_s * 0.8)
+            normal_gap_s = RACING_S if is_too_fast else QUICK_S
+            self.gap_s = normal_gap_s if self.gap_s <= RACING_S else max(normal_gap_s, self.gap_s * 0.8)

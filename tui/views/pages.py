@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 def view_of(screen: str, *, is_choice: bool = False) -> type[View]:
     """Import and return the view class of a screen, or of its subject picker if `is_choice` is set."""
-    found = BY_NAME[screen]
-    module, _, name = (found.choice if is_choice else found.view).rpartition(".")
+    definition = BY_NAME[screen]
+    module, _, name = (definition.choice if is_choice else definition.view).rpartition(".")
     view: type[View] = getattr(import_module(f"ktui.tui.views.{module}"), name)
     return view
 
@@ -31,17 +31,17 @@ class Pages(Vertical):
         self._state = state
         self._first = first
         self._views: dict[tuple[str, bool], View] = {}
-        self.view = self._made(first)
+        self.view = self._create_view(first)
         super().__init__(self.view)
 
     def on_mount(self) -> None:
         self.view.show_place(self._first)
 
-    def _made(self, place: Place) -> View:
+    def _create_view(self, location: Place) -> View:
         """Create and cache the view for a location."""
-        is_choice = _is_choice(place)
-        view = view_of(place.screen, is_choice=is_choice)(self._state)
-        self._views[place.screen, is_choice] = view
+        is_choice = _needs_picker(location)
+        view = view_of(location.screen, is_choice=is_choice)(self._state)
+        self._views[location.screen, is_choice] = view
         return view
 
     def pinned(self) -> Iterator[str]:
@@ -51,19 +51,19 @@ class Pages(Vertical):
 
     async def show(self, place: Place, places: Sequence[Place] = ()) -> None:
         """Switch to the view for `place`, mounting it if necessary. `places` is the navigation history."""
-        view = self._views.get((place.screen, _is_choice(place)))
+        view = self._views.get((place.screen, _needs_picker(place)))
         if view is None:
-            view = self._made(place)
+            view = self._create_view(place)
             view.display = False
             await self.mount(view)
-        before, self.view = self.view, view
+        previous, self.view = self.view, view
         with self.app.batch_update():
-            if before is not view:
-                before.hide()
+            if previous is not view:
+                previous.hide()
             view.places = places
             view.show_place(place)
 
 
-def _is_choice(place: Place) -> bool:
+def _needs_picker(location: Place) -> bool:
     """Return whether a location has no subject and its screen has a picker for choosing one."""
-    return place.subject is None and bool(BY_NAME[place.screen].choice)
+    return location.subject is None and bool(BY_NAME[location.screen].choice)

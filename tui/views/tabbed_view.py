@@ -107,7 +107,7 @@ class TabbedView(View):
         self.update_view()
 
     @on(BigTable.Highlighted)
-    def _cursor_moved(self, event: BigTable.Highlighted) -> None:
+    def _handle_row_highlighted(self, event: BigTable.Highlighted) -> None:
         """Update the title and the offered commands after a cursor move, without rebuilding the table."""
         event.stop()
         super().update_view()

@@ -51,10 +51,10 @@ class TableView(View):
         self.table = BigTable(self.COLUMNS, sort=self.shown_sort)
         self.table.can_mark = self.CAN_MARK
         self.rebuild: Rebuild[RowModel] = Rebuild(self, self.build, self.show_model)
-        self._made_with = (state.rates, state.groups)
-        self._made_at = -SAME_ROWS_S
+        self._built_from = (state.rates, state.groups)
+        self._built_at = -SAME_ROWS_S
         self._changes_done = state.changes_done
-        self._is_filtered_anew = False
+        self._has_new_filter = False
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Return the columns for a given sparkline width. The width never affects their number or order."""
@@ -86,12 +86,15 @@ class TableView(View):
     def show_model(self, model: RowModel) -> None:
         """Display a newly built row model. After a filter change, move the cursor to an exact match if there is one."""
         self.table.empty_text = self.unless_paused(self.empty_text(model))
-        before = self.table.cursor_key
+        previous_key = self.table.cursor_key
         self.table.show(model)
-        if self._is_filtered_anew:
-            self._is_filtered_anew = False
+        if self._has_new_filter:
+            self._has_new_filter = False
             # If the user typed a full name, prefer that row to rows that only contain the name.
-            if not self.table.move_to_key(self.name_filter.text.strip()) and self.table.cursor_key != before:
+            if (
+                not self.table.move_to_key(self.name_filter.text.strip())
+                and self.table.cursor_key != previous_key
+            ):
                 self.table.move_to_index(0)
         self.show_title()
 
@@ -111,15 +114,15 @@ class TableView(View):
         if self.marks and self.state.newest.is_loaded:
             self.marks = frozenset(filter(self._is_there, self.marks))
         super().update_view()
-        self._made_with, self._made_at = (self.state.rates, self.state.groups), self.state.monotonic()
+        self._built_from, self._built_at = (self.state.rates, self.state.groups), self.state.monotonic()
         self.rebuild.ask()
 
     def tick(self) -> None:
         """Refresh the view once per second, rebuilding the rows only if they may have changed."""
-        rates, groups = self._made_with
+        rates, groups = self._built_from
         is_same = groups is self.state.groups and self.state.rates.is_like(rates)
         is_same = is_same and self._changes_done == self.state.changes_done
-        if self.rows_tell_time or not is_same or self.state.monotonic() - self._made_at >= SAME_ROWS_S:
+        if self.rows_tell_time or not is_same or self.state.monotonic() - self._built_at >= SAME_ROWS_S:
             self.update_view()
         else:
             super().update_view()
@@ -149,7 +152,7 @@ class TableView(View):
     def set_filter(self, text: str) -> None:
         if text != self.name_filter.text:
             self.name_filter = NameFilter(text)
-            self._is_filtered_anew = not self.name_filter.is_empty
+            self._has_new_filter = not self.name_filter.is_empty
             self.rebuild_from_start()
 
     def set_sort(self, column: str, is_descending: bool) -> None:
@@ -205,7 +208,7 @@ class TableView(View):
     # Marks
 
     @on(BigTable.MarkToggled)
-    def _mark(self, event: BigTable.MarkToggled) -> None:
+    def _toggle_mark(self, event: BigTable.MarkToggled) -> None:
         """Mark or unmark a row, if the view supports marks."""
         event.stop()
         if self.CAN_MARK:
@@ -259,7 +262,7 @@ class TableView(View):
                 self.set_sort(self.sort[0], not self.sort[1])
 
     @on(BigTable.Highlighted)
-    def _cursor_moved(self, event: BigTable.Highlighted) -> None:
+    def _handle_cursor_move(self, event: BigTable.Highlighted) -> None:
         """Update the title and the offered commands, and report that the visible rows may have changed."""
         event.stop()
         super().update_view()

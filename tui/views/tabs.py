@@ -26,11 +26,11 @@ class ScreenTabs(TabBar):
 
     def follow(self, state: ConsoleState, offered: Collection[str], places: Sequence[Place]) -> None:
         """Refresh the tabs, their badges and the active tab. `places` is the navigation history."""
-        news = news_of(state.problems, state.timeline)
+        badges = news_of(state.problems, state.timeline)
         useful = {
             screen.name for screen in NUMBERED if screen.name in offered and screen.is_useful(state.picture)
         }
-        self.show(tabs(useful, state.settings.keymap, news), current_tab(places))
+        self.show(tabs(useful, state.settings.keymap, badges), current_tab(places))
 
 
 def tabs(offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str, Run]) -> tuple[Tab, ...]:
@@ -50,27 +50,29 @@ def current_tab(places: Sequence[Place]) -> str | None:
 
     A screen without a tab highlights the tab that the user came from.
     """
-    tabs = (SCREENS[place.screen].under or place.screen for place in reversed(places))
-    return next((name for name in tabs if name in _NUMBERED_NAMES), None)
+    names = (SCREENS[location.screen].under or location.screen for location in reversed(places))
+    return next((name for name in names if name in _NUMBERED_NAMES), None)
 
 
 def news_of(problems: ProblemsView, timeline: TimelineView = EMPTY_TIMELINE) -> dict[str, Run]:
     """Return the count of problems or ongoing events for each screen that has any, keyed by screen name."""
-    found = {screen.name: _counted(problems.of(*screen.problems)) for screen in NUMBERED if screen.problems}
-    found["problems"] = _counted(problems.wrong)
-    found["events"] = _events(timeline)
-    return {screen: run for screen, run in found.items() if run is not None}
+    badges = {
+        screen.name: _problem_badge(problems.of(*screen.problems)) for screen in NUMBERED if screen.problems
+    }
+    badges["problems"] = _problem_badge(problems.wrong)
+    badges["events"] = _event_badge(timeline)
+    return {screen: run for screen, run in badges.items() if run is not None}
 
 
-def _counted(problems: Sequence[Problem]) -> Run | None:
+def _problem_badge(problems: Sequence[Problem]) -> Run | None:
     """Return the number of problems in the colour of the worst severity, or None if there are none."""
     if not problems:
         return None
-    is_red = any(problem.severity is Severity.RED for problem in problems)
-    return Run(number(len(problems)), SEVERITY_TONE[Severity.RED if is_red else Severity.AMBER])
+    is_critical = any(problem.severity is Severity.RED for problem in problems)
+    return Run(number(len(problems)), SEVERITY_TONE[Severity.RED if is_critical else Severity.AMBER])
 
 
-def _events(timeline: TimelineView) -> Run | None:
+def _event_badge(timeline: TimelineView) -> Run | None:
     """Return the number of unresolved event groups, or None if there are none."""
-    is_open = sum(story.is_open for story in timeline.stories)
-    return Run(number(is_open), Tone.WARN) if is_open else None
+    open_count = sum(group.is_open for group in timeline.stories)
+    return Run(number(open_count), Tone.WARN) if open_count else None

@@ -61,8 +61,8 @@ class View(Vertical):
         self.is_shown = False
         self.places: Sequence[Place] = ()
         """The navigation history, ending with the current location."""
-        self._inputs_before = 0
-        self._offers: tuple[frozenset[str], Mapping[str, str]] = (frozenset(), self.KEYS)
+        self._input_count_when_shown = 0
+        self._last_commands: tuple[frozenset[str], Mapping[str, str]] = (frozenset(), self.KEYS)
 
     def compose(self) -> ComposeResult:
         yield self.title_line
@@ -75,7 +75,7 @@ class View(Vertical):
 
     def show_place(self, place: Place) -> None:
         """Make the view visible at the given location, refresh it and focus its content."""
-        self._inputs_before = self._inputs
+        self._input_count_when_shown = self._input_count
         self.is_shown = True
         self.display = True
         self.update_view()
@@ -97,8 +97,8 @@ class View(Vertical):
         self.show_title()
         self.show_faults()
         offers = self.offers(), self.first_keys()
-        if offers != self._offers:
-            self._offers = offers
+        if offers != self._last_commands:
+            self._last_commands = offers
             self.post_message(OffersChanged())
 
     def tick(self) -> None:
@@ -111,7 +111,7 @@ class View(Vertical):
         return self.state.picture
 
     @property
-    def _inputs(self) -> int:
+    def _input_count(self) -> int:
         """Return the number of key presses and clicks that the application has received."""
         return self.app.inputs if isinstance(self.app, KeysInOrder) else 0
 
@@ -121,7 +121,7 @@ class View(Vertical):
 
         A view may move the cursor automatically only while this is true.
         """
-        return self._inputs == self._inputs_before
+        return self._input_count == self._input_count_when_shown
 
     @property
     def room(self) -> int:
@@ -199,8 +199,8 @@ class View(Vertical):
 
     def pinned(self) -> Collection[str]:
         """Return the topics marked in this view, whose partition history is kept even while they are not visible."""
-        chosen = self.chosen()
-        return chosen.topics or tuple(chosen.partitions) if chosen.is_marked else ()
+        selection = self.chosen()
+        return selection.topics or tuple(selection.partitions) if selection.is_marked else ()
 
     def copied_text(self) -> str | None:
         """Return the text for the copy command, or None if there is nothing to copy."""
@@ -257,26 +257,28 @@ class View(Vertical):
     def faults(self) -> Sequence[Fault]:
         """Return the read failures to display, except those caused by a problem that is already reported."""
         snapshot = self.state.snapshot
-        follows = OF_CONTROLLER if snapshot.has_no_controller else frozenset()
+        expected = OF_CONTROLLER if snapshot.has_no_controller else frozenset()
         return [
-            fault for fault in snapshot.faults if fault.what not in follows and fault.what != INTERNAL_TOPIC
+            fault for fault in snapshot.faults if fault.what not in expected and fault.what != INTERNAL_TOPIC
         ]
 
     def show_faults(self) -> None:
         """Update the panel below the content with the read failures, or with the connection error if there is one."""
         lines = fault_lines(self.faults(), self.state.now(), self.FAULTS_SHOWN)
         snapshot = self.state.snapshot
-        is_cut_off = snapshot.is_unanswered or snapshot.reaches_other_cluster or not snapshot.brokers_loaded
-        error = self.state.feed.last_error() if is_cut_off else None
+        is_disconnected = (
+            snapshot.is_unanswered or snapshot.reaches_other_cluster or not snapshot.brokers_loaded
+        )
+        error = self.state.feed.last_error() if is_disconnected else None
         self.fault_panel.set_class(error is not None and not snapshot.brokers_loaded, "-unconnected")
         if error:
-            lines = ((Run(f"▲ {safe(error)}", Tone.WARN),), (Run(self._outlook(), Tone.MUTED),))
+            lines = ((Run(f"▲ {safe(error)}", Tone.WARN),), (Run(self._recovery_hint(), Tone.MUTED),))
         if self.fault_panel.display != bool(lines):
             self.fault_panel.display = bool(lines)
         if lines != self.fault_panel.lines:
             self.fault_panel.show(lines)
 
-    def _outlook(self) -> str:
+    def _recovery_hint(self) -> str:
         """Return a message that explains when the failed connection will be retried or how to recover from it."""
         if self.state.snapshot.reaches_other_cluster and self.state.snapshot.brokers_loaded:
             key = self.state.key("refresh")
@@ -284,10 +286,10 @@ class View(Vertical):
         wait_s = self.state.feed.login_wait_s()
         if not wait_s:
             return "Retrying automatically."
-        now = f"Press {self.state.key('refresh')} to retry now."
+        retry_hint = f"Press {self.state.key('refresh')} to retry now."
         if isinf(wait_s):
-            return f"Authentication is not retried automatically, to avoid locking the account. {now}"
-        return f"Retrying authentication in {age(wait_s)}. {now}"
+            return f"Authentication is not retried automatically, to avoid locking the account. {retry_hint}"
+        return f"Retrying authentication in {age(wait_s)}. {retry_hint}"
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         """Report the error of a failed worker to the application."""

@@ -61,8 +61,8 @@ class AccessView(TableView, Generic[T]):
         name = Run(self.TITLE, Tone.TITLE)
         if self.reader.value is None:
             return (name,)
-        words = f"  {number(self.table.model.count)} of {number(len(self.reader.value))}"
-        return (name, Run(words, Tone.MUTED))
+        counts = f"  {number(self.table.model.count)} of {number(len(self.reader.value))}"
+        return (name, Run(counts, Tone.MUTED))
 
     def faults(self) -> Sequence[Fault]:
         """Return the cluster's read failures, plus any failure to refresh the entries."""

@@ -17,8 +17,8 @@ async def add_rule(app: DialogHost, chosen: Selection) -> None:
 
 async def delete_rule(app: DialogHost, chosen: Selection) -> None:
     """Open the dialog that deletes the selected ACL, or show an error if no ACL is selected."""
-    here = chosen.one(RuleHere)
-    if here is None:
+    selected = chosen.one(RuleHere)
+    if selected is None:
         app.refuse("No ACL is selected.")
         return
-    await show_change(app, DeleteAcls((here.entry,)), "Delete an ACL", "Delete")
+    await show_change(app, DeleteAcls((selected.entry,)), "Delete an ACL", "Delete")

@@ -31,14 +31,14 @@ ACL_COLUMNS: Final = (
     ColumnSpec("host", "HOST", 16, min_width=9, rank=1),
 )
 ACL_SORTS: Final = ("principal", "name")
-_MARKS: Final = {
+_DECISION_SYMBOLS: Final = {
     AccessAnswer.ALLOWED: Run("✓", Tone.GOOD),
     AccessAnswer.DENIED: Run("✕", Tone.BAD),
     AccessAnswer.NOT_ALLOWED: Run("-", Tone.MUTED),
     AccessAnswer.NO_RULE: Run("?", Tone.MUTED),
     AccessAnswer.UNKNOWN: Run("?", Tone.WARN),
 }
-_SHORT: Final = {
+_OPERATION_TITLES: Final = {
     AclOperation.DESCRIBE: "DESC",
     AclOperation.READ: "READ",
     AclOperation.WRITE: "WRITE",
@@ -50,7 +50,10 @@ _SHORT: Final = {
 }
 TOPIC_COLUMNS: Final = (
     ColumnSpec("principal", "PRINCIPAL", 24, grow=True, min_width=14),
-    *(ColumnSpec(which, _SHORT[which], 6, Align.RIGHT) for which in OPERATIONS[ResourceKind.TOPIC]),
+    *(
+        ColumnSpec(which, _OPERATION_TITLES[which], 6, Align.RIGHT)
+        for which in OPERATIONS[ResourceKind.TOPIC]
+    ),
 )
 LEGEND: Final = "✓ allowed  ✕ denied  - no ACL  enter: explain"
 SUPER_USERS: Final = "Super users bypass ACLs. Brokers do not report who they are."
@@ -104,28 +107,30 @@ def topic_rows(
     The rows are keyed by principal.
     """
     return [
-        Row(principal, (_principal(principal), *_marks(entries, principal, topic, has_cidr)))
+        Row(principal, (_principal_cell(principal), *_access_cells(entries, principal, topic, has_cidr)))
         for principal in principals_about(entries, topic)
         if matches(principal)
     ]
 
 
-def _principal(principal: str) -> Run:
+def _principal_cell(principal: str) -> Run:
     """Return the cell for a principal, showing the wildcard as "all other principals"."""
     if principal == ANY_PRINCIPAL:
         return Run("all other principals", Tone.MUTED)
     return Run(safe(exact(principal)))
 
 
-def _marks(entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bool | None) -> Iterable[Run]:
+def _access_cells(
+    entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bool | None
+) -> Iterable[Run]:
     """Yield a symbol for each topic operation that shows whether the principal may perform it.
 
     An asterisk means that the decision differs for some hosts.
     """
-    told = verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
-    for verdict in told.values():
-        mark = _MARKS[verdict.answer]
-        yield Run(f"{mark.text}*", Tone.WARN) if verdict.elsewhere else mark
+    by_operation = verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
+    for verdict in by_operation.values():
+        symbol = _DECISION_SYMBOLS[verdict.answer]
+        yield Run(f"{symbol.text}*", Tone.WARN) if verdict.elsewhere else symbol
 
 
 def why_lines(
@@ -133,9 +138,15 @@ def why_lines(
 ) -> tuple[Line, ...]:
     """Return lines that explain, for each topic operation, whether a principal is allowed and which ACL decides."""
     lines: list[Line] = []
-    for which, verdict in verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr).items():
+    for operation, verdict in verdicts(
+        entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr
+    ).items():
         lines.append(
-            line(_MARKS[verdict.answer], Run(f" {which.value:<16} "), Run(sentence(verdict), Tone.MUTED))
+            line(
+                _DECISION_SYMBOLS[verdict.answer],
+                Run(f" {operation.value:<16} "),
+                Run(sentence(verdict), Tone.MUTED),
+            )
         )
     lines += [(), line(Run(SUPER_USERS, Tone.MUTED))]
     if any(entry.kind == ResourceKind.CLUSTER and entry.concerns(principal) for entry in entries):

@@ -48,8 +48,8 @@ class AclsView(AccessView[AclEntry]):
 
     def offers(self) -> frozenset[str]:
         """Return the table commands, plus those that create ACLs and delete the selected ACL."""
-        on_rule = {"delete", "delete-rule"} if self.table.cursor_key is not None else set()
-        return super().offers() | {"add-rule", "make-rule"} | on_rule
+        row_commands = {"delete", "delete-rule"} if self.table.cursor_key is not None else set()
+        return super().offers() | {"add-rule", "make-rule"} | row_commands
 
     def chosen(self) -> Selection:
         """Return the ACL under the cursor as the selection."""

@@ -28,7 +28,7 @@ from ktui.widgets.text.fitting import cut_start, fit, text_width
 MOST: Final = 1_000
 """The maximum number of unhealthy partitions that are collected before the worst are picked."""
 MOST_LARGE: Final = 100
-_BAR: Final = 24
+_BAR_WIDTH: Final = 24
 INDENT: Final = 3
 _INDENT: Final = Run(" " * INDENT)
 
@@ -38,10 +38,10 @@ class BrokerDetails:
 
     def __init__(self, broker: int) -> None:
         self.broker = broker
-        self._troubled = troubled_on(broker)
+        self._unhealthy = troubled_on(broker)
         self._led = on_broker(broker, PartitionQuestion.LEADERS)
-        self._damage = DamageSearch(broker)
-        self._measured: Mapping[str, Mapping[int, int]] = {}
+        self._impact_scanner = DamageSearch(broker)
+        self._cached_sizes: Mapping[str, Mapping[int, int]] = {}
         self._largest: Sequence[NameAndBytes] = ()
 
     def lines(self, state: ConsoleState, width: int, height: int) -> Steps[Sequence[Line]]:
@@ -55,55 +55,63 @@ class BrokerDetails:
         if broker is None:
             return ()
         share = snapshot.shares.get(self.broker, BrokerShare())
-        found, of = (yield from self._troubled.select(snapshot.topics, MOST)), 0
-        is_troubled = bool(found.count)
-        if not is_troubled:
-            found, of = (yield from self._led.select(snapshot.topics, height)), share.leaders
-        follows = Run(_what_follows(broker, share, is_troubled=is_troubled), Tone.MUTED)
-        title = (*_name(broker, state), follows)
-        lost = (yield from self._lost(state, width)) if broker.state is not BrokerState.UP else ()
-        above = (heading(title, width), *lost)
-        if not is_troubled and broker.state is BrokerState.UP:
-            held = snapshot.sizes.replicas.get(self.broker, {})
-            if largest := (yield from self._largest_lines(held, width, height - len(above))):
-                return (*above, *largest)
-        if not found.count:
-            return above
+        partitions, total = (yield from self._unhealthy.select(snapshot.topics, MOST)), 0
+        is_unhealthy = bool(partitions.count)
+        if not is_unhealthy:
+            partitions, total = (yield from self._led.select(snapshot.topics, height)), share.leaders
+        caption = Run(_heading_caption(broker, share, is_unhealthy=is_unhealthy), Tone.MUTED)
+        title = (*_heading_runs(broker, state), caption)
+        impact = (
+            (yield from self._outage_impact_lines(state, width)) if broker.state is not BrokerState.UP else ()
+        )
+        header = (heading(title, width), *impact)
+        if not is_unhealthy and broker.state is BrokerState.UP:
+            replica_sizes = snapshot.sizes.replicas.get(self.broker, {})
+            if largest := (yield from self._largest_topic_lines(replica_sizes, width, height - len(header))):
+                return (*header, *largest)
+        if not partitions.count:
+            return header
         states = BrokerStates.in_snapshot(snapshot)
-        is_cut = is_troubled and found.count >= MOST
-        return (*above, *partition_lines(found, states, width, height - len(above), of, is_cut=is_cut))
+        is_truncated = is_unhealthy and partitions.count >= MOST
+        return (
+            *header,
+            *partition_lines(partitions, states, width, height - len(header), total, is_cut=is_truncated),
+        )
 
-    def _largest_lines(
-        self, held: Mapping[str, Mapping[int, int]], width: int, height: int
+    def _largest_topic_lines(
+        self, replica_sizes: Mapping[str, Mapping[int, int]], width: int, height: int
     ) -> Steps[Sequence[Line]]:
         """Build a table of the topics that use the most disk space on the broker, or no lines if sizes are unknown."""
-        if held is not self._measured:
-            sums = ((name, sum(replicas.values())) for name, replicas in held.items())
-            self._largest, self._measured = (yield from largest_of(sums, MOST_LARGE)), held
-        shown = [(safe(name), taken, len(held[name])) for name, taken in self._largest[: max(0, height - 1)]]
+        if replica_sizes is not self._cached_sizes:
+            sums = ((name, sum(replicas.values())) for name, replicas in replica_sizes.items())
+            self._largest, self._cached_sizes = (yield from largest_of(sums, MOST_LARGE)), replica_sizes
+        shown = [
+            (safe(name), size_bytes, len(replica_sizes[name]))
+            for name, size_bytes in self._largest[: max(0, height - 1)]
+        ]
         if not shown:
             return ()
-        names = min(width // 2, max(len("TOPIC BY SIZE"), *(text_width(name) for name, _, _ in shown)))
+        name_width = min(width // 2, max(len("TOPIC BY SIZE"), *(text_width(name) for name, _, _ in shown)))
         rows = (
-            (_INDENT, Run(f"{fit(cut_start(name, names), names)} {count:>8,} {size(taken):>6}  "),
-             share_bar(taken / shown[0][1], min(_BAR, width // 5))[0])
-            for name, taken, count in shown
+            (_INDENT, Run(f"{fit(cut_start(name, name_width), name_width)} {count:>8,} {size(size_bytes):>6}  "),
+             share_bar(size_bytes / shown[0][1], min(_BAR_WIDTH, width // 5))[0])
+            for name, size_bytes, count in shown
         )  # fmt: skip
-        return ((_INDENT, Run(f"{'TOPIC BY SIZE':<{names}} REPLICAS   SIZE", Tone.MUTED)), *rows)
+        return ((_INDENT, Run(f"{'TOPIC BY SIZE':<{name_width}} REPLICAS   SIZE", Tone.MUTED)), *rows)
 
-    def _lost(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
+    def _outage_impact_lines(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
         """Build lines that describe how the broker's outage affects partitions and which events it has caused."""
-        damage = yield from self._damage.find(state.snapshot.topics)
-        lines = [(_INDENT, *loss_line(damage, loss, width - INDENT)) for loss in Loss if loss in damage.of]
-        stories = (story for story in reversed(state.timeline.stories) if story.broker == self.broker)
-        story = next(stories, None)
-        followed = consequences(story) if story is not None and story.is_open else ""
-        if followed:
-            lines.append((_INDENT, Run(f"since then: {followed}", Tone.MUTED)))
+        impact = yield from self._impact_scanner.find(state.snapshot.topics)
+        lines = [(_INDENT, *loss_line(impact, level, width - INDENT)) for level in Loss if level in impact.of]
+        groups = (group for group in reversed(state.timeline.stories) if group.broker == self.broker)
+        group = next(groups, None)
+        effects = consequences(group) if group is not None and group.is_open else ""
+        if effects:
+            lines.append((_INDENT, Run(f"since then: {effects}", Tone.MUTED)))
         return (*lines, ()) if lines else ()
 
 
-def _name(broker: Broker, state: ConsoleState) -> Iterator[Run]:
+def _heading_runs(broker: Broker, state: ConsoleState) -> Iterator[Run]:
     """Yield the parts of a broker's heading, such as `✕ Broker 2 left at 18:39:44  127.0.0.1:9092, rack r2`."""
     is_up = broker.state is BrokerState.UP
     yield Run(f"{STATE_SIGN[broker.state]} ", Tone.GOOD if is_up else STATE_TONE[broker.state])
@@ -115,10 +123,10 @@ def _name(broker: Broker, state: ConsoleState) -> Iterator[Run]:
     yield Run(f"  {whereabouts(broker)}".rstrip(), Tone.MUTED)
 
 
-def _what_follows(broker: Broker, share: BrokerShare, *, is_troubled: bool) -> str:
+def _heading_caption(broker: Broker, share: BrokerShare, *, is_unhealthy: bool) -> str:
     """Return the end of a broker's heading, which introduces the partition list below it."""
     if broker.state is not BrokerState.UP:
-        return "" if is_troubled else "  no partitions affected"
-    if is_troubled:
+        return "" if is_unhealthy else "  no partitions affected"
+    if is_unhealthy:
         return "  unhealthy partitions, worst first"
     return f"  leads {counted(share.leaders, 'partition')}"

@@ -37,7 +37,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
 
     `has_counters` adds the outgoing rate and the idle ratio, which only the brokers' own metrics provide.
     """
-    told = (
+    metric_columns = (
         ColumnSpec("bytes-out", "OUT/S", 7, Align.RIGHT, rank=3),
         ColumnSpec("idle", "IDLE", 5, Align.RIGHT, rank=4),
     )
@@ -56,7 +56,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
         ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4),
         rates.column(spark_width),
         rates.bytes_column(rank=2),
-        *(told if has_counters else ()),
+        *(metric_columns if has_counters else ()),
         ColumnSpec("version", "VERSION", 10, min_width=7, rank=5),
     )
 
@@ -116,31 +116,31 @@ def rows(
 
     The rows follow the broker IDs in `order` if it is given, and `sort` otherwise.
     """
-    leaders = _Leaders.of(snapshot)
+    leaders = _LeaderTotals.of(snapshot)
     by_id = {broker.id: broker for broker in snapshot.brokers}
     ids = sorted_ids(snapshot, sort, look) if order is None else order
-    return [_row(snapshot, by_id[known], times, now, leaders, look) for known in ids]
+    return [_broker_row(snapshot, by_id[broker_id], times, now, leaders, look) for broker_id in ids]
 
 
 def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateLook = NO_RATES) -> list[int]:
     """Return the broker IDs sorted by a column: ascending for the ID and descending for others, unless reversed."""
     column, is_reversed = sort
 
-    def place(broker: Broker) -> tuple[float, int]:
+    def sort_key(broker: Broker) -> tuple[float, int]:
         if column == rates.RATE:
             return rates.rates_order(look.rates, broker.id), broker.id
         value = _sort_value(snapshot, broker, column)
         return -value if column in GREATEST_FIRST else value, broker.id
 
-    return [broker.id for broker in sorted(snapshot.brokers, key=place, reverse=is_reversed)]
+    return [broker.id for broker in sorted(snapshot.brokers, key=sort_key, reverse=is_reversed)]
 
 
 def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float:
     """Return a broker's numeric value in a sort column, or -1 if its size or disk usage is unknown."""
     share = snapshot.shares.get(broker.id, BrokerShare())
     if column == "size":
-        held = _held_bytes(snapshot, broker)
-        return -1.0 if held is None else held
+        size_bytes = _total_replica_bytes(snapshot, broker)
+        return -1.0 if size_bytes is None else size_bytes
     if column == "disk":
         disk = disk_of(snapshot.sizes.directories.get(broker.id))
         return -1.0 if disk is None or not disk.total else 1 - disk.usable / disk.total
@@ -148,7 +148,7 @@ def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float
     return float(values.get(column, broker.id))
 
 
-def _held_bytes(snapshot: ClusterSnapshot, broker: Broker) -> int | None:
+def _total_replica_bytes(snapshot: ClusterSnapshot, broker: Broker) -> int | None:
     """Return the total size of a broker's replicas, or None if it is not up or has not reported their sizes."""
     if broker.state is not BrokerState.UP or broker.id not in snapshot.sizes.directories:
         return None
@@ -157,38 +157,43 @@ def _held_bytes(snapshot: ClusterSnapshot, broker: Broker) -> int | None:
 
 
 @frozen
-class _Leaders:
+class _LeaderTotals:
     """The number of partitions led by live brokers, and the number of live brokers."""
 
     all: int
     brokers: int
 
     @staticmethod
-    def of(snapshot: ClusterSnapshot) -> _Leaders:
+    def of(snapshot: ClusterSnapshot) -> _LeaderTotals:
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-        return _Leaders(sum(snapshot.shares[id].leaders for id in up if id in snapshot.shares), len(up))
+        return _LeaderTotals(sum(snapshot.shares[id].leaders for id in up if id in snapshot.shares), len(up))
 
     def skew(self, led: int) -> str:
         """Format the deviation of a broker's leader count from the average as a signed percentage."""
         return signed_percent(led * self.brokers / self.all - 1) if self.all else "-"
 
 
-def _row(
-    snapshot: ClusterSnapshot, broker: Broker, times: Times, now: float, leaders: _Leaders, look: RateLook
+def _broker_row(
+    snapshot: ClusterSnapshot,
+    broker: Broker,
+    times: Times,
+    now: float,
+    leaders: _LeaderTotals,
+    renderer: RateLook,
 ) -> Row:
     cells = (
         Run(str(broker.id)),
         Run(address(broker)),
         Run(safe(broker.rack) if broker.rack else "-", Tone.MUTED),
         state_cell(broker, now, is_unanswered=snapshot.is_unanswered),
-        Run(_since(broker, times, now), Tone.MUTED),
-        *_share_cells(snapshot, broker, leaders, leaders_bar(look.spark_width)),
-        Run(size(_held_bytes(snapshot, broker))),
-        *_disk_cells(snapshot, broker, disk_bar(look.spark_width)),
-        *_rate_cells(broker.id, look),
+        Run(_format_state_since(broker, times, now), Tone.MUTED),
+        *_partition_count_cells(snapshot, broker, leaders, leaders_bar(renderer.spark_width)),
+        Run(size(_total_replica_bytes(snapshot, broker))),
+        *_disk_cells(snapshot, broker, disk_bar(renderer.spark_width)),
+        *_rate_cells(broker.id, renderer),
         Run(safe(broker.version or UNKNOWN), Tone.MUTED),
     )
-    return Row(broker.id, cells, sign=_sign(snapshot, broker))
+    return Row(broker.id, cells, sign=_broker_symbol(snapshot, broker))
 
 
 def address(broker: Broker) -> str:
@@ -205,7 +210,7 @@ def whereabouts(broker: Broker) -> str:
     return ", ".join(filter(None, (address(broker) if broker.host else "", rack)))
 
 
-def _sign(snapshot: ClusterSnapshot, broker: Broker) -> str:
+def _broker_symbol(snapshot: ClusterSnapshot, broker: Broker) -> str:
     """Return the symbol in front of a broker's row: its state if it is not up, or the controller symbol."""
     if broker.state is not BrokerState.UP:
         return STATE_SIGN[broker.state]
@@ -224,50 +229,55 @@ def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Ce
     """
     if is_unanswered and broker.state is BrokerState.UP:
         return Run("no response", Tone.BAD)
-    word = STATE_WORD[broker.state]
+    label = STATE_WORD[broker.state]
     tone = STATE_TONE[broker.state]
     # A shutdown takes only seconds, and its label leaves no space for a duration.
     if broker.state in (BrokerState.UP, BrokerState.SHUTTING_DOWN) or broker.since is None:
-        return Run(word, tone)
-    return Run(f"{word} {age(now - broker.since)}", tone)
+        return Run(label, tone)
+    return Run(f"{label} {age(now - broker.since)}", tone)
 
 
 def absence(broker: Broker, times: Times, now: float) -> str:
     """Describe a broker that is not up, such as `left at 18:39:44` or `has been fenced since 18:39:44`."""
-    is_gone = broker.state is BrokerState.MISSING
-    word = "left" if is_gone else f"has been {STATE_WORD[broker.state]}"
+    is_missing = broker.state is BrokerState.MISSING
+    verb = "left" if is_missing else f"has been {STATE_WORD[broker.state]}"
     if broker.since is None:
         return f"is {STATE_WORD[broker.state]}"
-    is_new = now - broker.since < _DAY_S
-    when = times.clock(broker.since) if is_new else times.short(broker.since, now)
-    return f"{word} {('at' if is_new else 'on') if is_gone else 'since'} {when}"
+    is_recent = now - broker.since < _DAY_S
+    when = times.clock(broker.since) if is_recent else times.short(broker.since, now)
+    return f"{verb} {('at' if is_recent else 'on') if is_missing else 'since'} {when}"
 
 
-def _since(broker: Broker, times: Times, now: float) -> str:
+def _format_state_since(broker: Broker, times: Times, now: float) -> str:
     """Format the time at which a live broker registered, or at which any other broker entered its state."""
     if broker.state is BrokerState.UP and broker.registered_at is not None:
         return times.short(broker.registered_at, now)
     return UNKNOWN if broker.since is None else times.short(broker.since, now)
 
 
-def _share_cells(snapshot: ClusterSnapshot, broker: Broker, leaders: _Leaders, bar: int) -> tuple[Cell, ...]:
+def _partition_count_cells(
+    snapshot: ClusterSnapshot, broker: Broker, leaders: _LeaderTotals, bar_width: int
+) -> tuple[Cell, ...]:
     """Return a broker's LEADERS, REPLICAS, OUT OF SYNC and SKEW cells."""
     if not snapshot.knows_topics:
         return (Run(UNKNOWN),) * 4
     share = snapshot.shares.get(broker.id, BrokerShare())
-    out = share.replicas - share.in_sync
+    out_of_sync = share.replicas - share.in_sync
     is_up = broker.state is BrokerState.UP
     skew = leaders.skew(share.leaders) if is_up else "-"
-    part = share.leaders / leaders.all if leaders.all else 0.0
+    leader_share = share.leaders / leaders.all if leaders.all else 0.0
     return (
-        (*share_bar(part, bar), Run(f"{number(share.leaders):>7}")),
+        (*share_bar(leader_share, bar_width), Run(f"{number(share.leaders):>7}")),
         Run(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
-        Run(number(out) if snapshot.knows_replicas else UNKNOWN, Tone.WARN if out else Tone.MUTED),
+        Run(
+            number(out_of_sync) if snapshot.knows_replicas else UNKNOWN,
+            Tone.WARN if out_of_sync else Tone.MUTED,
+        ),
         Run(skew, Tone.MUTED),
     )
 
 
-def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar: int) -> tuple[Cell, Run]:
+def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar_width: int) -> tuple[Cell, Run]:
     """Return a broker's disk usage and free space cells."""
     directories: Mapping[int, Sequence[DirectoryUse]] = snapshot.sizes.directories
     disk = disk_of(directories.get(broker.id)) if broker.state is BrokerState.UP else None
@@ -276,16 +286,16 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar: int) -> tuple[Ce
         return Run(mark, Tone.MUTED), Run(UNKNOWN, Tone.MUTED)
     used = 1 - disk.usable / disk.total if disk.total else 0.0
     tone = Tone.BAD if used >= FULL[0] else Tone.WARN if used >= FULL[1] else Tone.GOOD
-    cell = (*share_bar(used, bar, tone), Run(f"{disk.used_percent:>5}"))
+    cell = (*share_bar(used, bar_width, tone), Run(f"{disk.used_percent:>5}"))
     return cell, Run(size(disk.usable), Tone.MUTED)
 
 
-def _rate_cells(broker: int, look: RateLook) -> tuple[Cell, ...]:
+def _rate_cells(broker: int, renderer: RateLook) -> tuple[Cell, ...]:
     """Return a broker's message and byte rate cells, plus outgoing rate and idle ratio if broker metrics exist."""
-    cells = (look.cell(broker), bytes_cell(look.rates.bytes_per_s(broker)))
-    if not look.rates.exact:
+    cells = (renderer.cell(broker), bytes_cell(renderer.rates.bytes_per_s(broker)))
+    if not renderer.rates.exact:
         return cells
-    out, idle = look.rates.bytes_out_per_s(broker), look.rates.handler_idle(broker)
+    out, idle = renderer.rates.bytes_out_per_s(broker), renderer.rates.handler_idle(broker)
     return (
         *cells,
         Run(size(None if out is None else round(out)), Tone.MUTED),
@@ -299,9 +309,9 @@ def title(snapshot: ClusterSnapshot) -> Line:
         return line(Run("Brokers", Tone.TITLE), Run("  loading…", Tone.MUTED))
     parts = [f"{len(snapshot.brokers):,} known"]
     for state in (BrokerState.MISSING, BrokerState.FENCED, BrokerState.SHUTTING_DOWN):
-        how_many = sum(1 for broker in snapshot.brokers if broker.state is state)
-        if how_many:
-            parts.append(f"{how_many:,} {STATE_WORD[state]}")
+        count = sum(1 for broker in snapshot.brokers if broker.state is state)
+        if count:
+            parts.append(f"{count:,} {STATE_WORD[state]}")
     if snapshot.is_unanswered:
         parts.append("none responding")
     tone = Tone.MUTED if len(parts) == 1 else Tone.BAD
@@ -324,6 +334,6 @@ def controllers_line(snapshot: ClusterSnapshot) -> Line:
             )
             continue
         caught_up = has_log(snapshot, voter)
-        words = {True: "caught up", False: "LAGGING", None: UNKNOWN}[caught_up]
-        runs.append(Run(f"  {voter.id} {words}", Tone.BAD if caught_up is False else Tone.MUTED))
+        status = {True: "caught up", False: "LAGGING", None: UNKNOWN}[caught_up]
+        runs.append(Run(f"  {voter.id} {status}", Tone.BAD if caught_up is False else Tone.MUTED))
     return tuple(runs)
