@@ -1,4 +1,4 @@
-"""The settings of a broker as rows, what was set while it runs first; and its log directories as lines."""
+"""Formats a broker's configs as table rows and its log directories as lines."""
 
 from __future__ import annotations
 
@@ -24,12 +24,13 @@ _ORDER: Final = (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT, ConfigSource.
 
 
 def rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[Row]:
-    """Those that somebody has set before those that nobody has."""
+    """Return a row for each config whose name matches: dynamic configs first, then static configs, then defaults."""
     shown = [value for value in values if matches(value.name)]
     return [_row(value) for value in sorted(shown, key=lambda value: (_rank(value), value.name))]
 
 
 def _rank(value: ConfigValue) -> int:
+    """Return the sort rank of a config's source. Dynamic sources rank first and defaults last."""
     return _ORDER.index(value.source) if value.source in _ORDER else len(_ORDER)
 
 
@@ -47,11 +48,12 @@ def _row(value: ConfigValue) -> Row:
 
 
 def directory_lines(snapshot: ClusterSnapshot, broker: int) -> tuple[Line, ...]:
-    """A line for each log directory; none where the broker does not tell of them."""
+    """Return a line for each of a broker's log directories, or no lines if the broker has not reported them."""
     return tuple(_directory(one) for one in snapshot.sizes.directories.get(broker, ()))
 
 
 def _directory(one: DirectoryUse) -> Line:
+    """Format a log directory's path with its disk usage or its error."""
     path = Run(f"log dir {safe(one.path)}  ")
     if one.error is not None:
         return (path, Run(f"✕ {safe(one.error)}", Tone.BAD))

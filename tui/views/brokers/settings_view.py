@@ -1,4 +1,4 @@
-"""The configuration of one broker, with where each value was set, and its log directories."""
+"""The screen that shows one broker's configs, their sources and its log directories."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ if TYPE_CHECKING:
 
 PERIOD_S: Final = 15.0
 Read = tuple[int, Mapping[str, ConfigValue]]
-"""The broker, and its settings by name."""
+"""A broker ID and that broker's configs by name."""
 
 
 class BrokerSettingsView(TableView):
-    """Asks again while it is shown, and at once when something was changed."""
+    """A table of one broker's configs, reloaded periodically while visible and immediately after a change."""
 
     ABOUT = HelpPage(
         "The configs and log directories of one broker.",
@@ -56,12 +56,14 @@ class BrokerSettingsView(TableView):
         return (self.table, self._directories)
 
     def show_place(self, place: Place) -> None:
+        """Show the configs of the location's broker and reload them."""
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._reader.error = place.subject, None
         self._reader.make_stale()
         super().show_place(place)
 
     def update_view(self) -> None:
+        """Reload the configs if they are due, and refresh the log directory lines and the table."""
         self._reader.keep_fresh()
         lines = broker_settings.directory_lines(self.state.snapshot, self._broker)
         self._directories.display = bool(lines)
@@ -69,20 +71,23 @@ class BrokerSettingsView(TableView):
         super().update_view()
 
     async def _ask(self, cluster: Cluster) -> Read:
+        """Fetch the current broker's configs, and return them with its ID."""
         broker = self._broker
         return broker, await read_configs(cluster.operator.admin, ConfigOwner.broker(broker))
 
     def _took(self) -> None:
+        """Refresh the view after a config request has finished, if the view is visible."""
         if self.is_shown:
             super().update_view()
 
     @property
     def _values(self) -> Mapping[str, ConfigValue] | None:
-        """Those of this broker, not of the one that was shown before."""
+        """Return the current broker's configs, or None until they have been loaded for this broker."""
         read = self._reader.value
         return read[1] if read is not None and read[0] == self._broker else None
 
     def build(self) -> Steps[RowModel]:
+        """Build a row for each config that matches the filter."""
         yield from ()
         values = () if self._values is None else self._values.values()
         return TupleModel(broker_settings.rows(values, self.name_filter.matches))
@@ -98,6 +103,7 @@ class BrokerSettingsView(TableView):
         )
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus any failure to refresh the configs."""
         return (*super().faults(), *self._reader.faults("configs", f"broker {self._broker}"))
 
     def empty_text(self, model: RowModel) -> str:
@@ -110,6 +116,7 @@ class BrokerSettingsView(TableView):
         return super().offers() | {"edit-config"}
 
     def chosen(self) -> Selection:
+        """Return the broker and the config under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(
             thing=BrokerHere(self._broker),

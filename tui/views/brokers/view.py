@@ -1,4 +1,4 @@
-"""Who is in, who left, who is the controller."""
+"""The screen that lists brokers."""
 
 from __future__ import annotations
 
@@ -29,6 +29,8 @@ from ktui.widgets.text.cells import ColumnSpec, Line
 
 
 class BrokersView(DetailedTableView):
+    """A table of brokers with their state, load and disk usage, and the selected broker's details below it."""
+
     ABOUT = HelpPage(
         "Broker states, the active controller and the balance of load.",
         (
@@ -69,11 +71,11 @@ class BrokersView(DetailedTableView):
         self._ordered_by: tuple[str, bool] | None = None
         self._ordered_at = 0.0
         self._troubled: frozenset[int] = frozenset()
-        """Those that were not up, or full, when the screen was opened last."""
+        """The brokers that were not up or had a full disk when the screen was last opened."""
         self._seeks_trouble = False
 
     def show_place(self, place: Place) -> None:
-        """Begins at a broker that went or ran full since it was opened last."""
+        """Show the list, and select a broker that has gone down or filled its disk since the last visit."""
         self._seeks_trouble = True
         super().show_place(place)
 
@@ -81,6 +83,7 @@ class BrokersView(DetailedTableView):
         return (self.table, self.detail_panel, self._controllers)
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Build the detail lines for the selected broker incrementally."""
         key = self.table.cursor_key
         if not isinstance(key, int):
             return ()
@@ -90,6 +93,7 @@ class BrokersView(DetailedTableView):
         return (yield from self._details.lines(self.state, width, height))
 
     def build(self) -> Steps[RowModel]:
+        """Build a row for each broker in the current sort order."""
         yield from ()
         state, snapshot = self.state, self.state.snapshot
         look = state.rate_look(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
@@ -97,7 +101,7 @@ class BrokersView(DetailedTableView):
         return TupleModel(brokers.rows(snapshot, state.times, state.now(), self.sort, look=look, order=order))
 
     def _kept_order(self, look: RateLook) -> Sequence[int]:
-        """By rate, rows stay in their places for a while; any other order is that of now."""
+        """Return the broker IDs in sort order. An order by rate is reused for a while, so that rows do not jump."""
         now, order = self.state.monotonic(), self._order
         is_kept = (
             self.sort[0] == RATE
@@ -114,6 +118,7 @@ class BrokersView(DetailedTableView):
         return brokers.columns(spark_width, has_counters=bool(self.state.rates.exact))
 
     def show_model(self, model: RowModel) -> None:
+        """Display new rows with the matching columns. After the screen opens, select a newly unhealthy broker."""
         wanted = tuple(self.columns(self.spark_width))
         if wanted != self.table.columns:
             self.table.set_columns(wanted)
@@ -123,6 +128,7 @@ class BrokersView(DetailedTableView):
             self._select_trouble(seeks=self.is_untouched)
 
     def _select_trouble(self, *, seeks: bool) -> None:
+        """Record which brokers are down or full and, if `move_cursor` is set, select one that was healthy before."""
         down = frozenset(each.id for each in self.state.snapshot.brokers if each.state is not BrokerState.UP)
         full = {each.about.broker for each in self.state.problems.of(Kind.DISK_FULL)}
         troubled = down | {broker for broker in full if broker is not None}
@@ -131,6 +137,7 @@ class BrokersView(DetailedTableView):
         self._troubled = troubled
 
     def update_view(self) -> None:
+        """Refresh the controller summary and the table."""
         line = brokers.controllers_line(self.state.snapshot)
         self._controllers.display = bool(line)
         self._controllers.show((line,) if line else ())
@@ -143,12 +150,14 @@ class BrokersView(DetailedTableView):
         return "No brokers found yet."
 
     def offers(self) -> frozenset[str]:
+        """Return the table commands and leader election, plus the commands for the selected broker."""
         offered = super().offers() | {"elect"}
         if isinstance(self.table.cursor_key, int):
             offered |= {"open", "describe", "edit-config", "move"}
         return offered
 
     def run_command(self, name: str) -> None:
+        """Handle `describe` by opening the selected broker's configs, and delegate other commands."""
         key = self.table.cursor_key
         if name == "describe" and isinstance(key, int):
             self.post_message(Go(Place(ScreenName.BROKER_SETTINGS, key)))
@@ -156,15 +165,18 @@ class BrokersView(DetailedTableView):
             super().run_command(name)
 
     def chosen(self) -> Selection:
+        """Return the broker under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(thing=BrokerHere(key) if isinstance(key, int) else None)
 
     def history_here(self) -> Place | None:
+        """Return the location of the selected broker's events, or None if no broker is selected."""
         key = self.table.cursor_key
         return Place(ScreenName.EVENTS, key) if isinstance(key, int) else None
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the partitions of the selected broker."""
         event.stop()
         if isinstance(event.key, int):
             self.post_message(Go(Place(ScreenName.BROKER, event.key)))

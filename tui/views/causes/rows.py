@@ -1,4 +1,4 @@
-"""The causes of a group's lag as rows, what shows the selected one, and where it leads."""
+"""Formats the causes of a group's lag as rows and detail lines, and finds the location that each one opens."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _BAD: Final = frozenset(
 
 
 def rows(found: Sequence[Finding], times: Times, now: float) -> list[Row]:
-    """The key of a row is its finding's cause and place."""
+    """Return a row for each finding, keyed by its cause, topic and partition."""
     return [
         Row(
             key_of(one),
@@ -41,18 +41,22 @@ def rows(found: Sequence[Finding], times: Times, now: float) -> list[Row]:
 
 
 def key_of(finding: Finding) -> tuple[LagCause, str | None, int | None]:
+    """Return the row key of a finding: its cause, topic and partition."""
     return finding.cause, finding.topic, finding.partition
 
 
 def details(finding: Finding, now: float, width: int) -> Iterator[Line]:
-    """What shows it and what ends it, in lines that fit."""
+    """Yield a heading and the finding's evidence and advice, wrapped to `width`."""
     yield heading((Run(TITLES[finding.cause], Tone.TITLE),), width)
     said = wrap_line((Run(evidence(finding, now)),), width - 2 * len(_INDENT))
     yield from ((Run(_INDENT), *line) for line in said)
 
 
 def leads_to(finding: Finding, group: str) -> Place:
-    """The record that it is about; else what tells more."""
+    """Return the location that a finding opens: its record if it has one, or else its topic or group.
+
+    A broker problem opens the cluster events.
+    """
     if finding.cause is LagCause.BROKER_TROUBLE:
         return Place(ScreenName.EVENTS)
     if finding.topic is None:

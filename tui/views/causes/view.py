@@ -1,4 +1,4 @@
-"""Why a group is behind: its causes, what shows each, and the way there. It is watched as long as this is shown."""
+"""The screen that diagnoses a consumer group's lag."""
 
 from __future__ import annotations
 
@@ -40,12 +40,12 @@ if TYPE_CHECKING:
 PERIOD_S: Final = 2.0
 ANSWER_S: Final = 5.0
 OLD_S: Final = 10.0
-"""What was found at an earlier visit is not shown after this time."""
+"""The age after which a diagnosis from an earlier visit is no longer shown."""
 _KEY_BYTES: Final = 20
 
 
 class Judged(NamedTuple):
-    """One look at the group, and what it tells."""
+    """The result of inspecting a group once: the facts, the findings and whether they are still inconclusive."""
 
     facts: GroupFacts
     found: tuple[Finding, ...]
@@ -53,6 +53,11 @@ class Judged(NamedTuple):
 
 
 class CausesView(DetailedTableView):
+    """A table of the causes of one consumer group's lag, with the evidence for the selected cause below it.
+
+    The group is inspected repeatedly while the view is visible.
+    """
+
     ABOUT = HelpPage(
         "Why this consumer group is lagging, and since when.",
         (
@@ -80,12 +85,13 @@ class CausesView(DetailedTableView):
         self._masks = Masks(state.settings.mask_rules)
         self._unknown_since = self._took_at = 0.0
         self._stuck: dict[str, tuple[Finding, int | None]] = {}
-        """By group: the record that it was stuck at last, and what was committed then."""
+        """The last stuck-record finding for each group, with the offset that was committed at the time."""
         self._reader: FreshReader[Judged] = FreshReader(
             state, self, self._took, self._look, period_s=PERIOD_S
         )
 
     def show_place(self, place: Place) -> None:
+        """Show the diagnosis for the location's group, discarding a result that is out of date."""
         if str(place.subject) != self._group:
             self._group, self._inspection, self._reader.error = str(place.subject), None, None
             self._unknown_since = self.state.now()
@@ -95,6 +101,7 @@ class CausesView(DetailedTableView):
         super().show_place(place)
 
     async def _look(self, cluster: Cluster) -> Judged:
+        """Poll the group once and diagnose its lag in a worker thread."""
         if self._inspection is None or self._inspection.group != self._group:
             snapshot = cluster.pictures.snapshot
             self._inspection = Inspection(cluster.pool, snapshot, self._group, timeout_s=ANSWER_S)
@@ -102,11 +109,15 @@ class CausesView(DetailedTableView):
         return await asyncio.to_thread(self._judged, facts, self.state.groups.details.get(facts.name))
 
     def _judged(self, facts: GroupFacts, watched: GroupDetail | None) -> Judged:
-        """Of a group with thousands of partitions it takes a while."""
+        """Diagnose the lag from the inspected facts and the group poller's data, hiding masked record keys.
+
+        This is slow for a group with thousands of partitions.
+        """
         facts = with_watched(facts, watched)
         return Judged(facts, without_masked_keys(judge(facts), self._masks), is_unsettled(facts))
 
     def _took(self) -> None:
+        """Remember the record that the group is stuck on, forget it once the offset moves, and refresh the view."""
         self._took_at = self.state.monotonic()
         stuck = next((one for one in self._found if one.cause is LagCause.STUCK_RECORD), None)
         if stuck is not None:
@@ -119,13 +130,14 @@ class CausesView(DetailedTableView):
             super().update_view()
 
     def update_view(self) -> None:
+        """Inspect the group again if that is due, and refresh the view."""
         if self.is_shown:
             self._reader.keep_fresh()
         super().update_view()
 
     @property
     def _seen(self) -> Judged | None:
-        """That of this group, not of the one that was shown before."""
+        """Return the latest diagnosis, or None if there is none for the current group yet."""
         seen = self._reader.value
         return seen if seen is not None and seen.facts.name == self._group else None
 
@@ -134,13 +146,17 @@ class CausesView(DetailedTableView):
         return () if self._seen is None else self._seen.found
 
     def _committed(self, found: Finding) -> int | None:
+        """Return the group's committed offset for a finding's partition, or None if it is unknown."""
         parts = () if self._seen is None else self._seen.facts.parts
         place = (found.topic, found.partition)
         return next((part.committed for part in parts if (part.topic, part.index) == place), None)
 
     @property
     def _stopped_at(self) -> Finding | None:
-        """What it was stuck at, when its members were stopped to skip that, until it has moved."""
+        """Return the stuck-record finding from before the group's members were stopped, or None.
+
+        Members must be stopped to skip a record, so the finding is kept until the committed offset moves.
+        """
         if self._group not in self._stuck or self._seen is None or self._seen.facts.members:
             return None
         found, committed = self._stuck[self._group]
@@ -151,10 +167,12 @@ class CausesView(DetailedTableView):
         return next((one for one in self._found if rows.key_of(one) == self.table.cursor_key), None)
 
     def build(self) -> Steps[RowModel]:
+        """Build a row for each finding."""
         yield from ()
         return TupleModel(rows.rows(self._found, self.state.times, self.state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Build the evidence and advice lines for the selected finding."""
         yield from ()
         selected, seen = self._selected, self._seen
         if selected is None or seen is None:
@@ -163,7 +181,7 @@ class CausesView(DetailedTableView):
 
     def title(self) -> Line:
         name = Run(f"Why is {safe(exact(self._group))} lagging?", Tone.TITLE)
-        # The list of what is wrong has the word, so that no two screens tell two moments.
+        # Prefer the start time from the problem list, so that all screens agree.
         began = self.state.problems.group_since(self._group)
         if began is None and self._seen is not None:
             began = began_at(self._seen.facts, self._found)
@@ -172,6 +190,7 @@ class CausesView(DetailedTableView):
         return (name, Run(f"  since {self.state.times.short(began, self.state.now())}", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
+        """Return a note about how to skip the record at which the group was stopped, or about the observation time."""
         seen, stopped = self._seen, self._stopped_at
         if stopped is not None:
             at = "" if stopped.offset is None else f" @ {stopped.offset:,}"
@@ -182,6 +201,7 @@ class CausesView(DetailedTableView):
         return ((Run(f"observing for {age(seen.facts.watched_s)}…", Tone.MUTED),),)
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus a failed inspection and each fact that could not be read."""
         unknown = {} if self._seen is None else self._seen.facts.unknown
         told = [Fault(f"{what} unknown", "", reason, self._unknown_since) for what, reason in unknown.items()]
         return (*super().faults(), *self._reader.faults("causes", f"group {self._group}"), *told)
@@ -199,12 +219,14 @@ class CausesView(DetailedTableView):
         return super().offers() | {"reset-offsets"} | on_cause
 
     def first_keys(self) -> Mapping[str, str]:
+        """Return the priority keys, labelling the offset reset "skip record" if the group is stuck on a record."""
         group = self.chosen().one(GroupHere)
         return (
             {**self.KEYS, "reset-offsets": "skip record"} if group is not None and group.record else self.KEYS
         )
 
     def chosen(self) -> Selection:
+        """Return the group as the selection, with the topic, partition and stuck record of the current finding."""
         found = self._stopped_at or self._selected
         if found is None or found.topic is None:
             return Selection(thing=GroupHere(self._group))
@@ -214,25 +236,28 @@ class CausesView(DetailedTableView):
         return Selection((found.topic,), partitions, thing=group)
 
     def history_here(self) -> Place | None:
+        """Return the location of the group's history."""
         return Place(ScreenName.GROUP_HISTORY, self._group)
 
     def topic_here(self) -> str | None:
+        """Return the topic of the selected finding, if it has one."""
         return None if self._selected is None else self._selected.topic
 
     def leads(self, command: str) -> Place | None:
-        """A tail reads the partition from where the group stands."""
+        """Return the location of the selected finding's record for `tail-here`, or None in any other case."""
         place = None if self._selected is None else rows.leads_to(self._selected, self._group)
         return place if command == "tail-here" and place and place.screen == ScreenName.TAIL else None
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the record, topic, group or events that the selected finding refers to."""
         event.stop()
         if self._selected is not None:
             self.post_message(Go(rows.leads_to(self._selected, self._group)))
 
 
 def _record_of(found: Finding) -> str:
-    """`payments-2 @ 55, key c40`."""
+    """Format the record of a finding, such as `payments-2 @ 55, key c40`."""
     at = "" if found.offset is None else f" @ {found.offset:,}"
     key = "" if found.key is None else f", key {found.key[:_KEY_BYTES].decode('utf-8', 'backslashreplace')}"
     return f"{found.topic}-{found.partition}{at}{key}"

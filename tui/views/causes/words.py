@@ -1,4 +1,4 @@
-"""Why a group is behind, in sentences: what it is, and the evidence with what can be done about it."""
+"""Explains the causes of consumer lag in sentences, with the evidence and advice for each."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _LONGEST_KEY: Final = 60
 _NO_TIMEOUT_S: Final = (2**31 - 1) / 1000
 """The timeout of a transaction that takes part in a two-phase commit (KIP-939)."""
 _NAMED: Final = 3
-"""Partitions in one sentence."""
+"""The maximum number of partitions named in one sentence."""
 TITLES: Final[Mapping[LagCause, str]] = {
     LagCause.STUCK_RECORD: "stuck on one record",
     LagCause.OPEN_TRANSACTION: "open transaction",
@@ -50,7 +50,7 @@ TITLES: Final[Mapping[LagCause, str]] = {
 
 
 def without_masked_keys(findings: Iterable[Finding], masks: Masks) -> tuple[Finding, ...]:
-    """Keys that a rule masks are not shown."""
+    """Return the findings, removing the record key from those whose topic has a mask rule for keys."""
     return tuple(
         replace(one, key=None) if one.topic is not None and masks.rules_of(one.topic, RecordPart.KEY) else one
         for one in findings
@@ -58,7 +58,7 @@ def without_masked_keys(findings: Iterable[Finding], masks: Masks) -> tuple[Find
 
 
 def place(finding: Finding) -> str:
-    """`orders-2 @ 1234`; empty where it is about the whole group."""
+    """Format a finding's position, such as `orders-2 @ 1234`, or return "" if it applies to the whole group."""
     if finding.topic is None:
         return ""
     where = safe(finding.topic) + ("" if finding.partition is None else f"-{finding.partition}")
@@ -66,7 +66,7 @@ def place(finding: Finding) -> str:
 
 
 def evidence(finding: Finding, now: float) -> str:
-    """What shows it, and what ends it, in plain sentences."""
+    """Return sentences that describe a finding's evidence and how to resolve it."""
     match finding.evidence:
         case StandsStill() as told:
             return _stands_still(told, finding, now)
@@ -104,6 +104,7 @@ def evidence(finding: Finding, now: float) -> str:
 
 
 def _stands_still(told: StandsStill, finding: Finding, now: float) -> str:
+    """Explain that a consumer is stuck on a record or has never committed, with any caveats."""
     who = "The consumer" if told.client is None else f"Client {safe(told.client)}"
     stood = "" if finding.since is None else f" for {age(now - finding.since)}"
     waits = f"{counted(told.unread, 'record')} {_wait(told.unread)}"
@@ -135,17 +136,19 @@ def _stands_still(told: StandsStill, finding: Finding, now: float) -> str:
 
 
 def _listed(parts: Sequence[TopicPartition]) -> str:
-    """`orders-0, orders-1 and 4 more`."""
+    """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
     named = ", ".join(f"{safe(topic)}-{index}" for topic, index in parts[:_NAMED])
     left = len(parts) - _NAMED
     return f"{named} and {number(left)} more" if left > 0 else named
 
 
 def _wait(count: int) -> str:
+    """Return "is waiting" or "are waiting" to agree with `count`."""
     return "is waiting" if count == 1 else "are waiting"
 
 
 def _held_up(told: HeldUp, finding: Finding, now: float) -> str:
+    """Explain which open transaction blocks read_committed consumers, and what to do about it."""
     held_by = told.transaction
     name = held_by.transactional_id
     whose = (
@@ -161,7 +164,7 @@ def _held_up(told: HeldUp, finding: Finding, now: float) -> str:
 
 
 def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: float) -> str:
-    """Explain the verdict and what to do. Only a hanging transaction gets the abort command."""
+    """Explain a transaction's status and what to do. Only a hanging transaction gets the abort command."""
     match transaction.verdict.status:
         case TransactionStatus.LIVE:
             return (
@@ -189,6 +192,7 @@ def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: flo
 
 
 def _timeout(transaction: OpenTransaction, now: float) -> str:
+    """Return a sentence that says when the coordinator will abort an open transaction."""
     if transaction.since is None or transaction.timeout_s is None:
         return "The coordinator aborts it when it times out."
     if transaction.timeout_s >= _NO_TIMEOUT_S:
@@ -200,6 +204,7 @@ def _timeout(transaction: OpenTransaction, now: float) -> str:
 
 
 def _falls_behind(told: FallsBehind, finding: Finding) -> str:
+    """Explain lag caused by a hot partition, too few members or slow consumers, comparing the two rates."""
     pace = f"Producers write {rate(told.written)} records per second and the group consumes {rate(told.read)}"
     if finding.cause is LagCause.HOT_PARTITION:
         share = (
@@ -216,11 +221,13 @@ def _falls_behind(told: FallsBehind, finding: Finding) -> str:
 
 
 def _short(key: bytes) -> str:
+    """Decode a record key for display, and truncate it if it is too long."""
     text = safe(key[: _LONGEST_KEY + 1].decode("utf-8", "backslashreplace"))
     return text if len(text) <= _LONGEST_KEY else f"{text[:_LONGEST_KEY]}…"
 
 
 def _lost(told: Lost, now: float) -> str:
+    """Explain that retention has deleted, or is about to delete, records that were not consumed."""
     if told.count:
         older = "" if told.older_than is None else f" older than {age(now - told.older_than)}"
         return f"{counted(told.count, 'record')}{older} {_were(told.count)} deleted before being consumed."
@@ -238,7 +245,10 @@ def _were(count: int) -> str:
 
 
 def began_at(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
-    """Since when the group is behind: as its causes tell, else since its oldest unread record was written."""
+    """Return when the group began to lag, or None if there are no findings or the time is unknown.
+
+    This is the earliest start time of any finding, or else the timestamp of the oldest unconsumed record.
+    """
     known = [one.since for one in findings if one.since is not None]
     unread = [
         part.unread.at for part in facts.parts if part.unread is not None and part.unread.at is not None
@@ -247,14 +257,17 @@ def began_at(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
 
 
 def so_far(facts: GroupFacts) -> str:
-    """What stands while watching longer may tell a cause."""
+    """Return the message shown while the group is still being observed, with its lag and the time remaining."""
     lag = sum(part.lag for part in facts.parts)
     waits = f"{counted(lag, 'record')} {_wait(lag)}. " if lag else ""
     return f"{waits}The diagnosis will be ready within {age(max(1.0, LONGEST_S - facts.watched_s))}."
 
 
 def all_is_well(facts: GroupFacts) -> str:
-    """What stands where there is no cause."""
+    """Return the message shown when no cause was found.
+
+    It says that the group is not lagging, or why its lag or the cause of the lag is unknown.
+    """
     lag = sum(part.lag for part in facts.parts)
     wait = f"{counted(lag, 'record')} {_wait(lag)}"
     if lag and facts.is_empty:
@@ -290,7 +303,7 @@ def all_is_well(facts: GroupFacts) -> str:
 
 
 def doubt(facts: GroupFacts) -> str | None:
-    """What cannot be told of members that have committed nothing."""
+    """Return a caveat about non-empty partitions without committed offsets, or None if there are none."""
     new = sum(
         part.committed is None and part.begins_at is None and (part.end or 0) > (part.start or 0)
         for part in facts.parts

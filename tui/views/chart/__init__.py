@@ -1,1 +1,1 @@
-"""The history of a rate with axes and times."""
+"""The throughput chart screen, which is implemented in `view.py`."""

@@ -1,4 +1,4 @@
-"""The history of a rate with axes and times."""
+"""The screen that charts message and byte rates over time."""
 
 from __future__ import annotations
 
@@ -24,6 +24,8 @@ _STEPS: Final = {"shorter": -1, "longer": 1}
 
 
 class ChartView(View):
+    """A chart of the message or byte rate of the cluster, a broker or topics over a selectable time range."""
+
     ABOUT = HelpPage(
         "Throughput over time.",
         (
@@ -45,7 +47,7 @@ class ChartView(View):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        # Loaded with the first chart: the console is on the screen sooner without.
+        # Imported on first use, so that the console starts faster.
         from ktui.widgets.charts.chart import Chart
 
         self._chart = Chart(glyphs=state.glyphs)
@@ -66,6 +68,7 @@ class ChartView(View):
         super().show_place(place)
 
     def update_view(self) -> None:
+        """Redraw the chart, immediately if the user has changed its subject, measure or time range."""
         super().update_view()
         question = self._question()
         is_another = question != self._asked
@@ -73,16 +76,19 @@ class ChartView(View):
         self._chart.show(self._data(question), at_once=is_another)
 
     def _question(self) -> ChartQuestion:
+        """Return the chart's current subject, measure, time range and time zone."""
         times = self.state.times
         zone = UTC if times.is_utc else times.zone
         return ChartQuestion(self._subject, self._measure, SPANS[self._span], zone)
 
     def _data(self, question: ChartQuestion) -> ChartData:
+        """Compute the series and event markers for a chart query from the current rates and timeline."""
         state = self.state
         now = state.now() if state.rates is EMPTY_VIEW else max(state.now(), state.rates.at)
         return chart.chart_data(question, state.rates, state.snapshot, now, state.timeline)
 
     def title(self) -> Line:
+        """Return the title, with the available measures and the active one highlighted."""
         runs = [Run("Chart", Tone.TITLE), Run(" ")]
         for measure in Measure:
             is_here = measure is self._measure
@@ -91,6 +97,7 @@ class ChartView(View):
         return tuple(runs)
 
     def remarks(self) -> Sequence[Line]:
+        """Return the list of time ranges, with the active one highlighted."""
         runs = []
         for number, span in enumerate(SPANS):
             is_here = number == self._span
@@ -102,6 +109,7 @@ class ChartView(View):
         return frozenset({"next-tab", "shorter", "longer", "export", "copy"})
 
     def run_command(self, name: str) -> None:
+        """Switch the measure, change the time range or export the chart."""
         match name:
             case "next-tab":
                 self._measure = Measure.BYTES if self._measure is Measure.MESSAGES else Measure.MESSAGES
@@ -112,21 +120,25 @@ class ChartView(View):
         self.update_view()
 
     def _export(self) -> str:
-        """Write text and picture into the current directory; says what became of it."""
-        # A paused picture has one moment for all of its charts.
+        """Write the chart as text and SVG files to the current directory, and return a message about the result."""
+        # All charts share one timestamp while paused, so the name must tell them apart.
         which = f"{self._measure.value}-{SPANS[self._span].words.replace(' ', '')}"
         stem = f"{chart.file_stem(self._subject, self.state.now())}-{which}"
         return write_new(stem, {"txt": [self._chart.export_text()], "svg": [self._chart.export_svg()]})
 
     def looked_at(self) -> Collection[str]:
+        """Return the topics in the chart."""
         return chart.names_of(self._subject)
 
     def topic_here(self) -> str | None:
+        """Return the first topic in the chart, or None if the chart has no topics."""
         names = chart.names_of(self._subject)
         return names[0] if names else None
 
     def leads(self, command: str) -> Place | None:
+        """Return this chart's own location for the `chart` command, or None for other commands."""
         return Place(ScreenName.CHART, self._subject) if command == "chart" else None
 
     def copied_text(self) -> str | None:
+        """Return the chart as plain text."""
         return self._chart.export_text()

@@ -1,4 +1,8 @@
-"""Changes of the connector under the cursor. What can be taken back acts at once; the others open their dialog."""
+"""The console commands that change connectors.
+
+Pause, resume and restart are applied immediately, because they are harmless or reversible. The other changes
+open a dialog.
+"""
 
 from __future__ import annotations
 
@@ -47,6 +51,7 @@ NONE_HERE: Final = "No connector is selected."
 
 
 def _connector(chosen: Selection) -> ConnectorHere:
+    """Return the selected connector. Raises ConfigError if no connector is selected."""
     here = chosen.one(ConnectorHere)
     if here is None:
         raise ConfigError(NONE_HERE)
@@ -54,7 +59,10 @@ def _connector(chosen: Selection) -> ConnectorHere:
 
 
 def _at_once(kind: Kind, doing: str) -> Open:
+    """Return a command that applies a change to the selected connector without asking for confirmation."""
+
     async def change(app: DialogHost, chosen: Selection) -> None:
+        """Plan and apply the change, then report its outcome in a notification."""
         here = _connector(chosen)
 
         async def make(cluster: Cluster) -> Outcome:
@@ -71,7 +79,10 @@ def _at_once(kind: Kind, doing: str) -> Open:
 
 
 def _confirmed(kind: Kind, title: str, action: str) -> Open:
+    """Return a command that opens a confirmation dialog for a change to the selected connector."""
+
     async def change(app: DialogHost, chosen: Selection) -> None:
+        """Open the confirmation dialog for the selected connector."""
         here = _connector(chosen)
 
         async def worker(cluster: Cluster) -> Worker:
@@ -83,15 +94,18 @@ def _confirmed(kind: Kind, title: str, action: str) -> Open:
 
 
 async def edit(app: DialogHost, chosen: Selection) -> None:
+    """Open a form for editing the selected connector's config, then show the plan for confirmation."""
     here = _connector(chosen)
 
     async def ask(cluster: Cluster) -> tuple[Worker, Configuration]:
+        """Return the connector's Connect worker and its current config."""
         worker = worker_at(cluster.target, here.connect)
         return worker, await worker.configuration(here.name)
 
     worker, now = await on_feed(app.state.feed, ask)
 
     def change_of(typed: Values) -> EditConnector:
+        """Build the config change from the form's values."""
         return EditConnector(worker, here.name, values_of(typed, now), emptied(typed, now))
 
     await _ask_for(
@@ -100,15 +114,18 @@ async def edit(app: DialogHost, chosen: Selection) -> None:
 
 
 async def create(app: DialogHost, chosen: Selection) -> None:
+    """Open a form for creating a connector, then show the plan for confirmation."""
     here = chosen.one(ConnectorHere)
 
     async def ask(cluster: Cluster) -> tuple[Worker, tuple[str, ...]]:
+        """Return the Connect worker and the connector classes that it provides."""
         worker = worker_at(cluster.target, None if here is None else here.connect)
         return worker, await worker.kinds()
 
     worker, kinds = await on_feed(app.state.feed, ask)
 
     def change_of(typed: Values) -> CreateConnector:
+        """Build the change from the form's values, expanding a short class name."""
         kind = short_names(kinds).get(typed[CLASS].strip(), typed[CLASS])
         return CreateConnector(worker, typed[NAME].strip(), values_of({**typed, CLASS: kind}))
 
@@ -121,14 +138,16 @@ async def _ask_for(
     change_of: Callable[[Values], ConnectorChange],
     title: str,
 ) -> None:
-    """The form stays until the connector has nothing against it."""
+    """Show a connector form until its values pass validation, then show the plan for confirmation."""
 
     async def attempt(typed: Values) -> None:
+        """Validate the form's values by planning the change. Raises AdapterError if they are rejected."""
         change = change_of(typed)
         operation_of(change).check(change)
         await on_feed(app.state.feed, lambda cluster: cluster.operator.plan(change))
 
     async def change(typed: Values) -> ConnectorChange:
+        """Convert the accepted form values to a change."""
         return change_of(typed)
 
     action = title.partition(" ")[0]

@@ -1,4 +1,4 @@
-"""One connector: why it failed, its tasks, what it reads and writes, how far it is, and its configuration."""
+"""The screen that shows one connector's tasks, stack traces, topics, offsets and config."""
 
 from __future__ import annotations
 
@@ -40,6 +40,8 @@ PERIOD_S: Final = 5.0
 
 
 class ConnectorTab(StrEnum):
+    """The tabs of the connector screen."""
+
     TASKS = "tasks"
     TRACE = "trace"
     TOPICS = "topics"
@@ -57,12 +59,14 @@ _COLUMNS: Final[Mapping[ConnectorTab, tuple[ColumnSpec, ...]]] = {
 
 
 _MARGINS: Final = 6
-"""Beside the lines of a trace."""
+"""The number of cells reserved around the lines of a stack trace."""
 _ASKED: Final = (ConnectorTab.TOPICS, ConnectorTab.OFFSETS, ConnectorTab.CONFIGURATION)
-"""What the list of connectors does not tell."""
+"""The tabs whose data is not in the connector list and needs a separate request."""
 
 
 class ConnectorView(TabbedView):
+    """A tabbed view of one connector's tasks, stack traces, topics, offsets and config."""
+
     ABOUT = HelpPage(
         "A connector's tasks, errors, topics, offsets and config.",
         (
@@ -93,14 +97,17 @@ class ConnectorView(TabbedView):
 
     @property
     def _connector(self) -> Connector | None:
+        """Return the connector being shown, or None if it is not in the connector list."""
         return self.state.connectors.by_name.get(self.subject)
 
     @property
     def _lag(self) -> GroupDetail | None:
+        """Return the offsets and lag of the connector's consumer group, or None if they are not available."""
         found = self._connector
         return None if found is None else self.state.groups.details.get(found.group or "")
 
     def begin(self, subject: str) -> None:
+        """Switch to another connector, and create readers for the tabs that query the Connect worker."""
         super().begin(subject)
         self._readers = {
             tab: FreshReader(
@@ -110,7 +117,7 @@ class ConnectorView(TabbedView):
         }
 
     async def _ask(self, tab: ConnectorTab, key: str, cluster: Cluster) -> Any:
-        """What only this tab shows."""
+        """Fetch the connector's active topics, offsets or config from the Connect worker, depending on the tab."""
         from ktui.adapters.connectors.clusters import worker_at
 
         found = self.state.connectors.by_name[key]
@@ -122,10 +129,12 @@ class ConnectorView(TabbedView):
         )
 
     def _took(self) -> None:
+        """Refresh the view after a request to the Connect worker has finished, if the view is visible."""
         if self.is_shown:
             self.update_view()
 
     def update_view(self) -> None:
+        """Refresh the summary and the active tab, and fetch the tab's data again if it is due."""
         connector = self._connector
         self.show_facts(() if connector is None else tuple(page_rows.facts(connector, self.state.groups)))
         if self.tab in self._readers and connector is not None and not self._reads_group:
@@ -135,11 +144,12 @@ class ConnectorView(TabbedView):
 
     @property
     def _reads_group(self) -> bool:
-        """Whether the offsets are those of its consumer group."""
+        """Return whether the offsets tab is active and takes its data from the connector's consumer group."""
         found = self._connector
         return self.tab == ConnectorTab.OFFSETS and found is not None and found.group is not None
 
     def _show_rows(self) -> None:
+        """Fill the active tab's table and redraw the tab line."""
         connector, table = self._connector, self.table
         table.empty_text = self._empty_text(connector)
         if self.tab == ConnectorTab.OFFSETS:
@@ -150,6 +160,7 @@ class ConnectorView(TabbedView):
         self.show_tabs((Run("enter: show failing record", Tone.MUTED),) if has_record else ())
 
     def _rows(self, connector: Connector) -> list[Row]:
+        """Return the filtered rows of the active tab."""
         state, matches = self.state, self.name_filter.matches
         told = None if self.tab not in self._readers else self._readers[self.tab].value
         match self.tab:
@@ -167,6 +178,7 @@ class ConnectorView(TabbedView):
                 return page_rows.setting_rows({} if told is None else told.config, matches)
 
     def _empty_text(self, connector: Connector | None) -> str:
+        """Return the message to show when the active tab has no rows."""
         view = self.state.connectors
         if connector is None:
             if view.connectors is None:
@@ -189,24 +201,27 @@ class ConnectorView(TabbedView):
             return "Querying the Connect worker…" if reader.error is None else safe(str(reader.error))
         return "The Connect worker returned no entries."
 
-    # What a view answers
+    # View hooks
 
     def title(self) -> Line:
         return page_rows.title(self.subject, self._connector)
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus any failure to refresh the connector list or the active tab."""
         view, reader = self.state.connectors, self._readers.get(self.tab)
         silent = view.reason is not None and view.connectors is not None
         old = (Fault("connectors", "Kafka Connect", view.reason or "", view.since),) if silent else ()
         return (*super().faults(), *old, *(() if reader is None else reader.faults(self.tab)))
 
     def wanted_groups(self) -> Wanted:
+        """Return a request to poll the connector's consumer group, if it has one."""
         found = self._connector
         if found is None or found.group is None:
             return NOTHING
         return Wanted(has_list=True, groups=frozenset({found.group}))
 
     def offers(self) -> frozenset[str]:
+        """Return the tab and connector commands, or no commands if the connector is unknown."""
         found = self._connector
         if found is None:
             return frozenset()
@@ -216,26 +231,29 @@ class ConnectorView(TabbedView):
         return frozenset(offered)
 
     def first_keys(self) -> Mapping[str, str]:
+        """Return the priority keys, which include restart only if something has failed."""
         return keys_on(self._connector, self.KEYS)
 
     def _leads_somewhere(self, found: Connector) -> bool:
+        """Return whether the selected row has a stack trace or a topic to open."""
         if self.tab == ConnectorTab.TASKS:
             return self._trace_here(found) is not None
         return self.topic_here() is not None
 
     def _trace_here(self, found: Connector) -> str | None:
-        """Of the task under the cursor."""
+        """Return the stack trace of the task or connector under the cursor, or None if it has none."""
         key = self.table.cursor_key
         if key == page_rows.ITSELF:
             return found.trace
         return next((task.trace for task in found.tasks if task.id == key), None)
 
     def chosen(self) -> Selection:
+        """Return the connector being shown as the selection."""
         found = self._connector
         return Selection() if found is None else Selection(thing=ConnectorHere(found.name, found.connect))
 
     def topic_here(self) -> str | None:
-        """The one under the cursor, else the only one that it has."""
+        """Return the topic under the cursor, or else the connector's topic if it has exactly one."""
         found, key = self._connector, self.table.cursor_key
         if found is None:
             return None
@@ -246,16 +264,17 @@ class ConnectorView(TabbedView):
         return found.only_topic
 
     def copied_text(self) -> str | None:
-        """A trace is copied whole."""
+        """Return the full stack traces on the trace tab, or the selected row on any other tab."""
         found = self._connector
         if self.tab == ConnectorTab.TRACE and found is not None and self.table.cursor_key is not None:
             return "\n".join(trace for _, trace in failures(found) if trace)
         return super().copied_text()
 
-    # Where a row leads
+    # Navigation
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Open the selected row: a failed task's record (its stack trace in a replay), or a topic."""
         event.stop()
         found = self._connector
         if found is None:
@@ -276,7 +295,7 @@ class ConnectorView(TabbedView):
             self.post_message(Go(Place(ScreenName.TOPIC, topic)))
 
     async def _show_record(self, connector: Connector, trace: str) -> None:
-        """Where it cannot be found, the trace."""
+        """Find the record on which a task failed and navigate to it, or show the trace tab if it cannot be found."""
         try:
             found = await on_feed(self.state.feed, lambda cluster: _failed_at(cluster, connector, trace))
         except AdapterError as error:
@@ -296,6 +315,7 @@ class ConnectorView(TabbedView):
 
 
 async def _failed_at(cluster: Cluster, connector: Connector, trace: str) -> FailedAt | None:
+    """Locate the record on which a task failed, or return None if it cannot be identified."""
     from ktui.adapters.connectors.failed_record import failed_record
 
     return await failed_record(cluster.pool, cluster.pictures.snapshot(), connector, trace)

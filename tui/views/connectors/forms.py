@@ -1,4 +1,4 @@
-"""The forms of a connector's configuration. What the connector says of a value stands at its field."""
+"""The forms that create a connector and edit its config. Validation errors appear next to their fields."""
 
 from __future__ import annotations
 
@@ -18,16 +18,21 @@ from ktui.widgets.text.cells import Run, Tone, line
 
 Typed = Mapping[str, str]
 Try = Callable[[Typed], Awaitable[object]]
-"""Has the worker look at what was typed. AdapterError where it cannot be."""
+"""A callback that has the Connect worker validate the form's values. It raises AdapterError on failure."""
 NAME: Final = " name"
 MORE: Final = " more"
-"""With a blank, as no setting has: these two are none."""
+"""The key of the free-form config field.
+
+Like the name field's key, it starts with a space so that it cannot collide with a config name.
+"""
 CLASS: Final = "connector.class"
 _LABEL: Final = 36
 _MORE: Final = FieldSpec(MORE, "More configs", kind=FieldKind.LINES, hint="NAME=VALUE per line, or JSON")
 
 
 class ConnectorForm(FormScreen):
+    """The base class for connector config forms, whose values are validated by the Connect worker on submit."""
+
     DEFAULT_CSS = f"""
     ConnectorForm FieldRow #label {{ width: {_LABEL}; }}
     ConnectorForm FieldRow #remark {{ margin-left: {_LABEL + 2}; }}
@@ -47,6 +52,7 @@ class ConnectorForm(FormScreen):
         )
 
     async def _send_off(self, values: Typed) -> FormOutcome:
+        """Send the values to the Connect worker for validation, and convert any error to a form outcome."""
         try:
             await self._attempt(values)
         except InvalidConfiguration as error:
@@ -57,6 +63,8 @@ class ConnectorForm(FormScreen):
 
 
 class EditConnectorForm(ConnectorForm):
+    """A form with a field for each of a connector's current configs, and a field for additional configs."""
+
     def __init__(self, connector: str, now: Configuration, attempt: Try) -> None:
         shown = now.shown()
         names = sorted(shown, key=lambda name: (name != CLASS, name))
@@ -70,6 +78,8 @@ class EditConnectorForm(ConnectorForm):
 
 
 class CreateConnectorForm(ConnectorForm):
+    """A form that asks for a new connector's name, class and configs."""
+
     def __init__(self, kinds: tuple[str, ...], attempt: Try) -> None:
         known = (*kinds, *short_names(kinds))
         fields = (
@@ -82,13 +92,16 @@ class CreateConnectorForm(ConnectorForm):
 
 
 def short_names(kinds: Sequence[str]) -> Mapping[str, str]:
-    """Classes by their names without the package, where only one is called so."""
+    """Map unqualified class names to fully qualified names, omitting names that are ambiguous."""
     names = [kind.rpartition(".")[2] for kind in kinds]
     return {name: kind for name, kind in zip(names, kinds, strict=True) if names.count(name) == 1}
 
 
 def values_of(typed: Typed, now: Configuration | None = None) -> Values:
-    """The settings that have a value, and another one than now. ConfigError."""
+    """Return the form's non-empty configs, omitting fields that are unchanged from the current config `now`.
+
+    Raises ConfigError if the free-form field cannot be parsed.
+    """
     shown = {} if now is None else now.shown()
     own = {
         name: text.strip()
@@ -100,14 +113,17 @@ def values_of(typed: Typed, now: Configuration | None = None) -> Values:
 
 
 def emptied(typed: Typed, now: Configuration) -> tuple[str, ...]:
-    """Settings that are to be taken away."""
+    """Return the names of the configs whose fields the user has cleared in order to remove them."""
     return tuple(
         name for name, value in now.values.items() if value and name in typed and not typed[name].strip()
     )
 
 
 def _more(typed: Typed) -> Typed:
-    """Manuals of connectors give JSON. ConfigError."""
+    """Parse the free-form field as NAME=VALUE lines, or as JSON, which connector manuals use.
+
+    Raises ConfigError if the text is invalid.
+    """
     text = typed.get(MORE, "")
     if not text.lstrip().startswith("{"):
         return parse_configs(filter(str.strip, text.splitlines()))
@@ -115,6 +131,7 @@ def _more(typed: Typed) -> Typed:
 
 
 def _faults(typed: Typed) -> Typed:
+    """Return the free-form field's parse error, keyed by field, or an empty mapping if the field is valid."""
     try:
         _more(typed)
     except ConfigError as error:
@@ -123,7 +140,7 @@ def _faults(typed: Typed) -> Typed:
 
 
 def _refused(settings: Iterable[Setting], typed: Typed) -> FormOutcome:
-    """A complaint stands at its field; a setting that has none gets one."""
+    """Attach the Connect worker's validation errors to their fields, and add a field for each missing config."""
     in_lines = _more(typed)
     errors, fields = {}, []
     for setting in settings:
@@ -139,7 +156,7 @@ def _refused(settings: Iterable[Setting], typed: Typed) -> FormOutcome:
 
 
 def _field(name: str, value: str, *, hint: str = "") -> FieldSpec:
-    """A name that is cut off stands below its field too."""
+    """Return the form field for a config. A name too long for the label is repeated in the hint."""
     whole = safe(name) if len(name) >= _LABEL else ""
     told = " ".join(filter(None, (whole, whole_sentences(hint))))
     kind = FieldKind.LINES if "\n" in value else FieldKind.TEXT
