@@ -20,22 +20,24 @@ COLUMNS: Final = (
     ColumnSpec("dynamic", "UPDATE", 10, rank=1),
 )
 LIVE: Final = frozenset({ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT})
-_ORDER: Final = (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT, ConfigSource.STATIC)
+_SOURCE_ORDER: Final = (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT, ConfigSource.STATIC)
 
 
 def rows(values: Iterable[ConfigValue], matches: Callable[[str], bool]) -> list[Row]:
     """Return a row for each config whose name matches: dynamic configs first, then static configs, then defaults."""
     shown = [value for value in values if matches(value.name)]
-    return [_row(value) for value in sorted(shown, key=lambda value: (_rank(value), value.name))]
+    return [
+        _config_row(value) for value in sorted(shown, key=lambda value: (_source_rank(value), value.name))
+    ]
 
 
-def _rank(value: ConfigValue) -> int:
+def _source_rank(value: ConfigValue) -> int:
     """Return the sort rank of a config's source. Dynamic sources rank first and defaults last."""
-    return _ORDER.index(value.source) if value.source in _ORDER else len(_ORDER)
+    return _SOURCE_ORDER.index(value.source) if value.source in _SOURCE_ORDER else len(_SOURCE_ORDER)
 
 
-def _row(value: ConfigValue) -> Row:
-    is_set = value.source in _ORDER
+def _config_row(value: ConfigValue) -> Row:
+    is_set = value.source in _SOURCE_ORDER
     tone = Tone.NORMAL if is_set else Tone.MUTED
     source = SOURCE_WORDS.get(str(value.source), str(value.source))
     cells = (
@@ -49,17 +51,17 @@ def _row(value: ConfigValue) -> Row:
 
 def directory_lines(snapshot: ClusterSnapshot, broker: int) -> tuple[Line, ...]:
     """Return a line for each of a broker's log directories, or no lines if the broker has not reported them."""
-    return tuple(_directory(one) for one in snapshot.sizes.directories.get(broker, ()))
+    return tuple(_directory_line(directory) for directory in snapshot.sizes.directories.get(broker, ()))
 
 
-def _directory(one: DirectoryUse) -> Line:
+def _directory_line(directory: DirectoryUse) -> Line:
     """Format a log directory's path with its disk usage or its error."""
-    path = Run(f"log dir {safe(one.path)}  ")
-    if one.error is not None:
-        return (path, Run(f"✕ {safe(one.error)}", Tone.BAD))
-    if one.total_bytes is None or one.usable_bytes is None:
+    path = Run(f"log dir {safe(directory.path)}  ")
+    if directory.error is not None:
+        return (path, Run(f"✕ {safe(directory.error)}", Tone.BAD))
+    if directory.total_bytes is None or directory.usable_bytes is None:
         return (path, Run(f"size {UNKNOWN}", Tone.MUTED))
-    used = one.total_bytes - one.usable_bytes
-    text = f"{percent(used, one.total_bytes)} of {size_in_words(one.total_bytes)} used, "
-    cordoned = (Run("  cordoned: accepts no new partitions", Tone.WARN),) if one.is_cordoned else ()
-    return line(path, Run(f"{text}{size_in_words(one.usable_bytes)} free", Tone.MUTED), *cordoned)
+    used = directory.total_bytes - directory.usable_bytes
+    text = f"{percent(used, directory.total_bytes)} of {size_in_words(directory.total_bytes)} used, "
+    cordoned = (Run("  cordoned: accepts no new partitions", Tone.WARN),) if directory.is_cordoned else ()
+    return line(path, Run(f"{text}{size_in_words(directory.usable_bytes)} free", Tone.MUTED), *cordoned)

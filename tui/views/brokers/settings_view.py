@@ -50,7 +50,9 @@ class BrokerSettingsView(TableView):
         super().__init__(state)
         self._directories = LinesPanel(classes="footnote")
         self._broker = -1
-        self._reader: FreshReader[Read] = FreshReader(state, self, self._took, self._ask, period_s=PERIOD_S)
+        self._reader: FreshReader[Read] = FreshReader(
+            state, self, self._handle_result, self._fetch_configs, period_s=PERIOD_S
+        )
 
     def content(self) -> Sequence[Widget]:
         return (self.table, self._directories)
@@ -70,36 +72,36 @@ class BrokerSettingsView(TableView):
         self._directories.show(lines)
         super().update_view()
 
-    async def _ask(self, cluster: Cluster) -> Read:
+    async def _fetch_configs(self, cluster: Cluster) -> Read:
         """Fetch the current broker's configs, and return them with its ID."""
         broker = self._broker
         return broker, await read_configs(cluster.operator.admin, ConfigOwner.broker(broker))
 
-    def _took(self) -> None:
+    def _handle_result(self) -> None:
         """Refresh the view after a config request has finished, if the view is visible."""
         if self.is_shown:
             super().update_view()
 
     @property
-    def _values(self) -> Mapping[str, ConfigValue] | None:
+    def _configs(self) -> Mapping[str, ConfigValue] | None:
         """Return the current broker's configs, or None until they have been loaded for this broker."""
-        read = self._reader.value
-        return read[1] if read is not None and read[0] == self._broker else None
+        result = self._reader.value
+        return result[1] if result is not None and result[0] == self._broker else None
 
     def build(self) -> Steps[RowModel]:
         """Build a row for each config that matches the filter."""
         yield from ()
-        values = () if self._values is None else self._values.values()
+        values = () if self._configs is None else self._configs.values()
         return TupleModel(broker_settings.rows(values, self.name_filter.matches))
 
     def title(self) -> Line:
         name = Run(f"Broker {self._broker} configs", Tone.TITLE)
-        if self._values is None:
+        if self._configs is None:
             return (name, Run("  not loaded", Tone.MUTED))
-        changed = sum(value.source in broker_settings.LIVE for value in self._values.values())
+        changed = sum(value.source in broker_settings.LIVE for value in self._configs.values())
         return (
             name,
-            Run(f"  {counted(len(self._values), 'config')}, {changed} set dynamically", Tone.MUTED),
+            Run(f"  {counted(len(self._configs), 'config')}, {changed} set dynamically", Tone.MUTED),
         )
 
     def faults(self) -> Sequence[Fault]:
@@ -107,7 +109,7 @@ class BrokerSettingsView(TableView):
         return (*super().faults(), *self._reader.faults("configs", f"broker {self._broker}"))
 
     def empty_text(self, model: RowModel) -> str:
-        if self._values is None:
+        if self._configs is None:
             error = self._reader.error
             return "Loading…" if error is None else f"Cannot read the configs: {safe(str(error))}."
         return self.name_filter.nothing_text

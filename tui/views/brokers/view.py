@@ -70,13 +70,13 @@ class BrokersView(DetailedTableView):
         self._order: Sequence[int] = ()
         self._ordered_by: tuple[str, bool] | None = None
         self._ordered_at = 0.0
-        self._troubled: frozenset[int] = frozenset()
+        self._unhealthy: frozenset[int] = frozenset()
         """The brokers that were not up or had a full disk when the screen was last opened."""
-        self._seeks_trouble = False
+        self._should_select_unhealthy = False
 
     def show_place(self, place: Place) -> None:
         """Show the list, and select a broker that has gone down or filled its disk since the last visit."""
-        self._seeks_trouble = True
+        self._should_select_unhealthy = True
         super().show_place(place)
 
     def content(self) -> Sequence[Widget]:
@@ -96,21 +96,23 @@ class BrokersView(DetailedTableView):
         """Build a row for each broker in the current sort order."""
         yield from ()
         state, snapshot = self.state, self.state.snapshot
-        look = state.rate_look(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
-        order = self._kept_order(look)
-        return TupleModel(brokers.rows(snapshot, state.times, state.now(), self.sort, look=look, order=order))
+        renderer = state.rate_look(self.spark_width, lambda: [broker.id for broker in snapshot.brokers])
+        order = self._stable_order(renderer)
+        return TupleModel(
+            brokers.rows(snapshot, state.times, state.now(), self.sort, look=renderer, order=order)
+        )
 
-    def _kept_order(self, look: RateLook) -> Sequence[int]:
+    def _stable_order(self, renderer: RateLook) -> Sequence[int]:
         """Return the broker IDs in sort order. An order by rate is reused for a while, so that rows do not jump."""
         now, order = self.state.monotonic(), self._order
-        is_kept = (
+        can_reuse = (
             self.sort[0] == RATE
             and self.sort == self._ordered_by
             and now - self._ordered_at < RESORT_S
             and set(order) == {broker.id for broker in self.state.snapshot.brokers}
         )
-        if not is_kept:
-            self._order = order = brokers.sorted_ids(self.state.snapshot, self.sort, look)
+        if not can_reuse:
+            self._order = order = brokers.sorted_ids(self.state.snapshot, self.sort, renderer)
             self._ordered_by, self._ordered_at = self.sort, now
         return order
 
@@ -119,22 +121,24 @@ class BrokersView(DetailedTableView):
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows with the matching columns. After the screen opens, select a newly unhealthy broker."""
-        wanted = tuple(self.columns(self.spark_width))
-        if wanted != self.table.columns:
-            self.table.set_columns(wanted)
+        columns = tuple(self.columns(self.spark_width))
+        if columns != self.table.columns:
+            self.table.set_columns(columns)
         super().show_model(model)
-        if self._seeks_trouble and self.state.snapshot.brokers_loaded:
-            self._seeks_trouble = False
-            self._select_trouble(seeks=self.is_untouched)
+        if self._should_select_unhealthy and self.state.snapshot.brokers_loaded:
+            self._should_select_unhealthy = False
+            self._select_unhealthy_broker(move_cursor=self.is_untouched)
 
-    def _select_trouble(self, *, seeks: bool) -> None:
+    def _select_unhealthy_broker(self, *, move_cursor: bool) -> None:
         """Record which brokers are down or full and, if `move_cursor` is set, select one that was healthy before."""
-        down = frozenset(each.id for each in self.state.snapshot.brokers if each.state is not BrokerState.UP)
-        full = {each.about.broker for each in self.state.problems.of(Kind.DISK_FULL)}
-        troubled = down | {broker for broker in full if broker is not None}
-        if seeks and (new := down - self._troubled or troubled - self._troubled):
+        down = frozenset(
+            broker.id for broker in self.state.snapshot.brokers if broker.state is not BrokerState.UP
+        )
+        full = {problem.about.broker for problem in self.state.problems.of(Kind.DISK_FULL)}
+        unhealthy = down | {broker for broker in full if broker is not None}
+        if move_cursor and (new := down - self._unhealthy or unhealthy - self._unhealthy):
             self.table.move_to_key(min(new))
-        self._troubled = troubled
+        self._unhealthy = unhealthy
 
     def update_view(self) -> None:
         """Refresh the controller summary and the table."""

@@ -20,7 +20,7 @@ COLUMNS: Final = (
     ColumnSpec("since", "SINCE", 8, Align.RIGHT),
 )
 _INDENT: Final = "  "
-_BAD: Final = frozenset(
+_CRITICAL_CAUSES: Final = frozenset(
     {LagCause.RECORDS_LOST, LagCause.BEYOND_END, LagCause.BROKER_TROUBLE, LagCause.NO_MEMBERS}
 )
 
@@ -29,14 +29,14 @@ def rows(found: Sequence[Finding], times: Times, now: float) -> list[Row]:
     """Return a row for each finding, keyed by its cause, topic and partition."""
     return [
         Row(
-            key_of(one),
+            key_of(finding),
             (
-                Run(TITLES[one.cause], Tone.BAD if one.cause in _BAD else Tone.WARN),
-                Run(place(one)),
-                Run("" if one.since is None else times.short(one.since, now), Tone.MUTED),
+                Run(TITLES[finding.cause], Tone.BAD if finding.cause in _CRITICAL_CAUSES else Tone.WARN),
+                Run(place(finding)),
+                Run("" if finding.since is None else times.short(finding.since, now), Tone.MUTED),
             ),
         )
-        for one in found
+        for finding in found
     ]
 
 
@@ -48,8 +48,8 @@ def key_of(finding: Finding) -> tuple[LagCause, str | None, int | None]:
 def details(finding: Finding, now: float, width: int) -> Iterator[Line]:
     """Yield a heading and the finding's evidence and advice, wrapped to `width`."""
     yield heading((Run(TITLES[finding.cause], Tone.TITLE),), width)
-    said = wrap_line((Run(evidence(finding, now)),), width - 2 * len(_INDENT))
-    yield from ((Run(_INDENT), *line) for line in said)
+    wrapped = wrap_line((Run(evidence(finding, now)),), width - 2 * len(_INDENT))
+    yield from ((Run(_INDENT), *line) for line in wrapped)
 
 
 def leads_to(finding: Finding, group: str) -> Place:
@@ -63,6 +63,6 @@ def leads_to(finding: Finding, group: str) -> Place:
         return Place(ScreenName.GROUP, group)
     if finding.partition is None:
         return Place(ScreenName.TOPIC, finding.topic)
-    is_there = finding.offset is not None and finding.cause is not LagCause.BEYOND_END
-    start = f"+{finding.offset}" if is_there else ""
+    has_record = finding.offset is not None and finding.cause is not LagCause.BEYOND_END
+    start = f"+{finding.offset}" if has_record else ""
     return Place(ScreenName.TAIL, finding.topic, f"partition={finding.partition}", start)

@@ -20,7 +20,7 @@ from ktui.tui.views.view import View
 from ktui.widgets.charts.chart_data import ChartData
 from ktui.widgets.text.cells import Line, Run, Tone
 
-_STEPS: Final = {"shorter": -1, "longer": 1}
+_SPAN_STEPS: Final = {"shorter": -1, "longer": 1}
 
 
 class ChartView(View):
@@ -55,7 +55,7 @@ class ChartView(View):
         self._subject: chart.ChartSubject = None
         self._measure = Measure.MESSAGES
         self._span = 0
-        self._asked: ChartQuestion | None = None
+        self._last_query: ChartQuestion | None = None
 
     def content(self) -> Sequence[Widget]:
         return (self._chart,)
@@ -70,39 +70,39 @@ class ChartView(View):
     def update_view(self) -> None:
         """Redraw the chart, immediately if the user has changed its subject, measure or time range."""
         super().update_view()
-        question = self._question()
-        is_another = question != self._asked
-        self._asked = question
-        self._chart.show(self._data(question), at_once=is_another)
+        query = self._current_query()
+        is_new_query = query != self._last_query
+        self._last_query = query
+        self._chart.show(self._build_chart_data(query), at_once=is_new_query)
 
-    def _question(self) -> ChartQuestion:
+    def _current_query(self) -> ChartQuestion:
         """Return the chart's current subject, measure, time range and time zone."""
         times = self.state.times
         zone = UTC if times.is_utc else times.zone
         return ChartQuestion(self._subject, self._measure, SPANS[self._span], zone)
 
-    def _data(self, question: ChartQuestion) -> ChartData:
+    def _build_chart_data(self, query: ChartQuestion) -> ChartData:
         """Compute the series and event markers for a chart query from the current rates and timeline."""
         state = self.state
         now = state.now() if state.rates is EMPTY_VIEW else max(state.now(), state.rates.at)
-        return chart.chart_data(question, state.rates, state.snapshot, now, state.timeline)
+        return chart.chart_data(query, state.rates, state.snapshot, now, state.timeline)
 
     def title(self) -> Line:
         """Return the title, with the available measures and the active one highlighted."""
         runs = [Run("Chart", Tone.TITLE), Run(" ")]
         for measure in Measure:
-            is_here = measure is self._measure
-            text = f" [{measure.value}]" if is_here else f"  {measure.value} "
-            runs.append(Run(text, Tone.ACCENT if is_here else Tone.MUTED))
+            is_active = measure is self._measure
+            text = f" [{measure.value}]" if is_active else f"  {measure.value} "
+            runs.append(Run(text, Tone.ACCENT if is_active else Tone.MUTED))
         return tuple(runs)
 
     def remarks(self) -> Sequence[Line]:
         """Return the list of time ranges, with the active one highlighted."""
         runs = []
         for number, span in enumerate(SPANS):
-            is_here = number == self._span
-            text = f" [{span.words}]" if is_here else f"  {span.words} "
-            runs.append(Run(text, Tone.ACCENT if is_here else Tone.MUTED))
+            is_active = number == self._span
+            text = f" [{span.words}]" if is_active else f"  {span.words} "
+            runs.append(Run(text, Tone.ACCENT if is_active else Tone.MUTED))
         return (tuple(runs),)
 
     def offers(self) -> frozenset[str]:
@@ -114,7 +114,7 @@ class ChartView(View):
             case "next-tab":
                 self._measure = Measure.BYTES if self._measure is Measure.MESSAGES else Measure.MESSAGES
             case "shorter" | "longer":
-                self._span = min(len(SPANS) - 1, max(0, self._span + _STEPS[name]))
+                self._span = min(len(SPANS) - 1, max(0, self._span + _SPAN_STEPS[name]))
             case "export":
                 self.post_message(Say(self._export()))
         self.update_view()
@@ -122,8 +122,8 @@ class ChartView(View):
     def _export(self) -> str:
         """Write the chart as text and SVG files to the current directory, and return a message about the result."""
         # All charts share one timestamp while paused, so the name must tell them apart.
-        which = f"{self._measure.value}-{SPANS[self._span].words.replace(' ', '')}"
-        stem = f"{chart.file_stem(self._subject, self.state.now())}-{which}"
+        variant = f"{self._measure.value}-{SPANS[self._span].words.replace(' ', '')}"
+        stem = f"{chart.file_stem(self._subject, self.state.now())}-{variant}"
         return write_new(stem, {"txt": [self._chart.export_text()], "svg": [self._chart.export_svg()]})
 
     def looked_at(self) -> Collection[str]:

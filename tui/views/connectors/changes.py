@@ -50,112 +50,125 @@ Kind = Callable[[Worker, str], ConnectorChange]
 NONE_HERE: Final = "No connector is selected."
 
 
-def _connector(chosen: Selection) -> ConnectorHere:
+def _selected_connector(chosen: Selection) -> ConnectorHere:
     """Return the selected connector. Raises ConfigError if no connector is selected."""
-    here = chosen.one(ConnectorHere)
-    if here is None:
+    selected = chosen.one(ConnectorHere)
+    if selected is None:
         raise ConfigError(NONE_HERE)
-    return here
+    return selected
 
 
-def _at_once(kind: Kind, doing: str) -> Open:
+def _immediate_command(create_change: Kind, progress_label: str) -> Open:
     """Return a command that applies a change to the selected connector without asking for confirmation."""
 
-    async def change(app: DialogHost, chosen: Selection) -> None:
+    async def change(app: DialogHost, selection: Selection) -> None:
         """Plan and apply the change, then report its outcome in a notification."""
-        here = _connector(chosen)
+        selected = _selected_connector(selection)
 
-        async def make(cluster: Cluster) -> Outcome:
-            plan = await cluster.operator.plan(kind(worker_at(cluster.target, here.connect), here.name))
+        async def plan_and_apply(cluster: Cluster) -> Outcome:
+            plan = await cluster.operator.plan(
+                create_change(worker_at(cluster.target, selected.connect), selected.name)
+            )
             return await cluster.operator.apply(plan)
 
         app.opens_no_more()
-        with app.saying(f"{doing} {here.name}…"):
-            outcome = await on_feed(app.state.feed, make)
-        tell = app.say if outcome.is_done else partial(app.refuse, was_made=True)
-        tell(safe(" ".join((outcome.sentence, *outcome.notes))))
+        with app.saying(f"{progress_label} {selected.name}…"):
+            outcome = await on_feed(app.state.feed, plan_and_apply)
+        notify = app.say if outcome.is_done else partial(app.refuse, was_made=True)
+        notify(safe(" ".join((outcome.sentence, *outcome.notes))))
 
     return change
 
 
-def _confirmed(kind: Kind, title: str, action: str) -> Open:
+def _confirmed_command(create_change: Kind, title: str, action: str) -> Open:
     """Return a command that opens a confirmation dialog for a change to the selected connector."""
 
-    async def change(app: DialogHost, chosen: Selection) -> None:
+    async def change(app: DialogHost, selection: Selection) -> None:
         """Open the confirmation dialog for the selected connector."""
-        here = _connector(chosen)
+        selected = _selected_connector(selection)
 
-        async def worker(cluster: Cluster) -> Worker:
-            return worker_at(cluster.target, here.connect)
+        async def find_worker(cluster: Cluster) -> Worker:
+            return worker_at(cluster.target, selected.connect)
 
-        await show_change(app, kind(await on_feed(app.state.feed, worker), here.name), title, action)
+        await show_change(
+            app, create_change(await on_feed(app.state.feed, find_worker), selected.name), title, action
+        )
 
     return change
 
 
 async def edit(app: DialogHost, chosen: Selection) -> None:
     """Open a form for editing the selected connector's config, then show the plan for confirmation."""
-    here = _connector(chosen)
+    selected = _selected_connector(chosen)
 
-    async def ask(cluster: Cluster) -> tuple[Worker, Configuration]:
+    async def fetch_config(cluster: Cluster) -> tuple[Worker, Configuration]:
         """Return the connector's Connect worker and its current config."""
-        worker = worker_at(cluster.target, here.connect)
-        return worker, await worker.configuration(here.name)
+        worker = worker_at(cluster.target, selected.connect)
+        return worker, await worker.configuration(selected.name)
 
-    worker, now = await on_feed(app.state.feed, ask)
+    worker, current = await on_feed(app.state.feed, fetch_config)
 
-    def change_of(typed: Values) -> EditConnector:
+    def build_change(form_values: Values) -> EditConnector:
         """Build the config change from the form's values."""
-        return EditConnector(worker, here.name, values_of(typed, now), emptied(typed, now))
+        return EditConnector(
+            worker, selected.name, values_of(form_values, current), emptied(form_values, current)
+        )
 
-    await _ask_for(
-        app, lambda attempt: EditConnectorForm(here.name, now, attempt), change_of, "Change a connector"
+    await _run_config_form(
+        app,
+        lambda attempt: EditConnectorForm(selected.name, current, attempt),
+        build_change,
+        "Change a connector",
     )
 
 
 async def create(app: DialogHost, chosen: Selection) -> None:
     """Open a form for creating a connector, then show the plan for confirmation."""
-    here = chosen.one(ConnectorHere)
+    selected = chosen.one(ConnectorHere)
 
-    async def ask(cluster: Cluster) -> tuple[Worker, tuple[str, ...]]:
+    async def fetch_classes(cluster: Cluster) -> tuple[Worker, tuple[str, ...]]:
         """Return the Connect worker and the connector classes that it provides."""
-        worker = worker_at(cluster.target, None if here is None else here.connect)
+        worker = worker_at(cluster.target, None if selected is None else selected.connect)
         return worker, await worker.kinds()
 
-    worker, kinds = await on_feed(app.state.feed, ask)
+    worker, classes = await on_feed(app.state.feed, fetch_classes)
 
-    def change_of(typed: Values) -> CreateConnector:
+    def build_change(form_values: Values) -> CreateConnector:
         """Build the change from the form's values, expanding a short class name."""
-        kind = short_names(kinds).get(typed[CLASS].strip(), typed[CLASS])
-        return CreateConnector(worker, typed[NAME].strip(), values_of({**typed, CLASS: kind}))
+        class_name = short_names(classes).get(form_values[CLASS].strip(), form_values[CLASS])
+        return CreateConnector(
+            worker, form_values[NAME].strip(), values_of({**form_values, CLASS: class_name})
+        )
 
-    await _ask_for(app, lambda attempt: CreateConnectorForm(kinds, attempt), change_of, "Create a connector")
+    await _run_config_form(
+        app, lambda attempt: CreateConnectorForm(classes, attempt), build_change, "Create a connector"
+    )
 
 
-async def _ask_for(
+async def _run_config_form(
     app: DialogHost,
     make_form: Callable[[Try], FormScreen],
-    change_of: Callable[[Values], ConnectorChange],
+    build_change: Callable[[Values], ConnectorChange],
     title: str,
 ) -> None:
     """Show a connector form until its values pass validation, then show the plan for confirmation."""
 
-    async def attempt(typed: Values) -> None:
+    async def validate(form_values: Values) -> None:
         """Validate the form's values by planning the change. Raises AdapterError if they are rejected."""
-        change = change_of(typed)
-        operation_of(change).check(change)
-        await on_feed(app.state.feed, lambda cluster: cluster.operator.plan(change))
+        to_change = build_change(form_values)
+        operation_of(to_change).check(to_change)
+        await on_feed(app.state.feed, lambda cluster: cluster.operator.plan(to_change))
 
-    async def change(typed: Values) -> ConnectorChange:
+    async def to_change(form_values: Values) -> ConnectorChange:
         """Convert the accepted form values to a change."""
-        return change_of(typed)
+        return build_change(form_values)
 
     action = title.partition(" ")[0]
-    await ask_and_show(app, lambda: make_form(attempt), change, title=title, action=action)
+    await ask_and_show(app, lambda: make_form(validate), to_change, title=title, action=action)
 
 
-restart: Final = _at_once(RestartConnector, "Restarting the failed instances of")
-pause: Final = _at_once(PauseConnector, "Pausing")
-resume: Final = _at_once(ResumeConnector, "Resuming")
-stop: Final = _confirmed(StopConnector, "Stop a connector", "Stop")
-delete: Final = _confirmed(DeleteConnector, "Delete a connector", "Delete")
+restart: Final = _immediate_command(RestartConnector, "Restarting the failed instances of")
+pause: Final = _immediate_command(PauseConnector, "Pausing")
+resume: Final = _immediate_command(ResumeConnector, "Resuming")
+stop: Final = _confirmed_command(StopConnector, "Stop a connector", "Stop")
+delete: Final = _confirmed_command(DeleteConnector, "Delete a connector", "Delete")

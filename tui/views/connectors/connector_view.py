@@ -58,9 +58,9 @@ _COLUMNS: Final[Mapping[ConnectorTab, tuple[ColumnSpec, ...]]] = {
 }
 
 
-_MARGINS: Final = 6
+_TRACE_MARGIN: Final = 6
 """The number of cells reserved around the lines of a stack trace."""
-_ASKED: Final = (ConnectorTab.TOPICS, ConnectorTab.OFFSETS, ConnectorTab.CONFIGURATION)
+_FETCHED_TABS: Final = (ConnectorTab.TOPICS, ConnectorTab.OFFSETS, ConnectorTab.CONFIGURATION)
 """The tabs whose data is not in the connector list and needs a separate request."""
 
 
@@ -101,34 +101,40 @@ class ConnectorView(TabbedView):
         return self.state.connectors.by_name.get(self.subject)
 
     @property
-    def _lag(self) -> GroupDetail | None:
+    def _group_detail(self) -> GroupDetail | None:
         """Return the offsets and lag of the connector's consumer group, or None if they are not available."""
-        found = self._connector
-        return None if found is None else self.state.groups.details.get(found.group or "")
+        connector = self._connector
+        return None if connector is None else self.state.groups.details.get(connector.group or "")
 
     def begin(self, subject: str) -> None:
         """Switch to another connector, and create readers for the tabs that query the Connect worker."""
         super().begin(subject)
         self._readers = {
             tab: FreshReader(
-                self.state, self, self._took, partial(self._ask, tab, subject), period_s=PERIOD_S
+                self.state,
+                self,
+                self._handle_result,
+                partial(self._fetch_tab, tab, subject),
+                period_s=PERIOD_S,
             )
-            for tab in (_ASKED if self.state.player is None else ())
+            for tab in (_FETCHED_TABS if self.state.player is None else ())
         }
 
-    async def _ask(self, tab: ConnectorTab, key: str, cluster: Cluster) -> Any:
+    async def _fetch_tab(self, tab: ConnectorTab, key: str, cluster: Cluster) -> Any:
         """Fetch the connector's active topics, offsets or config from the Connect worker, depending on the tab."""
         from ktui.adapters.connectors.clusters import worker_at
 
-        found = self.state.connectors.by_name[key]
-        worker = worker_at(cluster.target, found.connect)
+        connector = self.state.connectors.by_name[key]
+        worker = worker_at(cluster.target, connector.connect)
         if tab is ConnectorTab.TOPICS:
-            return await worker.active_topics(found.name)
+            return await worker.active_topics(connector.name)
         return await (
-            worker.offsets(found.name) if tab is ConnectorTab.OFFSETS else worker.connector(found.name)
+            worker.offsets(connector.name)
+            if tab is ConnectorTab.OFFSETS
+            else worker.connector(connector.name)
         )
 
-    def _took(self) -> None:
+    def _handle_result(self) -> None:
         """Refresh the view after a request to the Connect worker has finished, if the view is visible."""
         if self.is_shown:
             self.update_view()
@@ -137,60 +143,64 @@ class ConnectorView(TabbedView):
         """Refresh the summary and the active tab, and fetch the tab's data again if it is due."""
         connector = self._connector
         self.show_facts(() if connector is None else tuple(page_rows.facts(connector, self.state.groups)))
-        if self.tab in self._readers and connector is not None and not self._reads_group:
+        if self.tab in self._readers and connector is not None and not self._shows_group_offsets:
             self._readers[self.tab].keep_fresh()
         self._show_rows()
         super().update_view()
 
     @property
-    def _reads_group(self) -> bool:
+    def _shows_group_offsets(self) -> bool:
         """Return whether the offsets tab is active and takes its data from the connector's consumer group."""
-        found = self._connector
-        return self.tab == ConnectorTab.OFFSETS and found is not None and found.group is not None
+        connector = self._connector
+        return self.tab == ConnectorTab.OFFSETS and connector is not None and connector.group is not None
 
     def _show_rows(self) -> None:
         """Fill the active tab's table and redraw the tab line."""
         connector, table = self._connector, self.table
         table.empty_text = self._empty_text(connector)
         if self.tab == ConnectorTab.OFFSETS:
-            table.set_columns(group_rows.PARTITION_COLUMNS if self._reads_group else page_rows.OFFSET_COLUMNS)
-        table.show(TupleModel([] if connector is None else self._rows(connector)))
+            table.set_columns(
+                group_rows.PARTITION_COLUMNS if self._shows_group_offsets else page_rows.OFFSET_COLUMNS
+            )
+        table.show(TupleModel([] if connector is None else self._active_tab_rows(connector)))
         is_sink = connector is not None and connector.group is not None and self.state.player is None
         has_record = is_sink and self.tab == ConnectorTab.TASKS and "open" in self.offers()
         self.show_tabs((Run("enter: show failing record", Tone.MUTED),) if has_record else ())
 
-    def _rows(self, connector: Connector) -> list[Row]:
+    def _active_tab_rows(self, connector: Connector) -> list[Row]:
         """Return the filtered rows of the active tab."""
         state, matches = self.state, self.name_filter.matches
-        told = None if self.tab not in self._readers else self._readers[self.tab].value
+        response = None if self.tab not in self._readers else self._readers[self.tab].value
         match self.tab:
             case ConnectorTab.TASKS:
                 return page_rows.task_rows(connector, state.times, state.now(), matches)
             case ConnectorTab.TRACE:
-                return page_rows.trace_rows(connector, self.room - _MARGINS, matches)
+                return page_rows.trace_rows(connector, self.room - _TRACE_MARGIN, matches)
             case ConnectorTab.TOPICS:
-                return page_rows.topic_rows(connector, told or (), state.snapshot.topics, matches)
-            case ConnectorTab.OFFSETS if self._reads_group:
-                return group_rows.partition_rows(() if self._lag is None else self._lag.parts or (), matches)
+                return page_rows.topic_rows(connector, response or (), state.snapshot.topics, matches)
+            case ConnectorTab.OFFSETS if self._shows_group_offsets:
+                return group_rows.partition_rows(
+                    () if self._group_detail is None else self._group_detail.parts or (), matches
+                )
             case ConnectorTab.OFFSETS:
-                return page_rows.offset_rows(told or (), matches)
+                return page_rows.offset_rows(response or (), matches)
             case _:
-                return page_rows.setting_rows({} if told is None else told.config, matches)
+                return page_rows.setting_rows({} if response is None else response.config, matches)
 
     def _empty_text(self, connector: Connector | None) -> str:
         """Return the message to show when the active tab has no rows."""
-        view = self.state.connectors
+        snapshot = self.state.connectors
         if connector is None:
-            if view.connectors is None:
-                return unknown_text(view)
+            if snapshot.connectors is None:
+                return unknown_text(snapshot)
             return f"Connector {safe(self.subject)} does not exist."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         if self.tab == ConnectorTab.TRACE:
             return "No failures."
-        if self._reads_group:
-            return "Loading…" if self._lag is None else "No committed offsets."
-        if self.state.player is not None and self.tab in _ASKED:
+        if self._shows_group_offsets:
+            return "Loading…" if self._group_detail is None else "No committed offsets."
+        if self.state.player is not None and self.tab in _FETCHED_TABS:
             return (
                 "The configuration is never recorded."
                 if self.tab == ConnectorTab.CONFIGURATION
@@ -208,25 +218,27 @@ class ConnectorView(TabbedView):
 
     def faults(self) -> Sequence[Fault]:
         """Return the cluster's read failures, plus any failure to refresh the connector list or the active tab."""
-        view, reader = self.state.connectors, self._readers.get(self.tab)
-        silent = view.reason is not None and view.connectors is not None
-        old = (Fault("connectors", "Kafka Connect", view.reason or "", view.since),) if silent else ()
-        return (*super().faults(), *old, *(() if reader is None else reader.faults(self.tab)))
+        snapshot, reader = self.state.connectors, self._readers.get(self.tab)
+        is_stale = snapshot.reason is not None and snapshot.connectors is not None
+        stale = (
+            (Fault("connectors", "Kafka Connect", snapshot.reason or "", snapshot.since),) if is_stale else ()
+        )
+        return (*super().faults(), *stale, *(() if reader is None else reader.faults(self.tab)))
 
     def wanted_groups(self) -> Wanted:
         """Return a request to poll the connector's consumer group, if it has one."""
-        found = self._connector
-        if found is None or found.group is None:
+        connector = self._connector
+        if connector is None or connector.group is None:
             return NOTHING
-        return Wanted(has_list=True, groups=frozenset({found.group}))
+        return Wanted(has_list=True, groups=frozenset({connector.group}))
 
     def offers(self) -> frozenset[str]:
         """Return the tab and connector commands, or no commands if the connector is unknown."""
-        found = self._connector
-        if found is None:
+        connector = self._connector
+        if connector is None:
             return frozenset()
         offered = {"next-tab", "copy", "filter", *ON_CONNECTOR}
-        if self._leads_somewhere(found):
+        if self._can_open_row(connector):
             offered.add("open")
         return frozenset(offered)
 
@@ -234,40 +246,44 @@ class ConnectorView(TabbedView):
         """Return the priority keys, which include restart only if something has failed."""
         return keys_on(self._connector, self.KEYS)
 
-    def _leads_somewhere(self, found: Connector) -> bool:
+    def _can_open_row(self, connector: Connector) -> bool:
         """Return whether the selected row has a stack trace or a topic to open."""
         if self.tab == ConnectorTab.TASKS:
-            return self._trace_here(found) is not None
+            return self._selected_trace(connector) is not None
         return self.topic_here() is not None
 
-    def _trace_here(self, found: Connector) -> str | None:
+    def _selected_trace(self, connector: Connector) -> str | None:
         """Return the stack trace of the task or connector under the cursor, or None if it has none."""
         key = self.table.cursor_key
         if key == page_rows.ITSELF:
-            return found.trace
-        return next((task.trace for task in found.tasks if task.id == key), None)
+            return connector.trace
+        return next((task.trace for task in connector.tasks if task.id == key), None)
 
     def chosen(self) -> Selection:
         """Return the connector being shown as the selection."""
-        found = self._connector
-        return Selection() if found is None else Selection(thing=ConnectorHere(found.name, found.connect))
+        connector = self._connector
+        return (
+            Selection()
+            if connector is None
+            else Selection(thing=ConnectorHere(connector.name, connector.connect))
+        )
 
     def topic_here(self) -> str | None:
         """Return the topic under the cursor, or else the connector's topic if it has exactly one."""
-        found, key = self._connector, self.table.cursor_key
-        if found is None:
+        connector, key = self._connector, self.table.cursor_key
+        if connector is None:
             return None
         if self.tab == ConnectorTab.TOPICS and isinstance(key, str):
             return key
-        if self._reads_group and isinstance(key, tuple):
+        if self._shows_group_offsets and isinstance(key, tuple):
             return str(key[0])
-        return found.only_topic
+        return connector.only_topic
 
     def copied_text(self) -> str | None:
         """Return the full stack traces on the trace tab, or the selected row on any other tab."""
-        found = self._connector
-        if self.tab == ConnectorTab.TRACE and found is not None and self.table.cursor_key is not None:
-            return "\n".join(trace for _, trace in failures(found) if trace)
+        connector = self._connector
+        if self.tab == ConnectorTab.TRACE and connector is not None and self.table.cursor_key is not None:
+            return "\n".join(trace for _, trace in failures(connector) if trace)
         return super().copied_text()
 
     # Navigation
@@ -276,17 +292,20 @@ class ConnectorView(TabbedView):
     def _open(self, event: BigTable.Selected) -> None:
         """Open the selected row: a failed task's record (its stack trace in a replay), or a topic."""
         event.stop()
-        found = self._connector
-        if found is None:
+        connector = self._connector
+        if connector is None:
             return
         if self.tab == ConnectorTab.TASKS:
-            trace = self._trace_here(found)
+            trace = self._selected_trace(connector)
             if trace is not None and self.state.player is not None:
                 self.go_to_tab(ConnectorTab.TRACE)
             elif trace is not None:
                 self.post_message(Say("Searching for the failing record…"))
                 self.run_worker(
-                    self._show_record(found, trace), group="record", exclusive=True, exit_on_error=False
+                    self._open_failing_record(connector, trace),
+                    group="record",
+                    exclusive=True,
+                    exit_on_error=False,
                 )
         elif (
             self.tab in (ConnectorTab.TOPICS, ConnectorTab.OFFSETS)
@@ -294,27 +313,31 @@ class ConnectorView(TabbedView):
         ):
             self.post_message(Go(Place(ScreenName.TOPIC, topic)))
 
-    async def _show_record(self, connector: Connector, trace: str) -> None:
+    async def _open_failing_record(self, connector: Connector, trace: str) -> None:
         """Find the record on which a task failed and navigate to it, or show the trace tab if it cannot be found."""
         try:
-            found = await on_feed(self.state.feed, lambda cluster: _failed_at(cluster, connector, trace))
+            failed = await on_feed(
+                self.state.feed, lambda cluster: _find_failing_record(cluster, connector, trace)
+            )
         except AdapterError as error:
             self.post_message(Say(safe(str(error))))
             return
         if not self.is_shown:
             return
-        if found is None:
+        if failed is None:
             self.go_to_tab(ConnectorTab.TRACE)
             self.post_message(Say("Cannot identify the failing record from the stack trace or the offsets."))
             return
-        place = found.place
-        if not found.is_exact:
+        position = failed.place
+        if not failed.is_exact:
             self.post_message(Say("The task failed on this record or shortly after it."))
-        start = f"+{place.offset}"
-        self.post_message(Go(Place(ScreenName.TAIL, place.topic, f"partition={place.partition}", start)))
+        start = f"+{position.offset}"
+        self.post_message(
+            Go(Place(ScreenName.TAIL, position.topic, f"partition={position.partition}", start))
+        )
 
 
-async def _failed_at(cluster: Cluster, connector: Connector, trace: str) -> FailedAt | None:
+async def _find_failing_record(cluster: Cluster, connector: Connector, trace: str) -> FailedAt | None:
     """Locate the record on which a task failed, or return None if it cannot be identified."""
     from ktui.adapters.connectors.failed_record import failed_record
 

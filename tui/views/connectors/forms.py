@@ -26,37 +26,39 @@ MORE: Final = " more"
 Like the name field's key, it starts with a space so that it cannot collide with a config name.
 """
 CLASS: Final = "connector.class"
-_LABEL: Final = 36
-_MORE: Final = FieldSpec(MORE, "More configs", kind=FieldKind.LINES, hint="NAME=VALUE per line, or JSON")
+_LABEL_WIDTH: Final = 36
+_EXTRA_CONFIGS_SPEC: Final = FieldSpec(
+    MORE, "More configs", kind=FieldKind.LINES, hint="NAME=VALUE per line, or JSON"
+)
 
 
 class ConnectorForm(FormScreen):
     """The base class for connector config forms, whose values are validated by the Connect worker on submit."""
 
     DEFAULT_CSS = f"""
-    ConnectorForm FieldRow #label {{ width: {_LABEL}; }}
-    ConnectorForm FieldRow #remark {{ margin-left: {_LABEL + 2}; }}
+    ConnectorForm FieldRow #label {{ width: {_LABEL_WIDTH}; }}
+    ConnectorForm FieldRow #remark {{ margin-left: {_LABEL_WIDTH + 2}; }}
     """
 
     def __init__(
         self, title: str, fields: Sequence[FieldSpec], attempt: Try, *, action: str, intro: str
     ) -> None:
-        self._attempt = attempt
+        self._validator = attempt
         super().__init__(
             title,
             fields,
-            check=_faults,
-            submit=self._send_off,
+            check=_syntax_errors,
+            submit=self._validate_on_worker,
             action=action,
             intro=(line(Run(intro, Tone.MUTED)),),
         )
 
-    async def _send_off(self, values: Typed) -> FormOutcome:
+    async def _validate_on_worker(self, values: Typed) -> FormOutcome:
         """Send the values to the Connect worker for validation, and convert any error to a form outcome."""
         try:
-            await self._attempt(values)
+            await self._validator(values)
         except InvalidConfiguration as error:
-            return _refused(error.settings, values)
+            return _rejection_outcome(error.settings, values)
         except AdapterError as error:
             return FormOutcome(False, safe(str(error)))
         return FormOutcome(True)
@@ -70,7 +72,10 @@ class EditConnectorForm(ConnectorForm):
         names = sorted(shown, key=lambda name: (name != CLASS, name))
         super().__init__(
             f"Configuration of {safe(connector)}",
-            (*(_field(name, str(shown[name])) for name in names if name != "name"), _MORE),
+            (
+                *(_config_field(name, str(shown[name])) for name in names if name != "name"),
+                _EXTRA_CONFIGS_SPEC,
+            ),
             attempt,
             action="Review changes",
             intro="Clear a value to remove that config. Secrets (***) are kept unless you replace them.",
@@ -85,7 +90,7 @@ class CreateConnectorForm(ConnectorForm):
         fields = (
             FieldSpec(NAME, "Name", required=True),
             FieldSpec(CLASS, CLASS, required=True, suggestions=known, hint="→ accepts the suggestion"),
-            _MORE,
+            _EXTRA_CONFIGS_SPEC,
         )
         intro = "After you choose a class, the form asks for any other required configs."
         super().__init__("Create a connector", fields, attempt, action="Review plan", intro=intro)
@@ -93,8 +98,8 @@ class CreateConnectorForm(ConnectorForm):
 
 def short_names(kinds: Sequence[str]) -> Mapping[str, str]:
     """Map unqualified class names to fully qualified names, omitting names that are ambiguous."""
-    names = [kind.rpartition(".")[2] for kind in kinds]
-    return {name: kind for name, kind in zip(names, kinds, strict=True) if names.count(name) == 1}
+    names = [class_name.rpartition(".")[2] for class_name in kinds]
+    return {name: class_name for name, class_name in zip(names, kinds, strict=True) if names.count(name) == 1}
 
 
 def values_of(typed: Typed, now: Configuration | None = None) -> Values:
@@ -103,13 +108,13 @@ def values_of(typed: Typed, now: Configuration | None = None) -> Values:
     Raises ConfigError if the free-form field cannot be parsed.
     """
     shown = {} if now is None else now.shown()
-    own = {
+    edited = {
         name: text.strip()
         for name, text in typed.items()
         if name not in (NAME, MORE) and text != str(shown.get(name, ""))
     }
-    found = {**own, **_more(typed)}
-    return {name: Secret(text) for name, text in found.items() if text}
+    configs = {**edited, **_parse_extra_configs(typed)}
+    return {name: Secret(text) for name, text in configs.items() if text}
 
 
 def emptied(typed: Typed, now: Configuration) -> tuple[str, ...]:
@@ -119,45 +124,45 @@ def emptied(typed: Typed, now: Configuration) -> tuple[str, ...]:
     )
 
 
-def _more(typed: Typed) -> Typed:
+def _parse_extra_configs(values: Typed) -> Typed:
     """Parse the free-form field as NAME=VALUE lines, or as JSON, which connector manuals use.
 
     Raises ConfigError if the text is invalid.
     """
-    text = typed.get(MORE, "")
+    text = values.get(MORE, "")
     if not text.lstrip().startswith("{"):
         return parse_configs(filter(str.strip, text.splitlines()))
     return {name: value for name, value in settings_of_json(text, "The input").items() if name != "name"}
 
 
-def _faults(typed: Typed) -> Typed:
+def _syntax_errors(values: Typed) -> Typed:
     """Return the free-form field's parse error, keyed by field, or an empty mapping if the field is valid."""
     try:
-        _more(typed)
+        _parse_extra_configs(values)
     except ConfigError as error:
         return {MORE: str(error)}
     return {}
 
 
-def _refused(settings: Iterable[Setting], typed: Typed) -> FormOutcome:
+def _rejection_outcome(settings: Iterable[Setting], values: Typed) -> FormOutcome:
     """Attach the Connect worker's validation errors to their fields, and add a field for each missing config."""
-    in_lines = _more(typed)
+    extra_configs = _parse_extra_configs(values)
     errors, fields = {}, []
     for setting in settings:
-        complaint = safe(setting.complaint or "")
-        if setting.name in in_lines:
-            errors[MORE] = f"{safe(setting.name)}: {complaint}"
-        elif setting.name in typed:
-            errors[setting.name] = complaint
+        error = safe(setting.complaint or "")
+        if setting.name in extra_configs:
+            errors[MORE] = f"{safe(setting.name)}: {error}"
+        elif setting.name in values:
+            errors[setting.name] = error
         else:
-            fields.append(_field(setting.name, "", hint=safe(setting.documentation)))
-    sentence = "" if errors else "The connector requires more configs."
-    return FormOutcome(False, sentence, errors, fields)
+            fields.append(_config_field(setting.name, "", hint=safe(setting.documentation)))
+    message = "" if errors else "The connector requires more configs."
+    return FormOutcome(False, message, errors, fields)
 
 
-def _field(name: str, value: str, *, hint: str = "") -> FieldSpec:
+def _config_field(name: str, value: str, *, hint: str = "") -> FieldSpec:
     """Return the form field for a config. A name too long for the label is repeated in the hint."""
-    whole = safe(name) if len(name) >= _LABEL else ""
-    told = " ".join(filter(None, (whole, whole_sentences(hint))))
+    full_name = safe(name) if len(name) >= _LABEL_WIDTH else ""
+    full_hint = " ".join(filter(None, (full_name, whole_sentences(hint))))
     kind = FieldKind.LINES if "\n" in value else FieldKind.TEXT
-    return FieldSpec(name, safe(name), value=value, hint=told, kind=kind)
+    return FieldSpec(name, safe(name), value=value, hint=full_hint, kind=kind)
