@@ -1,4 +1,4 @@
-"""States of connectors as cells, and one connector as lines, for the screen and the command line."""
+"""Formats connector states and details for both the console and the command line."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ _LABEL: Final = 9
 
 
 def state_cell(connector: Connector) -> Run:
-    """A connector runs on when its tasks have failed: that is what must be seen."""
+    """Return a connector's state cell.
+
+    Failed tasks and lost workers take precedence, because a connector still reports RUNNING in those cases.
+    """
     if connector.state != FAILED and connector.failed:
         return Run(f"{counted(len(connector.failed), 'task')} failed", Tone.BAD)
     if connector.gone and connector.state != FAILED:
@@ -26,11 +29,12 @@ def state_cell(connector: Connector) -> Run:
 
 
 def state_run(state: str) -> Run:
+    """Return a connector or task state as coloured, lower-case text."""
     return Run(safe(state.lower()), _TONES.get(state, Tone.WARN))
 
 
 def tasks_cell(connector: Connector) -> Run:
-    """`3 of 4 running`"""
+    """Return a cell that counts a connector's running tasks, such as `3 of 4 running`."""
     total = len(connector.tasks)
     if not total:
         return Run("none", Tone.MUTED)
@@ -40,13 +44,15 @@ def tasks_cell(connector: Connector) -> Run:
 
 
 def topics_text(connector: Connector) -> str:
+    """Return a connector's topics as a comma-separated list, or `-` if it has none."""
     return safe(", ".join(connector.topics)) or "-"
 
 
 def detail_lines(connector: Connector, moment: Callable[[float], str]) -> Iterator[Line]:
-    """Why it failed comes first, in a sentence for each cause. `moment`: how times are written."""
+    """Yield a connector's failure causes, then its state, topics, group and tasks. `moment` formats timestamps."""
 
     def since(at: float | None) -> Run:
+        """Return `since TIME` as muted text, or empty text if the time is unknown."""
         return Run("" if at is None else f"   since {moment(at)}", Tone.MUTED)
 
     for who, trace in failures(connector):
@@ -62,7 +68,7 @@ def detail_lines(connector: Connector, moment: Callable[[float], str]) -> Iterat
 
 
 def trace_lines(connector: Connector) -> Iterator[Line]:
-    """Each trace once, as Java writes it."""
+    """Yield one Java stack trace for each distinct failure cause of a connector."""
     for who, trace in failures(connector):
         if trace and trace != connector.loss:
             yield ()
@@ -71,6 +77,7 @@ def trace_lines(connector: Connector) -> Iterator[Line]:
 
 
 def config_lines(connector: Connector) -> Iterator[Line]:
+    """Yield a heading and a `name = value` line for each of a connector's configs."""
     yield ()
     yield (Run("Configuration", Tone.TITLE),)
     for name, value in sorted(connector.config.items()):
@@ -78,7 +85,10 @@ def config_lines(connector: Connector) -> Iterator[Line]:
 
 
 def failures(connector: Connector) -> Sequence[tuple[str, str | None]]:
-    """Who failed with which trace; tasks with the same cause together, with the trace of the first."""
+    """Return a label and a stack trace for each failure of a connector or its tasks.
+
+    Tasks that failed with the same cause share one entry, which has the first task's trace.
+    """
     found: dict[str | None, tuple[str | None, list[int]]] = {}
     for task in connector.failed:
         found.setdefault(cause_of(task.trace), (task.trace, []))[1].append(task.id)
@@ -88,4 +98,5 @@ def failures(connector: Connector) -> Sequence[tuple[str, str | None]]:
 
 
 def _labelled(label: str, line: Line) -> Line:
+    """Prefix a line with a muted, fixed-width label."""
     return (Run(f"{label:<{_LABEL}}", Tone.MUTED), *line)

@@ -1,4 +1,4 @@
-"""Connectors worst first: what failed, then the sinks that are late, also where somebody paused them."""
+"""Sorts connectors by severity: failed connectors first, then lagging sinks, even if they are paused."""
 
 from __future__ import annotations
 
@@ -8,7 +8,10 @@ from ktui.tui.cells.lag_cells import is_late
 
 
 def by_trouble(connector: Connector, lag: GroupDetail | None) -> tuple[int, int, float, int, str]:
-    """Where it stands; `lag`: of the group of a sink, where it is known."""
+    """Return a sort key that puts failed connectors first, then lagging sinks by time lag.
+
+    `lag` is the detail of a sink's consumer group, or None if it is unknown.
+    """
     late_s = lag.behind_s or 0.0 if lag is not None and is_late(lag) else 0.0
     state, failed, name = worst_first(connector)
     is_broken = state < WANTED

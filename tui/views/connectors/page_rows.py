@@ -1,4 +1,4 @@
-"""One connector: its facts, and the rows of its tabs."""
+"""Builds the title, the summary and the rows of each tab for the connector screen."""
 
 from __future__ import annotations
 
@@ -44,18 +44,19 @@ OFFSET_COLUMNS: Final = (
     ColumnSpec("offset", "OFFSET", 30, grow=True, min_width=16),
 )
 ITSELF: Final = -1
-"""The key of the connector among its tasks."""
+"""The key of the connector's own row in the task table."""
 _CAUSES: Final = 3
 Matches = Callable[[str], bool]
 
 
 def title(name: str, connector: Connector | None) -> Line:
+    """Return the screen title: the connector's name, type and class."""
     kind = "" if connector is None else f"  {safe(connector.kind)}  {safe(connector.class_name)}"
     return (Run(safe(name), Tone.TITLE), Run(kind.rstrip(), Tone.MUTED))
 
 
 def facts(connector: Connector, groups: GroupsView) -> Iterator[Line]:
-    """Why it failed, in a sentence for each cause; then how it is."""
+    """Yield a connector's first few failure causes, then a line with its state, task count and lag."""
     causes = failures(connector)
     for who, trace in causes[:_CAUSES]:
         yield (Run(f"{who} failed: ", Tone.BAD), Run(safe(cause_of(trace) or NO_CAUSE)))
@@ -71,7 +72,7 @@ def facts(connector: Connector, groups: GroupsView) -> Iterator[Line]:
 
 
 def task_rows(connector: Connector, times: Times, now: float, matches: Matches) -> list[Row]:
-    """What failed first, and the connector itself before its tasks."""
+    """Return rows for the connector and its tasks, with failed ones first, filtered by state or worker."""
     itself = Task(ITSELF, connector.state, connector.worker, connector.trace, connector.since)
     ordered = sorted((itself, *connector.tasks), key=lambda task: (task.state != FAILED, task.id))
     return [_task(task, times, now) for task in ordered if matches(task.state) or matches(task.worker)]
@@ -89,7 +90,7 @@ def _task(task: Task, times: Times, now: float) -> Row:
 
 
 def trace_rows(connector: Connector, width: int, matches: Matches) -> list[Row]:
-    """A trace for each cause, as Java writes it, in pieces that fit."""
+    """Return rows with the Java stack trace of each failure cause, filtered by line and wrapped to `width`."""
     lines: list[Line] = []
     for who, trace in failures(connector):
         if trace is not None and trace == connector.loss:
@@ -101,7 +102,7 @@ def trace_rows(connector: Connector, width: int, matches: Matches) -> list[Row]:
 
 
 def topic_rows(connector: Connector, active: Iterable[str], topics: TopicMap, matches: Matches) -> list[Row]:
-    """Those of its configuration and those that the worker has seen it use."""
+    """Return a row for each matching topic that the connector's config names or the worker reports as active."""
     use = "reads" if connector.kind == SINK else "writes"
     named = () if connector.pattern is not None else connector.topics
     uses = dict.fromkeys(sorted({*named, *active}), use)
@@ -115,12 +116,13 @@ def topic_rows(connector: Connector, active: Iterable[str], topics: TopicMap, ma
 
 
 def _partitions(topics: TopicMap, name: str) -> Run:
+    """Return a cell with a topic's partition count, or `missing` if the topic does not exist."""
     topic = topics.get(name)
     return Run("missing", Tone.WARN) if topic is None else Run(number(topic.partition_count), Tone.MUTED)
 
 
 def setting_rows(config: Mapping[str, str | Secret], matches: Matches) -> list[Row]:
-    """By name; secrets are ***."""
+    """Return a row for each matching config, sorted by name. Secrets are shown as `***`."""
     return [
         Row(
             name,
@@ -135,6 +137,7 @@ def setting_rows(config: Mapping[str, str | Secret], matches: Matches) -> list[R
 
 
 def offset_rows(offsets: Sequence[SourceOffset], matches: Matches) -> list[Row]:
+    """Return a row for each source partition that matches, with its offset."""
     return [
         Row(place, (Run(safe(each.where)), Run(safe(each.told))))
         for place, each in enumerate(offsets)

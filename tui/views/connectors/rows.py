@@ -1,4 +1,4 @@
-"""Connectors as rows, with the lag of the groups that their sinks read with."""
+"""Builds and sorts the rows of the connector list, including the consumer lag of sinks."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ COLUMNS: Final = (
     ColumnSpec("worker", "WORKER", 22, min_width=14, rank=3),
 )
 CONNECT: Final = ColumnSpec("connect", "CONNECT", 26, min_width=14)
-"""Where there are several clusters of Kafka Connect."""
+"""The extra column that is shown when there are several Kafka Connect clusters."""
 SORTS: Final = ("state", "behind", "lag", "name")
 GREATEST_FIRST: Final = frozenset({"behind", "lag"})
 
 
 class ConnectorRows:
-    """Each is made when it is asked for; the key is its own."""
+    """The row model of the connector list. Rows are built on demand and use each connector's key."""
 
     def __init__(self, connectors: Sequence[Connector], groups: GroupsView, times: Times, now: float) -> None:
         self.connectors = connectors
@@ -71,7 +71,7 @@ class ConnectorRows:
 
 
 def lag_cells(connector: Connector, groups: GroupsView) -> tuple[Run, Run]:
-    """By how long a sink is behind, and by how many records; nothing is said of one that has committed nothing."""
+    """Return a connector's time lag and offset lag cells, which show `-` if it has no consumer group."""
     detail = groups.details.get(connector.group or "")
     has_none = connector.group is None or (groups.is_listed and connector.group not in groups.by_name)
     lag = Run(NONE, Tone.MUTED) if has_none else lag_cell(detail)
@@ -81,12 +81,17 @@ def lag_cells(connector: Connector, groups: GroupsView) -> tuple[Run, Run]:
 def ordered(
     connectors: Iterable[Connector], groups: GroupsView, column: str, *, is_reversed: bool
 ) -> Sequence[Connector]:
-    """Worst first: what failed, then what is late. Of what is not known in numbers the name decides."""
+    """Sort connectors by a column, with the most severe state or the highest lag first.
+
+    Connectors with unknown lag come last and are sorted by name.
+    """
 
     def detail(each: Connector) -> GroupDetail | None:
+        """Return the detail of a connector's consumer group, or None if it is unknown."""
         return groups.details.get(each.group or "")
 
     def number(each: Connector) -> float:
+        """Return a connector's time lag or offset lag, depending on the sort column, or -1 if it is unknown."""
         found = detail(each)
         value = None if found is None else found.behind_s if column == "behind" else found.lag
         return -1.0 if value is None else value

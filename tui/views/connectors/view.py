@@ -1,4 +1,4 @@
-"""What Kafka Connect brings in and takes out: the worst first, with why it failed."""
+"""The screen that lists Kafka Connect connectors."""
 
 from __future__ import annotations
 
@@ -36,19 +36,24 @@ ON_CONNECTOR: Final = frozenset({
 
 
 def unknown_text(view: ConnectorsView) -> str:
-    """Why no connector is known, in one line of 80 cells where somebody can do something about it."""
+    """Explain why the connector list is unavailable. The hint about configuration fits into 80 cells."""
     if not view.is_asked:
         return "Pass --kafka-connect http://HOST:8083, or set kafka_connect in the profile."
     return safe(view.reason or "Loading connectors…")
 
 
 def keys_on(connector: Connector | None, keys: Mapping[str, str]) -> Mapping[str, str]:
-    """A restart is advised only where something failed; elsewhere its key says that nothing did."""
+    """Return `keys`, omitting the restart hint unless the connector has something to restart.
+
+    The restart key still works without the hint, and reports that nothing has failed.
+    """
     can_restart = connector is not None and connector.can_restart
     return {name: words for name, words in keys.items() if can_restart or name != "restart-connector"}
 
 
 class ConnectorListView(DetailedTableView):
+    """A table of connectors, with failed ones first and the selected connector's details below it."""
+
     ABOUT = HelpPage(
         "Kafka Connect connectors, with failed ones first.",
         (
@@ -80,16 +85,18 @@ class ConnectorListView(DetailedTableView):
         self._topic: str | None = None
 
     def show_place(self, place: Place) -> None:
-        """All, or those that read or write one topic."""
+        """Show all connectors, or only those that use the topic named by the location."""
         self._topic = None if place.subject is None else str(place.subject)
         super().show_place(place)
 
     def _is_shown(self, connector: Connector) -> bool:
+        """Return whether a connector matches the name filter and uses the view's topic, if one is set."""
         return self.name_filter.matches(connector.name) and (
             self._topic is None or connector.has(self._topic)
         )
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
+        """Return the columns, including the Connect cluster if there is more than one."""
         clusters = {each.connect for each in self.state.connectors.connectors or ()}
         return (*rows.COLUMNS, rows.CONNECT) if len(clusters) > 1 else rows.COLUMNS
 
@@ -98,6 +105,7 @@ class ConnectorListView(DetailedTableView):
         super().show_model(model)
 
     def build(self) -> Steps[RowModel]:
+        """Build the row model of the filtered and sorted connectors."""
         yield from ()
         state, (column, is_reversed) = self.state, self.sort
         found = filter(self._is_shown, state.connectors.connectors or ())
@@ -105,7 +113,11 @@ class ConnectorListView(DetailedTableView):
         return rows.ConnectorRows(shown, state.groups, state.times, state.now())
 
     def wanted_groups(self) -> Wanted:
-        """Of the sinks in sight; of few all that are not known yet, for the order goes by them."""
+        """Return the consumer groups to poll, which are those of the visible sinks.
+
+        In a short list, all groups that are not loaded yet are included, because the sort order depends on
+        their lag.
+        """
         model = self.table.model
         if not isinstance(model, rows.ConnectorRows):
             return NOTHING
@@ -115,6 +127,7 @@ class ConnectorListView(DetailedTableView):
         return Wanted(has_list=True, groups=frozenset(group for group in groups if group is not None))
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Build the detail lines for the selected connector."""
         yield from ()
         found, width = self._here(), self.size.width - _SCROLLBAR
         if found is None:
@@ -126,10 +139,13 @@ class ConnectorListView(DetailedTableView):
         return (title, *told)
 
     def _here(self) -> Connector | None:
-        """The one under the cursor."""
+        """Return the connector under the cursor, or None if there is none."""
         return self.state.connectors.by_name.get(str(self.table.cursor_key))
 
     def offers(self) -> frozenset[str]:
+        """Return the table commands, plus those that create a connector, open schemas or act on the selected
+        connector.
+        """
         found = self._here()
         create = {"create-connector"} if self.state.connectors.connectors is not None else set()
         offered = (
@@ -138,17 +154,20 @@ class ConnectorListView(DetailedTableView):
         return offered if found is None else offered | ON_CONNECTOR | {"open"}
 
     def first_keys(self) -> Mapping[str, str]:
+        """Return the priority keys, which include restart only if the selected connector has a failure."""
         return keys_on(self._here(), self.KEYS)
 
     def leads(self, command: str) -> Place | None:
+        """Return the list of all schemas for `schema-here`, and the default for other commands."""
         return Place(ScreenName.SCHEMAS) if command == "schema-here" else super().leads(command)
 
     def chosen(self) -> Selection:
+        """Return the connector under the cursor as the selection."""
         found = self._here()
         return Selection() if found is None else Selection(thing=ConnectorHere(found.name, found.connect))
 
     def topic_here(self) -> str | None:
-        """The only one that it reads or writes."""
+        """Return the selected connector's topic if it has exactly one, or else None."""
         found = self._here()
         return None if found is None else found.only_topic
 
@@ -162,6 +181,7 @@ class ConnectorListView(DetailedTableView):
         return (name, Run(shown, Tone.MUTED))
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus any failure to refresh the connector list."""
         view = self.state.connectors
         if view.reason is None or view.connectors is None:
             return super().faults()
@@ -177,5 +197,6 @@ class ConnectorListView(DetailedTableView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the selected connector."""
         event.stop()
         self.post_message(Go(Place(ScreenName.CONNECTOR, str(event.key))))

@@ -1,4 +1,4 @@
-"""One dead letter: why it failed, and its record beside the original."""
+"""Shows why a dead letter failed, and compares it side by side with its original record."""
 
 from __future__ import annotations
 
@@ -27,24 +27,27 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cut, cut_line, fit_line, wrap_line
 
 _SHOWN: Final = 4_000
-"""Bytes of a value."""
+"""The maximum length of a displayed key, value or message."""
 _HEADERS: Final = 20
 _GAP: Final = 2
 _ROOMY: Final = 14
-"""Lines from which on there is room for more than the message and the records."""
+"""The height in lines from which more than the error message and the two records is shown."""
 _LEAST_TRACE: Final = 5
 _CAUSED_BY: Final = "Caused by:"
 
 
 class Pair(NamedTuple):
-    """A letter with its original, or with why there is none."""
+    """A dead letter with its original record, or with the reason why the original is unavailable."""
 
     letter: Letter
     original: Record | str
 
 
 async def read_pair(brokers: Brokers, topic: str, letter_id: LetterId) -> Pair | None:
-    """None: it is not there any more. AdapterError."""
+    """Fetch a dead letter and its original record, or return None if the dead letter no longer exists.
+
+    Raises AdapterError if the dead-letter topic cannot be read.
+    """
     partition, offset, _ = letter_id
     block = await (await TopicLog.of(brokers, topic)).block(partition, range(offset, offset + 1))
     if not block.records:
@@ -58,21 +61,29 @@ async def read_pair(brokers: Brokers, topic: str, letter_id: LetterId) -> Pair |
 
 @frozen
 class LetterTexts:
-    """A letter holds a record of another topic: the schemas of that one count, and the masks of both."""
+    """A decoder for the keys and values of dead letters.
+
+    A dead letter holds a record from another topic, so it is decoded with the source topic's schemas and masked
+    by the rules of both topics.
+    """
 
     decoder: Decoder
     masks: Masks
     topic: str
-    """Of the dead letters."""
+    """The name of the dead-letter topic."""
 
     def of(self, data: bytes | None, origin: str | None, part: RecordPart, headers: Headers = ()) -> str:
+        """Return a key or value as masked, truncated text. `origin` is the source topic, if it is known."""
         most = None if self.masks.rules_of(self.topic, part) else _SHOWN
         reading = self.decoder.read(data, origin or self.topic, part, most, headers)
         return self.masks.applied(reading, self.topic, part).text[:_SHOWN]
 
 
 def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height: int) -> Sequence[Line]:
-    """As many as there is room for; the values get what the rest leaves."""
+    """Lay out the failure, the dead letter next to its original, and the stack trace within the given size.
+
+    The record values get the height that the failure and the headings leave, and the trace gets any remainder.
+    """
     letter, original = pair
     why = list(_why(letter, width, is_roomy=height >= _ROOMY))
     half = (width - _GAP) // 2
@@ -97,7 +108,7 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
 
 
 def _trace(letter: Letter, width: int, height: int) -> Sequence[Line]:
-    """Its beginning, where the records leave room."""
+    """Return the start of a dead letter's stack trace, or no lines if it has none or `height` is too small."""
     trace = (letter.trace or "").splitlines()
     if not trace or height < _LEAST_TRACE:
         return ()
@@ -110,6 +121,7 @@ def _trace(letter: Letter, width: int, height: int) -> Sequence[Line]:
 
 
 def _why(letter: Letter, width: int, *, is_roomy: bool) -> Iterator[Line]:
+    """Yield a dead letter's exception and root cause, plus its writer and consumer group if `is_tall` is set."""
     if letter.convention is None:
         yield (_muted("No header identifies the cause or the source topic."),)
         return
@@ -134,6 +146,7 @@ def _why(letter: Letter, width: int, *, is_roomy: bool) -> Iterator[Line]:
 def _record(
     record: Record, origin: str | None, texts: LetterTexts, times: Times, width: int, height: int
 ) -> list[Line]:
+    """Format a record's key, timestamp, headers and value within the given size. JSON is indented if it fits."""
     key = texts.of(record.key, origin, RecordPart.KEY, record.headers)
     at = "unknown" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
     facts: list[Line] = [(_muted("key  "), Run(safe(key))), (_muted("time "), Run(at))]
@@ -151,4 +164,5 @@ def _record(
 
 
 def _muted(text: str) -> Run:
+    """Return text in the muted tone."""
     return Run(text, Tone.MUTED)

@@ -1,4 +1,4 @@
-"""Sending back in the console: a form, the plan, and a dialog that can stop it."""
+"""The form and the confirmation dialog for sending dead letters back."""
 
 from __future__ import annotations
 
@@ -17,7 +17,11 @@ from ktui.tui.text.sanitise import safe
 
 
 class SendBackDialog(ChangeDialog):
-    """It may take an hour, and nothing else could stop it: so closing it does, and no other key closes it."""
+    """A change dialog that sends dead letters back and stops sending when it is closed.
+
+    Sending can take an hour and cannot be stopped in any other way. Only the explicit close action dismisses
+    the dialog.
+    """
 
     def __init__(self, state: ConsoleState, change: SendBack) -> None:
         super().__init__(state, change, "Send dead letters back", action="Send")
@@ -25,16 +29,21 @@ class SendBackDialog(ChangeDialog):
         self._keep_open = False
 
     def confirmed(self) -> None:
+        """Relabel the cancel button as Stop and start sending."""
         self._cancel.set_label("Stop")
         super().confirmed()
 
     def action_leave(self) -> None:
+        """Stop sending and close the dialog."""
         self._stop.set()
         super().action_leave()
 
 
 async def send_back(app: DialogHost, chosen: Selection) -> None:
-    """A plan that is refused leads back to the form as it was filled in. Runs in a worker."""
+    """Prompt for options and send the selected dead letters back. Runs in a worker.
+
+    If the plan is rejected, the form reopens with the values that the user entered.
+    """
     here = chosen.one(LettersHere)
     if here is None:
         app.refuse(f"No dead letter is selected. Press {app.state.key('dlq')} to list dead letters.")

@@ -1,4 +1,4 @@
-"""Whose dead letters: the topics that hold some, or may."""
+"""The picker that lists possible dead-letter topics."""
 
 from __future__ import annotations
 
@@ -21,6 +21,8 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class DeadLetterTopics(TopicsView):
+    """A list of the topics that may contain dead letters, judging by their names and by connector configs."""
+
     ABOUT = HelpPage(
         "Topics that may contain dead letters.",
         (("TOPIC", "found by name or connector config; :dlq TOPIC opens any topic"),),
@@ -29,6 +31,7 @@ class DeadLetterTopics(TopicsView):
     KEYS: ClassVar[Mapping[str, str]] = {"open": "causes", "filter": "filter", "sort": "sort"}
 
     def _holds(self) -> Callable[[Topic], bool]:
+        """Return a predicate that accepts possible dead-letter topics that match the name filter."""
         matches = self.name_filter.matches
         of_connectors = {each.dead_letters for each in self.state.connectors.connectors or ()}
         return lambda topic: (
@@ -36,7 +39,8 @@ class DeadLetterTopics(TopicsView):
         )
 
     def show_place(self, place: Place) -> None:
-        self._kept_for = None  # Other connectors may be known by now.
+        """Show the list, and select its topics again in case the connectors have changed."""
+        self._kept_for = None  # More connectors may have been loaded since the last visit.
         super().show_place(place)
 
     def title(self) -> Line:
@@ -51,10 +55,12 @@ class DeadLetterTopics(TopicsView):
         return super().empty_text(model)
 
     def offers(self) -> frozenset[str]:
+        """Return only the topic list's commands for opening, filtering, sorting and copying."""
         return super().offers() & {"open", "filter", "sort", "reverse", "copy"}
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the dead letters of the selected topic."""
         event.stop()
         event.prevent_default()
         self.post_message(Go(Place(SCREEN, str(event.key))))

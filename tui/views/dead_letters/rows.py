@@ -1,4 +1,4 @@
-"""Causes and their letters as rows."""
+"""Formats dead letters and their causes as table rows."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ LETTER_COLUMNS: Final = (
 
 
 def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
-    """The cause gets the room that numbers and names do not need."""
+    """Return the columns of the cause table, sizing counts and topic names to fit and leaving the rest to CAUSE."""
     counts = () if causes is None else causes.causes
     digits = max((len(number(each.count)) for each in counts), default=0)
     longest = max((len(each.cause.topic or "") for each in counts), default=0)
@@ -41,7 +41,7 @@ def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
 
 
 def cause_row(each: CauseCount, times: Times, now: float) -> Row:
-    """Its key is the id of the cause."""
+    """Return the row for a failure cause and its dead-letter counts, keyed by the cause's ID."""
     waiting = each.count - each.sent_back
     cells: tuple[Cell, ...] = (
         Run(number(each.count)),
@@ -58,6 +58,7 @@ def cause_row(each: CauseCount, times: Times, now: float) -> Row:
 
 
 def _cause(each: CauseCount) -> Line:
+    """Return the cell with a cause's exception name and message, or a placeholder if it has neither."""
     name, message = cause_parts(each.cause)
     if not name:
         return (Run(message),) if message else (Run(NOT_TOLD, Tone.MUTED),)
@@ -72,7 +73,7 @@ def letter_row(
     now: float,
     sent_to: Mapping[str | None, Set[LetterId]] | None = None,
 ) -> Row:
-    """Its key is the id of the letter; `key`: the text of the record's."""
+    """Return the row for a dead letter, keyed by its ID. `key` is the decoded record key."""
     partition, offset, at = letter.id
     cells = (
         Run(UNKNOWN if known_time(at) is None else times.exact(at / 1000, now)),
@@ -86,6 +87,7 @@ def letter_row(
 
 
 def _state(letter: Listed, sent: Set[LetterId], sent_to: Mapping[str | None, Set[LetterId]]) -> Run:
+    """Return a cell that shows whether a dead letter is pending, has been sent back or has failed again."""
     if letter.id in sent:
         topics = [topic for topic, letters in sent_to.items() if topic and letter.id in letters]
         is_back = not topics or (letter.origin is not None and letter.origin.topic in topics)
@@ -96,7 +98,7 @@ def _state(letter: Listed, sent: Set[LetterId], sent_to: Mapping[str | None, Set
 
 
 def place_text(origin: Origin | None) -> str:
-    """`orders-3 at 12,345`"""
+    """Format the position of an original record, such as `orders-3 at 12,345`."""
     if origin is None:
         return UNKNOWN
     partition = "" if origin.partition is None else f"-{origin.partition}"
@@ -104,7 +106,7 @@ def place_text(origin: Origin | None) -> str:
 
 
 def summary(causes: Causes) -> str:
-    """`812 dead letters, 3 causes, 12 sent back`"""
+    """Summarise a dead-letter topic, such as `812 dead letters, 3 causes, 12 sent back`."""
     sent = sum(each.sent_back for each in causes.causes)
     words = f"{counted(causes.records, 'dead letter')}, {counted(len(causes.causes), 'cause')}"
     words += f", {sent:,} sent back" if sent else ""

@@ -1,4 +1,4 @@
-"""The dead letters of a topic by cause, or those of one cause; below, the one under the cursor beside its original."""
+"""The screen that shows a topic's dead letters."""
 
 from __future__ import annotations
 
@@ -44,6 +44,11 @@ _RESTS: Final = 10.0
 
 
 class DeadLettersView(DetailedTableView):
+    """A table of a dead-letter topic's failure causes, or of the dead letters with one cause.
+
+    The detail panel compares the selected dead letter with its original record.
+    """
+
     ABOUT = HelpPage(
         "Why these records failed, and which have not been sent back yet.",
         (
@@ -67,10 +72,10 @@ class DeadLettersView(DetailedTableView):
         super().__init__(state)
         self._counter = CauseCounter("")
         self._cause: str | None = None
-        """The id of the one whose letters are listed."""
+        """The ID of the cause whose dead letters are listed, or None while the causes are listed."""
         self._came_from: str | None = None
         self._is_confirmed = False
-        """Whether the topic is known to be one of dead letters: an ordinary one is not read through."""
+        """Whether the topic is known to contain dead letters. An ordinary topic is not scanned in full."""
         self._causes: FreshReader[tuple[str, Causes | None]] = FreshReader(
             state, self, self._took, self._count, period_s=PERIOD_S, rests=_RESTS
         )
@@ -80,10 +85,11 @@ class DeadLettersView(DetailedTableView):
         )
         self._decoder = decoder_of(
             state.settings, lambda: None
-        )  # A schema that came is used at the next tick.
+        )  # A schema that arrives later is used on the next tick.
         self._masks = Masks(state.settings.mask_rules)
 
     def show_place(self, place: Place) -> None:
+        """Show the causes for the location's topic, or the dead letters of the cause named by its `aspect`."""
         topic = str(place.subject)
         is_new = topic != self._topic
         if is_new:
@@ -96,7 +102,7 @@ class DeadLettersView(DetailedTableView):
             self.table.show(EMPTY_MODEL)
         super().show_place(place)
 
-    # What is read
+    # Reading
 
     @property
     def _topic(self) -> str:
@@ -104,11 +110,15 @@ class DeadLettersView(DetailedTableView):
 
     @property
     def _known(self) -> Causes | None:
+        """Return the causes counted so far, or None if none have been loaded for the current topic."""
         topic, causes = self._causes.value or ("", None)
         return causes if topic == self._topic else None
 
     async def _count(self, cluster: Cluster) -> tuple[str, Causes | None]:
-        """None: it holds none."""
+        """Continue counting dead letters by cause, and return the topic with the counts.
+
+        The counts are None if the topic is not a dead-letter topic.
+        """
         counter, operator = self._counter, cluster.operator
         topic = counter.topic
         is_told = self._is_confirmed or is_named_so(topic) or connector_of(self.state.connectors, topic)
@@ -118,10 +128,12 @@ class DeadLettersView(DetailedTableView):
         return topic, await counter.step(operator.admin, operator.state_folder, cluster_id, within_s=_STEP_S)
 
     async def _read_pair(self, cluster: Cluster) -> tuple[object, Pair | None]:
+        """Fetch the requested dead letter and its original record, and return them with the key of the request."""
         wanted = self._wanted
         return wanted, wanted and await read_pair(cluster.operator.admin, *wanted)
 
     def _took(self) -> None:
+        """Refresh the view after a read, and continue the scan immediately if records remain."""
         known = self._known
         self._is_confirmed = known is not None
         if known is not None and known.unread and self._causes.error is None:
@@ -130,29 +142,32 @@ class DeadLettersView(DetailedTableView):
             self.update_view()
 
     def update_view(self) -> None:
+        """Continue counting causes if that is due, and refresh the view."""
         if self.is_shown:
             self._causes.keep_fresh()
         super().update_view()
 
-    # What is under the cursor
+    # Selection
 
     def _cause_here(self) -> CauseCount | None:
+        """Return the cause whose dead letters are listed, or else the cause under the cursor, or None."""
         wanted = self._cause or self.table.cursor_key
         causes = () if self._known is None else self._known.causes
         return next((each for each in causes if each.cause.id == wanted), None)
 
     def _letter_here(self) -> Listed | None:
-        """Of a cause its newest."""
+        """Return the dead letter under the cursor or, in the list of causes, the selected cause's newest one."""
         cause, key = self._cause_here(), self.table.cursor_key
         letters = () if cause is None else cause.newest
         return next((each for each in letters if self._cause is None or each.id == key), None)
 
-    # What is shown
+    # Rendering
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         return rows.cause_columns(self._known) if self._cause is None else rows.LETTER_COLUMNS
 
     def build(self) -> Steps[RowModel]:
+        """Build the filtered rows for the causes, or for the open cause's dead letters, incrementally."""
         known, cause = self._known, self._cause_here()
         times, now, matches = self.state.times, self.state.now(), self.name_filter.matches
         made: list[Row] = []
@@ -175,15 +190,18 @@ class DeadLettersView(DetailedTableView):
         return TupleModel(made)
 
     def show_model(self, model: RowModel) -> None:
+        """Display new rows. After returning to the list of causes, select the cause that was open."""
         self._fit_columns()
         super().show_model(model)
         if self._came_from is not None and self.table.move_to_key(self._came_from):
             self._came_from = None
 
     def _texts(self) -> LetterTexts:
+        """Return a decoder for the keys and values in the current dead-letter topic."""
         return LetterTexts(self._decoder, self._masks, self._topic)
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Build the comparison of the selected dead letter with its original, fetching both if necessary."""
         yield from ()
         letter = self._letter_here()
         if letter is None:
@@ -230,6 +248,7 @@ class DeadLettersView(DetailedTableView):
         return "No dead letters." if self._known.is_complete else "No dead letters were read."
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus failures to read the dead-letter topic."""
         where = f"topic {self._topic}"
         unread = () if self._known is None else self._known.faults
         own = (Fault("dead letters", where, reason, self.state.now()) for reason in unread)
@@ -238,10 +257,12 @@ class DeadLettersView(DetailedTableView):
     # Commands
 
     def offers(self) -> frozenset[str]:
+        """Return the table commands except history, plus open and send back if a dead letter is selected."""
         offered = super().offers() - {"history"}
         return offered if self._letter_here() is None else offered | {"open", "send-back"}
 
     def leads(self, command: str) -> Place | None:
+        """Return the location of the selected dead letter's record for `tail-here`, or None in any other case."""
         letter = None if self._cause is None else self._letter_here()
         if letter is None or command != "tail-here":
             return None
@@ -251,6 +272,10 @@ class DeadLettersView(DetailedTableView):
         return self._topic
 
     def chosen(self) -> Selection:
+        """Return the selected cause or dead letter as the selection.
+
+        If the headers name no source topic, the connector's only topic is suggested as the target.
+        """
         cause, letter = self._cause_here(), self._letter_here()
         if cause is None or letter is None:
             return Selection()
@@ -261,6 +286,7 @@ class DeadLettersView(DetailedTableView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the selected cause's dead letters, or to the selected dead letter's record."""
         event.stop()
         self.post_message(
             Go(

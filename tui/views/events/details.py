@@ -1,4 +1,4 @@
-"""What stands below the events: what the selected story set off, in its own order, and where the past is."""
+"""Builds the lines below the event table: the selected row's details and hints for finding earlier events."""
 
 from __future__ import annotations
 
@@ -21,15 +21,19 @@ _INDENT: Final = "   "
 
 
 def _tone(kind: Kind) -> Tone:
-    """Only what is bad stands out: nearly every line of a lost broker would be a warning."""
+    """Return the tone for an event in the detail panel, which highlights only critical events.
+
+    Otherwise, almost every event caused by a lost broker would be shown as a warning.
+    """
     tone = entry_tone(kind)
     return tone if tone is Tone.BAD else Tone.NORMAL
 
 
 def past_lines(mode: Mode, *, is_recorded: bool) -> Sequence[Line]:
-    """Where to find what happened before this console came."""
+    """Return lines that explain how to view or record events from before the console was started."""
 
     def way(words: str, command: str) -> Line:
+        """Return an explanation followed by a highlighted command."""
         return (Run(words, Tone.MUTED), Run(command, Tone.KEY))
 
     if is_recorded:
@@ -40,14 +44,14 @@ def past_lines(mode: Mode, *, is_recorded: bool) -> Sequence[Line]:
 
 
 def entry_lines(entry: Entry, look: EventLook, width: int) -> Sequence[Line]:
-    """One change, whole."""
+    """Return the time and the full text of a single event, wrapped to `width`."""
     above = heading((Run(time_words(entry, look.times, look.now), Tone.MUTED),), width)
     text = Run(" ".join(in_two_cells(entry)), _tone(entry.kind))
     return (above, *((Run(_INDENT), *part) for part in wrap_line((text,), width - len(_INDENT) - 1)))
 
 
 def story_lines(story: Story, look: EventLook, width: int, height: int) -> Sequence[Line]:
-    """Nothing where the story's own line says it all."""
+    """Return a heading and as many of a group's events as fit, or no lines if its row already shows everything."""
     if not is_folded(story):
         return ()
     told = [part for part in (consequences(story), outcome(story, look.now)) if part]

@@ -1,4 +1,4 @@
-"""The stories that are shown, as lines of a file: in the order in which they happened."""
+"""Formats the listed event groups for export, in chronological order."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from ktui.tui.views.events.rows import ShownStories
 
 
 def folded_text(chosen: ShownStories, times: Times) -> Iterator[str]:
-    """A story a line."""
+    """Yield one line of text for each event group, with its start time and summary."""
     for story in chosen.stories:
         mark = OBSERVED if story.is_observed else " "
         yield f"{mark}{times.full(story.started_at)}  {folded(story)}"
 
 
 def raw_lines(chosen: ShownStories) -> Iterator[str]:
-    """An entry a line, as `ktui events --json` prints them; a story's cause first."""
+    """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
     for story in chosen.stories:
         for index in range(story.size):
             yield entry_line(story.entry(index))

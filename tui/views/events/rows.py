@@ -1,4 +1,4 @@
-"""The timeline as rows: newest story first, each in one line, the open ones followed by their entries."""
+"""Filters the timeline and presents it as rows: one per event group, followed by its events if it is expanded."""
 
 from __future__ import annotations
 
@@ -41,13 +41,13 @@ SLICE: Final = 2_000
 
 
 def is_folded(story: Story) -> bool:
-    """Whether there is more in it than its line says."""
+    """Return whether an event group has more than one event, including dropped events."""
     return story.size + story.dropped > 1
 
 
 @frozen
 class EventLook:
-    """How times and ages are written."""
+    """The time formatter and the current time, which are used to display event times and ages."""
 
     times: Times
     now: float
@@ -55,12 +55,16 @@ class EventLook:
 
 @dataclass(frozen=True, eq=False)
 class ShownStories:
-    """Stories that are shown, oldest first, and of the open ones which entries (None: all of them)."""
+    """The event groups to display, oldest first, and the events to list for those that are expanded.
+
+    `opened` maps the ID of each expanded group to the indexes of its listed events, or to None for all of them.
+    """
 
     stories: Sequence[Story] = ()
     opened: Mapping[int, Sequence[int] | None] = field(default_factory=dict)
 
     def entry_count(self, story: Story) -> int:
+        """Return the number of event rows below a group, which is 0 if the group is collapsed."""
         if story.id not in self.opened:
             return 0
         some = self.opened[story.id]
@@ -68,15 +72,15 @@ class ShownStories:
 
 
 class EventRows:
-    """Rows by number, newest first; an open story's entries come below it, in their own order."""
+    """The row model of the event table: groups newest first, with each expanded group's events below it."""
 
     def __init__(self, chosen: ShownStories, look: EventLook) -> None:
         self.chosen = chosen
         self._look = look
         self._starts: list[int] = []
-        """Rows of the open stories, rising…"""
+        """The row indexes of the expanded groups, in ascending order."""
         self._positions: list[int] = []
-        """…and their positions among the stories."""
+        """The index of each expanded group in the list of groups, parallel to `_starts`."""
         extra = 0
         count = len(chosen.stories)
         places = sorted((self._position(key) for key in chosen.opened), reverse=True)
@@ -87,10 +91,11 @@ class EventRows:
         self.count = count + extra
 
     def _position(self, story_id: int) -> int:
+        """Return the index of an event group in the list of groups, using binary search by ID."""
         return bisect_left(self.chosen.stories, story_id, key=lambda story: story.id)
 
     def at(self, index: int) -> tuple[Story, int | None]:
-        """The story of a row, and the number of the entry (None: the row is the story's own)."""
+        """Return a row's event group and the event's index in it. The index is None for the group's own row."""
         stories = self.chosen.stories
         opened = bisect_right(self._starts, index) - 1
         if opened < 0:
@@ -107,12 +112,14 @@ class EventRows:
         return stories[position - 1 - (inside - shown)], None
 
     def row(self, index: int) -> Row:
+        """Build the row at an index, which shows either a group or one of its events."""
         story, number = self.at(index)
         if number is None:
             return self._story_row(story)
         return self._entry_row(story, number)
 
     def index_of(self, key: Hashable) -> int | None:
+        """Return the row index for a group ID or a (group ID, event index) key, or None if it is not listed."""
         story_id, number = key if isinstance(key, tuple) else (key, None)
         if not isinstance(story_id, int):
             return None
@@ -135,6 +142,7 @@ class EventRows:
         return row + 1 + inside if is_there and is_it else None
 
     def _story_row(self, story: Story) -> Row:
+        """Return the summary row of an event group, or the event's own text if the group has only one."""
         time = self._time(story.started_at, is_observed=story.is_observed)
         tone = story_tone(story)
         if not is_folded(story) and story.size:
@@ -149,9 +157,11 @@ class EventRows:
         return Row(story.id, cells, sign=Run(sign, Tone.MUTED))
 
     def _outcome(self, story: Story, tone: Tone) -> Run:
+        """Return the cell that shows whether an event group is ongoing or resolved."""
         return Run(short_outcome(story, self._look.now), tone if story.is_open else Tone.MUTED)
 
     def _entry_row(self, story: Story, number: int) -> Row:
+        """Return the indented row of one event in an expanded group."""
         entry = story.entry(number)
         time = self._time(entry.at, is_observed=entry.is_observed)
         tone = entry_tone(entry.kind) if entry.kind in UNCLEAN else Tone.NORMAL
@@ -159,12 +169,13 @@ class EventRows:
         return Row((story.id, number), (time, Run(f"  {first}", tone), Run(rest, tone), Run("")))
 
     def _time(self, at: float, *, is_observed: bool) -> Run:
+        """Return a time cell, marked as approximate if the event was detected by polling."""
         mark = OBSERVED if is_observed else " "
         return Run(mark + self._look.times.exact(at, self._look.now), Tone.MUTED)
 
 
 def in_two_cells(entry: Entry) -> tuple[str, str]:
-    """What it is about and what became of it; where one text says both, its first word stands for the former."""
+    """Split an event's text into its subject and its description. Without a subject, split after the first word."""
     about, what = subject(entry), what_happened(entry)
     if about:
         return about, what
@@ -173,7 +184,7 @@ def in_two_cells(entry: Entry) -> tuple[str, str]:
 
 
 class StorySearch:
-    """Which stories match, remembered for those that did not change."""
+    """A filter that selects event groups by text and broker, and caches the results for unchanged groups."""
 
     def __init__(self, name_filter: NameFilter, broker: int | None = None) -> None:
         self._filter = name_filter
@@ -184,7 +195,10 @@ class StorySearch:
     def choose(
         self, view: TimelineView, opened: Collection[int], times: Times | None = None
     ) -> Steps[ShownStories]:
-        """The matching stories, and of the open ones the entries that match. With `times`, 01:01 matches when."""
+        """Select the matching groups incrementally, with the matching events of the groups in `opened`.
+
+        If `times` is given, a filter such as `01:01` also matches a group's start time.
+        """
         if times != self._times:
             self._times, self._known = times, {}
         stories: Sequence[Story] = view.stories
@@ -207,13 +221,14 @@ class StorySearch:
         return ShownStories(stories, entries)
 
     def _matches(self, story: Story) -> Steps[bool]:
+        """Check incrementally whether a group involves the broker and its text or topics pass the filter."""
         if self._broker is not None and not _is_about(story, self._broker):
             return False
         if self._filter.is_empty:
             return True
         wanted = self._filter.matches
         hits = any if not self._filter.is_inverse else all
-        # Only for what looks like a time: the 3 of a broker is in most of them.
+        # Match the time only if the filter looks like one, because a broker ID such as 3 occurs in most timestamps.
         is_time = ":" in self._filter.text
         when = f" {self._times.clock(story.started_at)}" if self._times and is_time else ""
         if wanted(f"{title(story)} {consequences(story)}{when}") is not self._filter.is_inverse:
@@ -228,7 +243,10 @@ class StorySearch:
         return self._filter.is_inverse
 
     def _entries(self, story: Story) -> Steps[Sequence[int] | None]:
-        """The entries whose topic matches; None (all) when none does: then the story itself was meant."""
+        """Find the indexes of a group's events whose topic matches the filter, incrementally.
+
+        Returns None, meaning all events, if no topic matches, because the filter then matched the group itself.
+        """
         found = array("i")
         start = 0
         for part in story.parts:
@@ -240,6 +258,7 @@ class StorySearch:
 
 
 def _rows(part: Part, matches: Callable[[str], bool]) -> Iterator[int]:
+    """Yield the indexes of the events in one part of a group whose topic name matches."""
     if isinstance(part, Changes):
         wanted = {number for number, name in enumerate(part.topics) if matches(name)}
         if wanted:
@@ -249,13 +268,14 @@ def _rows(part: Part, matches: Callable[[str], bool]) -> Iterator[int]:
 
 
 def _is_about(story: Story, broker: int) -> bool:
+    """Return whether an event group is about a broker, or names no broker but contains an event about it."""
     if story.broker is not None:
         return story.broker == broker
     return any(isinstance(part, Entry) and part.broker == broker for part in story.parts)
 
 
 def title_line(view: TimelineView, times: Times, now: float, about: str = "") -> Line:
-    """`Events  1,204 changes since 13:12:00`, and how many more there were once."""
+    """Return a title such as `Events  1,204 changes since 13:12:00`, plus the number of dropped events."""
     name = Run(f"Events{about}", Tone.TITLE)
     if view.since is None:
         return (name, Run("  not loaded", Tone.MUTED))

@@ -1,4 +1,4 @@
-"""What happened, in which order, and why."""
+"""The screen that lists cluster events grouped by cause, and exports them to files."""
 
 from __future__ import annotations
 
@@ -29,6 +29,8 @@ from ktui.widgets.text.cells import Line
 
 
 class EventsView(DetailedTableView):
+    """A table of cluster events, newest first, in groups that can be expanded, filtered and exported."""
+
     ABOUT = HelpPage(
         "Cluster events, newest first, grouped by cause.",
         (
@@ -59,7 +61,7 @@ class EventsView(DetailedTableView):
         return (*super().content(), self._past)
 
     def show_place(self, place: Place) -> None:
-        """Of everything, or of one broker."""
+        """Show all events, or only those of the broker named by the location."""
         broker = place.subject if isinstance(place.subject, int) else None
         if broker != self._broker:
             self._broker = broker
@@ -76,12 +78,13 @@ class EventsView(DetailedTableView):
         super().set_filter(text)
 
     def build(self) -> Steps[RowModel]:
+        """Filter the timeline incrementally and build its row model."""
         state = self.state
         chosen = yield from self._search.choose(state.timeline, self._opened, state.times)
         return events.EventRows(chosen, events.EventLook(state.times, state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
-        """What the story under the cursor set off; of a single line all that it says, as the table cuts it."""
+        """Build the list of events in the selected group, or the untruncated text of a single event."""
         yield from ()
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
@@ -111,7 +114,7 @@ class EventsView(DetailedTableView):
                     f"Most recent broker start: broker {last} ({short(at, now)})."
                 )
         whom = "" if self._broker is None else f" for broker {self._broker}"
-        # After a jump, the timeline of a replay begins about half an hour before the moment.
+        # After a seek, a replay's timeline starts about half an hour before the target time.
         when = "the console started" if self.state.player is None else self.state.times.clock(since)
         return f"No events{whom} since {when}."
 
@@ -120,6 +123,7 @@ class EventsView(DetailedTableView):
         return offered | {"open"} if self.table.cursor_key is not None else offered
 
     def run_command(self, name: str) -> None:
+        """Handle `export` in a background worker, and delegate other commands."""
         if name == "export":
             self.run_worker(self._export(), group="export", exit_on_error=False)
         else:
@@ -127,7 +131,7 @@ class EventsView(DetailedTableView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
-        """A story opens and closes; an entry leads to the thing that it is about."""
+        """Expand or collapse the selected group, or navigate to the resource of a single event."""
         event.stop()
         model = self.table.model
         if not isinstance(model, events.EventRows):
@@ -142,6 +146,7 @@ class EventsView(DetailedTableView):
             self.post_message(Go(place))
 
     def topic_here(self) -> str | None:
+        """Return the topic of the selected event, or None if it has none or an expandable group is selected."""
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return None
@@ -151,7 +156,7 @@ class EventsView(DetailedTableView):
         return story.entry(number or 0).topic if story.size else None
 
     async def _export(self) -> None:
-        """Write what is shown, folded and change by change, into the current directory."""
+        """Export the listed events to the current directory, and report the result in a notification."""
         model = self.table.model
         if isinstance(model, events.EventRows):
             sentence = await asyncio.to_thread(_written, model.chosen, self.state)
@@ -159,6 +164,7 @@ class EventsView(DetailedTableView):
 
 
 def _place_of(entry: Entry) -> Place | None:
+    """Return the location of an event's connector, topic or broker, or None if it has none."""
     if entry.connector is not None:
         return Place(ScreenName.CONNECTOR, entry.connector)
     if entry.topic is not None:
@@ -167,7 +173,10 @@ def _place_of(entry: Entry) -> Place | None:
 
 
 def _written(chosen: events.ShownStories, state: ConsoleState) -> str:
-    """Runs in a thread of its own: a large history takes a while."""
+    """Write event groups to a text file and a JSON Lines file, and return a message about the result.
+
+    This runs in a thread, because a long history is slow to write.
+    """
     stem = f"ktui-events-{state.times.moment(state.now()):%Y%m%d-%H%M%S}"
     told = {"txt": folded_text(chosen, state.times), "jsonl": raw_lines(chosen)}
     return write_new(stem, {ending: (f"{line}\n" for line in lines) for ending, lines in told.items()})
