@@ -13,7 +13,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
 
 _TONES: Final = {RUNNING: Tone.GOOD, STOPPED: Tone.MUTED, FAILED: Tone.BAD}
-_LABEL: Final = 9
+_LABEL_WIDTH: Final = 9
 
 
 def state_cell(connector: Connector) -> Run:
@@ -51,28 +51,28 @@ def topics_text(connector: Connector) -> str:
 def detail_lines(connector: Connector, moment: Callable[[float], str]) -> Iterator[Line]:
     """Yield a connector's failure causes, then its state, topics, group and tasks. `moment` formats timestamps."""
 
-    def since(at: float | None) -> Run:
+    def since_suffix(at: float | None) -> Run:
         """Return `since TIME` as muted text, or empty text if the time is unknown."""
         return Run("" if at is None else f"   since {moment(at)}", Tone.MUTED)
 
-    for who, trace in failures(connector):
-        yield (Run(f"{who} failed: ", Tone.BAD), Run(safe(cause_of(trace) or NO_CAUSE)))
-    states = (state_cell(connector), Run("   "), tasks_cell(connector), since(connector.worst_since))
-    yield _labelled("state", states)
-    yield _labelled("topics", (Run(topics_text(connector)),))
+    for instances, trace in failures(connector):
+        yield (Run(f"{instances} failed: ", Tone.BAD), Run(safe(cause_of(trace) or NO_CAUSE)))
+    states = (state_cell(connector), Run("   "), tasks_cell(connector), since_suffix(connector.worst_since))
+    yield _with_label("state", states)
+    yield _with_label("topics", (Run(topics_text(connector)),))
     if connector.group is not None:
-        yield _labelled("group", (Run(safe(connector.group)),))
+        yield _with_label("group", (Run(safe(connector.group)),))
     for task in connector.tasks:
-        told = (state_run(task.state), Run(f"   {safe(task.worker)}", Tone.MUTED), since(task.since))
-        yield _labelled(f"task {task.id}", told)
+        status = (state_run(task.state), Run(f"   {safe(task.worker)}", Tone.MUTED), since_suffix(task.since))
+        yield _with_label(f"task {task.id}", status)
 
 
 def trace_lines(connector: Connector) -> Iterator[Line]:
     """Yield one Java stack trace for each distinct failure cause of a connector."""
-    for who, trace in failures(connector):
+    for instances, trace in failures(connector):
         if trace and trace != connector.loss:
             yield ()
-            yield (Run(f"Stack trace of {who}", Tone.TITLE),)
+            yield (Run(f"Stack trace of {instances}", Tone.TITLE),)
             yield from ((Run(f"  {safe(line.strip())}", Tone.MUTED),) for line in trace.splitlines())
 
 
@@ -89,14 +89,14 @@ def failures(connector: Connector) -> Sequence[tuple[str, str | None]]:
 
     Tasks that failed with the same cause share one entry, which has the first task's trace.
     """
-    found: dict[str | None, tuple[str | None, list[int]]] = {}
+    by_cause: dict[str | None, tuple[str | None, list[int]]] = {}
     for task in connector.failed:
-        found.setdefault(cause_of(task.trace), (task.trace, []))[1].append(task.id)
+        by_cause.setdefault(cause_of(task.trace), (task.trace, []))[1].append(task.id)
     own = [("the connector", connector.trace)] if connector.state == FAILED else []
     lost = [] if connector.loss is None else [("the connector", connector.loss)]
-    return [*own, *((tasks_text(numbers), trace) for trace, numbers in found.values()), *lost]
+    return [*own, *((tasks_text(task_ids), trace) for trace, task_ids in by_cause.values()), *lost]
 
 
-def _labelled(label: str, line: Line) -> Line:
+def _with_label(label: str, line: Line) -> Line:
     """Prefix a line with a muted, fixed-width label."""
-    return (Run(f"{label:<{_LABEL}}", Tone.MUTED), *line)
+    return (Run(f"{label:<{_LABEL_WIDTH}}", Tone.MUTED), *line)

@@ -12,7 +12,7 @@ def by_trouble(connector: Connector, lag: GroupDetail | None) -> tuple[int, int,
 
     `lag` is the detail of a sink's consumer group, or None if it is unknown.
     """
-    late_s = lag.behind_s or 0.0 if lag is not None and is_late(lag) else 0.0
+    time_lag_s = lag.behind_s or 0.0 if lag is not None and is_late(lag) else 0.0
     state, failed, name = worst_first(connector)
     is_broken = state < WANTED
-    return state if is_broken else WANTED, failed, -late_s, state, name
+    return state if is_broken else WANTED, failed, -time_lag_s, state, name

@@ -45,7 +45,7 @@ OFFSET_COLUMNS: Final = (
 )
 ITSELF: Final = -1
 """The key of the connector's own row in the task table."""
-_CAUSES: Final = 3
+_MAX_CAUSES: Final = 3
 Matches = Callable[[str], bool]
 
 
@@ -58,27 +58,27 @@ def title(name: str, connector: Connector | None) -> Line:
 def facts(connector: Connector, groups: GroupsView) -> Iterator[Line]:
     """Yield a connector's first few failure causes, then a line with its state, task count and lag."""
     causes = failures(connector)
-    for who, trace in causes[:_CAUSES]:
-        yield (Run(f"{who} failed: ", Tone.BAD), Run(safe(cause_of(trace) or NO_CAUSE)))
-    if len(causes) > _CAUSES:
-        yield (Run(f"and {counted(len(causes) - _CAUSES, 'other cause')}", Tone.MUTED),)
+    for instances, trace in causes[:_MAX_CAUSES]:
+        yield (Run(f"{instances} failed: ", Tone.BAD), Run(safe(cause_of(trace) or NO_CAUSE)))
+    if len(causes) > _MAX_CAUSES:
+        yield (Run(f"and {counted(len(causes) - _MAX_CAUSES, 'other cause')}", Tone.MUTED),)
     state: Line = (state_cell(connector), Run("   "), tasks_cell(connector))
     if connector.group is not None:
-        behind, lag = lag_cells(connector, groups)
-        late = (Run("   time lag ", Tone.MUTED), behind) if behind.text not in ("", NONE) else ()
+        time_lag, lag = lag_cells(connector, groups)
+        time_lag_runs = (Run("   time lag ", Tone.MUTED), time_lag) if time_lag.text not in ("", NONE) else ()
         group = Run(f"   group {safe(connector.group)}", Tone.MUTED)
-        state = (*state, *late, Run("   lag ", Tone.MUTED), lag, group)
+        state = (*state, *time_lag_runs, Run("   lag ", Tone.MUTED), lag, group)
     yield state
 
 
 def task_rows(connector: Connector, times: Times, now: float, matches: Matches) -> list[Row]:
     """Return rows for the connector and its tasks, with failed ones first, filtered by state or worker."""
-    itself = Task(ITSELF, connector.state, connector.worker, connector.trace, connector.since)
-    ordered = sorted((itself, *connector.tasks), key=lambda task: (task.state != FAILED, task.id))
-    return [_task(task, times, now) for task in ordered if matches(task.state) or matches(task.worker)]
+    connector_entry = Task(ITSELF, connector.state, connector.worker, connector.trace, connector.since)
+    ordered = sorted((connector_entry, *connector.tasks), key=lambda task: (task.state != FAILED, task.id))
+    return [_task_row(task, times, now) for task in ordered if matches(task.state) or matches(task.worker)]
 
 
-def _task(task: Task, times: Times, now: float) -> Row:
+def _task_row(task: Task, times: Times, now: float) -> Row:
     cells = (
         Run("connector" if task.id == ITSELF else str(task.id)),
         state_run(task.state),
@@ -92,30 +92,32 @@ def _task(task: Task, times: Times, now: float) -> Row:
 def trace_rows(connector: Connector, width: int, matches: Matches) -> list[Row]:
     """Return rows with the Java stack trace of each failure cause, filtered by line and wrapped to `width`."""
     lines: list[Line] = []
-    for who, trace in failures(connector):
+    for instances, trace in failures(connector):
         if trace is not None and trace == connector.loss:
             continue
-        lines.append((Run(who, Tone.TITLE),))
-        told = (safe(line.strip()) for line in (trace or NO_CAUSE).splitlines())
-        lines += (piece for line in told if matches(line) for piece in wrap_line((Run(f"  {line}"),), width))
-    return [Row(place, (line,)) for place, line in enumerate(lines)]
+        lines.append((Run(instances, Tone.TITLE),))
+        trace_lines = (safe(line.strip()) for line in (trace or NO_CAUSE).splitlines())
+        lines += (
+            piece for line in trace_lines if matches(line) for piece in wrap_line((Run(f"  {line}"),), width)
+        )
+    return [Row(index, (line,)) for index, line in enumerate(lines)]
 
 
 def topic_rows(connector: Connector, active: Iterable[str], topics: TopicMap, matches: Matches) -> list[Row]:
     """Return a row for each matching topic that the connector's config names or the worker reports as active."""
     use = "reads" if connector.kind == SINK else "writes"
-    named = () if connector.pattern is not None else connector.topics
-    uses = dict.fromkeys(sorted({*named, *active}), use)
+    configured = () if connector.pattern is not None else connector.topics
+    uses = dict.fromkeys(sorted({*configured, *active}), use)
     if connector.dead_letters is not None:
         uses[connector.dead_letters] = "dead letters"
     return [
-        Row(name, (Run(safe(name)), Run(word, Tone.MUTED), _partitions(topics, name)))
-        for name, word in uses.items()
+        Row(name, (Run(safe(name)), Run(usage, Tone.MUTED), _partition_count_cell(topics, name)))
+        for name, usage in uses.items()
         if matches(name)
     ]
 
 
-def _partitions(topics: TopicMap, name: str) -> Run:
+def _partition_count_cell(topics: TopicMap, name: str) -> Run:
     """Return a cell with a topic's partition count, or `missing` if the topic does not exist."""
     topic = topics.get(name)
     return Run("missing", Tone.WARN) if topic is None else Run(number(topic.partition_count), Tone.MUTED)
@@ -139,7 +141,7 @@ def setting_rows(config: Mapping[str, str | Secret], matches: Matches) -> list[R
 def offset_rows(offsets: Sequence[SourceOffset], matches: Matches) -> list[Row]:
     """Return a row for each source partition that matches, with its offset."""
     return [
-        Row(place, (Run(safe(each.where)), Run(safe(each.told))))
-        for place, each in enumerate(offsets)
-        if matches(each.where)
+        Row(index, (Run(safe(offset.where)), Run(safe(offset.told))))
+        for index, offset in enumerate(offsets)
+        if matches(offset.where)
     ]

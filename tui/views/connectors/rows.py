@@ -42,30 +42,30 @@ class ConnectorRows:
         self._groups = groups
         self._times = times
         self._now = now
-        self._places = {each.key: place for place, each in enumerate(connectors)}
+        self._index_by_key = {connector.key: index for index, connector in enumerate(connectors)}
 
     @property
     def count(self) -> int:
         return len(self.connectors)
 
     def index_of(self, key: Hashable) -> int | None:
-        return self._places.get(key) if isinstance(key, str) else None
+        return self._index_by_key.get(key) if isinstance(key, str) else None
 
     def row(self, index: int) -> Row:
-        each = self.connectors[index]
-        since = each.worst_since
+        connector = self.connectors[index]
+        since = connector.worst_since
         return Row(
-            each.key,
+            connector.key,
             (
-                Run(safe(each.name)),
-                state_cell(each),
+                Run(safe(connector.name)),
+                state_cell(connector),
                 Run(UNKNOWN if since is None else self._times.short(since, self._now), Tone.MUTED),
-                tasks_cell(each),
-                *lag_cells(each, self._groups),
-                Run(safe(each.kind), Tone.MUTED),
-                Run(topics_text(each), Tone.MUTED),
-                Run(safe(each.worker), Tone.MUTED),
-                Run(safe(each.connect), Tone.MUTED),
+                tasks_cell(connector),
+                *lag_cells(connector, self._groups),
+                Run(safe(connector.kind), Tone.MUTED),
+                Run(topics_text(connector), Tone.MUTED),
+                Run(safe(connector.worker), Tone.MUTED),
+                Run(safe(connector.connect), Tone.MUTED),
             ),
         )
 
@@ -73,8 +73,8 @@ class ConnectorRows:
 def lag_cells(connector: Connector, groups: GroupsView) -> tuple[Run, Run]:
     """Return a connector's time lag and offset lag cells, which show `-` if it has no consumer group."""
     detail = groups.details.get(connector.group or "")
-    has_none = connector.group is None or (groups.is_listed and connector.group not in groups.by_name)
-    lag = Run(NONE, Tone.MUTED) if has_none else lag_cell(detail)
+    has_no_group = connector.group is None or (groups.is_listed and connector.group not in groups.by_name)
+    lag = Run(NONE, Tone.MUTED) if has_no_group else lag_cell(detail)
     return lag if lag.text == NONE else behind_cell(detail), lag
 
 
@@ -86,19 +86,19 @@ def ordered(
     Connectors with unknown lag come last and are sorted by name.
     """
 
-    def detail(each: Connector) -> GroupDetail | None:
+    def group_detail(connector: Connector) -> GroupDetail | None:
         """Return the detail of a connector's consumer group, or None if it is unknown."""
-        return groups.details.get(each.group or "")
+        return groups.details.get(connector.group or "")
 
-    def number(each: Connector) -> float:
+    def lag_value(connector: Connector) -> float:
         """Return a connector's time lag or offset lag, depending on the sort column, or -1 if it is unknown."""
-        found = detail(each)
-        value = None if found is None else found.behind_s if column == "behind" else found.lag
+        group = group_detail(connector)
+        value = None if group is None else group.behind_s if column == "behind" else group.lag
         return -1.0 if value is None else value
 
     keys: dict[str, Callable[[Connector], tuple[object, ...]]] = {
-        "state": lambda each: by_trouble(each, detail(each)),
-        "name": lambda each: (each.name,),
+        "state": lambda connector: by_trouble(connector, group_detail(connector)),
+        "name": lambda connector: (connector.name,),
     }
-    key = keys.get(column, lambda each: (-number(each), each.name))
+    key = keys.get(column, lambda connector: (-lag_value(connector), connector.name))
     return sorted(connectors, key=key, reverse=is_reversed)

@@ -28,7 +28,7 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 from ktui.widgets.text.fitting import wrap_line
 
-_SCROLLBAR: Final = 1
+_SCROLLBAR_WIDTH: Final = 1
 ON_CONNECTOR: Final = frozenset({
     "pause-connector", "resume-connector", "stop-connector", "delete-connector", "delete",
     "edit-connector", "edit-config", "restart-connector",
@@ -48,7 +48,7 @@ def keys_on(connector: Connector | None, keys: Mapping[str, str]) -> Mapping[str
     The restart key still works without the hint, and reports that nothing has failed.
     """
     can_restart = connector is not None and connector.can_restart
-    return {name: words for name, words in keys.items() if can_restart or name != "restart-connector"}
+    return {name: label for name, label in keys.items() if can_restart or name != "restart-connector"}
 
 
 class ConnectorListView(DetailedTableView):
@@ -89,7 +89,7 @@ class ConnectorListView(DetailedTableView):
         self._topic = None if place.subject is None else str(place.subject)
         super().show_place(place)
 
-    def _is_shown(self, connector: Connector) -> bool:
+    def _matches_filters(self, connector: Connector) -> bool:
         """Return whether a connector matches the name filter and uses the view's topic, if one is set."""
         return self.name_filter.matches(connector.name) and (
             self._topic is None or connector.has(self._topic)
@@ -97,7 +97,7 @@ class ConnectorListView(DetailedTableView):
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Return the columns, including the Connect cluster if there is more than one."""
-        clusters = {each.connect for each in self.state.connectors.connectors or ()}
+        clusters = {connector.connect for connector in self.state.connectors.connectors or ()}
         return (*rows.COLUMNS, rows.CONNECT) if len(clusters) > 1 else rows.COLUMNS
 
     def show_model(self, model: RowModel) -> None:
@@ -108,8 +108,8 @@ class ConnectorListView(DetailedTableView):
         """Build the row model of the filtered and sorted connectors."""
         yield from ()
         state, (column, is_reversed) = self.state, self.sort
-        found = filter(self._is_shown, state.connectors.connectors or ())
-        shown = rows.ordered(found, state.groups, column, is_reversed=is_reversed)
+        matching = filter(self._matches_filters, state.connectors.connectors or ())
+        shown = rows.ordered(matching, state.groups, column, is_reversed=is_reversed)
         return rows.ConnectorRows(shown, state.groups, state.times, state.now())
 
     def wanted_groups(self) -> Wanted:
@@ -123,22 +123,26 @@ class ConnectorListView(DetailedTableView):
             return NOTHING
         groups = {model.connectors[row].group for row in self.table.visible_rows}
         if model.count <= ASKED:
-            groups |= {each.group for each in model.connectors if each.group not in self.state.groups.details}
+            groups |= {
+                connector.group
+                for connector in model.connectors
+                if connector.group not in self.state.groups.details
+            }
         return Wanted(has_list=True, groups=frozenset(group for group in groups if group is not None))
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected connector."""
         yield from ()
-        found, width = self._here(), self.size.width - _SCROLLBAR
-        if found is None:
+        connector, width = self._selected_connector(), self.size.width - _SCROLLBAR_WIDTH
+        if connector is None:
             return ()
         state, now = self.state, self.state.now()
-        title = heading((Run(safe(found.name), Tone.TITLE),), width)
-        lines = detail_lines(found, lambda at: state.times.short(at, now))
-        told = (piece for line in lines for piece in wrap_line(line, width))
-        return (title, *told)
+        title = heading((Run(safe(connector.name), Tone.TITLE),), width)
+        lines = detail_lines(connector, lambda at: state.times.short(at, now))
+        wrapped = (piece for line in lines for piece in wrap_line(line, width))
+        return (title, *wrapped)
 
-    def _here(self) -> Connector | None:
+    def _selected_connector(self) -> Connector | None:
         """Return the connector under the cursor, or None if there is none."""
         return self.state.connectors.by_name.get(str(self.table.cursor_key))
 
@@ -146,16 +150,16 @@ class ConnectorListView(DetailedTableView):
         """Return the table commands, plus those that create a connector, open schemas or act on the selected
         connector.
         """
-        found = self._here()
+        connector = self._selected_connector()
         create = {"create-connector"} if self.state.connectors.connectors is not None else set()
         offered = (
             super().offers() | create | ({"schema-here"} if self.state.settings.schema_registry else set())
         )
-        return offered if found is None else offered | ON_CONNECTOR | {"open"}
+        return offered if connector is None else offered | ON_CONNECTOR | {"open"}
 
     def first_keys(self) -> Mapping[str, str]:
         """Return the priority keys, which include restart only if the selected connector has a failure."""
-        return keys_on(self._here(), self.KEYS)
+        return keys_on(self._selected_connector(), self.KEYS)
 
     def leads(self, command: str) -> Place | None:
         """Return the list of all schemas for `schema-here`, and the default for other commands."""
@@ -163,34 +167,38 @@ class ConnectorListView(DetailedTableView):
 
     def chosen(self) -> Selection:
         """Return the connector under the cursor as the selection."""
-        found = self._here()
-        return Selection() if found is None else Selection(thing=ConnectorHere(found.name, found.connect))
+        connector = self._selected_connector()
+        return (
+            Selection()
+            if connector is None
+            else Selection(thing=ConnectorHere(connector.name, connector.connect))
+        )
 
     def topic_here(self) -> str | None:
         """Return the selected connector's topic if it has exactly one, or else None."""
-        found = self._here()
-        return None if found is None else found.only_topic
+        connector = self._selected_connector()
+        return None if connector is None else connector.only_topic
 
     def title(self) -> Line:
-        about = "" if self._topic is None else f" using {safe(self._topic)}"
-        name = Run(f"Connectors{about}", Tone.TITLE)
-        known = self.state.connectors.connectors
-        if known is None:
+        suffix = "" if self._topic is None else f" using {safe(self._topic)}"
+        name = Run(f"Connectors{suffix}", Tone.TITLE)
+        connectors = self.state.connectors.connectors
+        if connectors is None:
             return (name,)
-        shown = f"  {number(self.table.model.count)} of {number(len(known))}"
+        shown = f"  {number(self.table.model.count)} of {number(len(connectors))}"
         return (name, Run(shown, Tone.MUTED))
 
     def faults(self) -> Sequence[Fault]:
         """Return the cluster's read failures, plus any failure to refresh the connector list."""
-        view = self.state.connectors
-        if view.reason is None or view.connectors is None:
+        snapshot = self.state.connectors
+        if snapshot.reason is None or snapshot.connectors is None:
             return super().faults()
-        return (*super().faults(), Fault("connectors", "Kafka Connect", view.reason, view.since))
+        return (*super().faults(), Fault("connectors", "Kafka Connect", snapshot.reason, snapshot.since))
 
     def empty_text(self, model: RowModel) -> str:
-        view = self.state.connectors
-        if view.connectors is None:
-            return unknown_text(view)
+        snapshot = self.state.connectors
+        if snapshot.connectors is None:
+            return unknown_text(snapshot)
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         return "There are no connectors."

@@ -26,13 +26,13 @@ from ktui.tui.views.tail.json_colours import coloured
 from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cut, cut_line, fit_line, wrap_line
 
-_SHOWN: Final = 4_000
+_MAX_TEXT_LENGTH: Final = 4_000
 """The maximum length of a displayed key, value or message."""
-_HEADERS: Final = 20
+_MAX_HEADERS: Final = 20
 _GAP: Final = 2
-_ROOMY: Final = 14
+_MIN_FULL_LAYOUT_HEIGHT: Final = 14
 """The height in lines from which more than the error message and the two records is shown."""
-_LEAST_TRACE: Final = 5
+_MIN_TRACE_HEIGHT: Final = 5
 _CAUSED_BY: Final = "Caused by:"
 
 
@@ -74,9 +74,9 @@ class LetterTexts:
 
     def of(self, data: bytes | None, origin: str | None, part: RecordPart, headers: Headers = ()) -> str:
         """Return a key or value as masked, truncated text. `origin` is the source topic, if it is known."""
-        most = None if self.masks.rules_of(self.topic, part) else _SHOWN
-        reading = self.decoder.read(data, origin or self.topic, part, most, headers)
-        return self.masks.applied(reading, self.topic, part).text[:_SHOWN]
+        limit = None if self.masks.rules_of(self.topic, part) else _MAX_TEXT_LENGTH
+        decoded = self.decoder.read(data, origin or self.topic, part, limit, headers)
+        return self.masks.applied(decoded, self.topic, part).text[:_MAX_TEXT_LENGTH]
 
 
 def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height: int) -> Sequence[Line]:
@@ -85,9 +85,9 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
     The record values get the height that the failure and the headings leave, and the trace gets any remainder.
     """
     letter, original = pair
-    why = list(_why(letter, width, is_roomy=height >= _ROOMY))
+    failure = list(_failure_lines(letter, width, is_tall=height >= _MIN_FULL_LAYOUT_HEIGHT))
     half = (width - _GAP) // 2
-    room, origin = height - len(why) - 1, letter.cause.topic
+    record_height, origin = height - len(failure) - 1, letter.cause.topic
     left = [heading((Run("Dead letter", Tone.TITLE), _muted(f"  {letter.id[0]}:{letter.id[1]}")), half)]
     right = [heading((Run("Original", Tone.TITLE), _muted(f"  {place_text(letter.origin)}")), half)]
     if letter.is_partial:
@@ -95,72 +95,78 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
             (_muted("The key or value is missing, so the original record is sent instead."),), half
         )
     else:
-        left += _record(letter.record, origin, texts, times, half, room)
+        left += _record_lines(letter.record, origin, texts, times, half, record_height)
     if isinstance(original, str):
         right += wrap_line((Run(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
     else:
         if not letter.is_partial and (parts := differing_parts(letter, original)):
             right.append((Run(f"▲ Differences: {', '.join(parts)}", Tone.WARN),))
-        right += _record(original, origin, texts, times, half, room + 1 - len(right))
-    both = zip_longest(left, right, fillvalue=())
-    lines = [*why, *((*fit_line(one, half), Run(" " * _GAP), *cut_line(other, half)) for one, other in both)]
-    return (*lines, *_trace(letter, width, height - len(lines)))
+        right += _record_lines(original, origin, texts, times, half, record_height + 1 - len(right))
+    pairs = zip_longest(left, right, fillvalue=())
+    lines = [
+        *failure,
+        *(
+            (*fit_line(left_line, half), Run(" " * _GAP), *cut_line(right_line, half))
+            for left_line, right_line in pairs
+        ),
+    ]
+    return (*lines, *_stack_trace_lines(letter, width, height - len(lines)))
 
 
-def _trace(letter: Letter, width: int, height: int) -> Sequence[Line]:
+def _stack_trace_lines(letter: Letter, width: int, height: int) -> Sequence[Line]:
     """Return the start of a dead letter's stack trace, or no lines if it has none or `height` is too small."""
     trace = (letter.trace or "").splitlines()
-    if not trace or height < _LEAST_TRACE:
+    if not trace or height < _MIN_TRACE_HEIGHT:
         return ()
     title = heading((Run("Stack trace", Tone.TITLE), _muted(f"  {counted(len(trace), 'line')}")), width)
     return (
         (),
         title,
-        *((_muted(cut(safe(line[:_SHOWN].expandtabs(4)), width)),) for line in trace[: height - 2]),
+        *((_muted(cut(safe(line[:_MAX_TEXT_LENGTH].expandtabs(4)), width)),) for line in trace[: height - 2]),
     )
 
 
-def _why(letter: Letter, width: int, *, is_roomy: bool) -> Iterator[Line]:
+def _failure_lines(letter: Letter, width: int, *, is_tall: bool) -> Iterator[Line]:
     """Yield a dead letter's exception and root cause, plus its writer and consumer group if `is_tall` is set."""
     if letter.convention is None:
         yield (_muted("No header identifies the cause or the source topic."),)
         return
     exception = letter.cause.exception or ""
-    name = exception if is_roomy else exception.rpartition(".")[2]
-    message = " ".join((letter.message or "")[:_SHOWN].split())
-    told = (Run(safe(name), Tone.BAD), Run(f"{': ' if name and message else ''}{safe(message)}"))
-    yield from wrap_line(told, width)[: 3 if is_roomy else 2]
+    name = exception if is_tall else exception.rpartition(".")[2]
+    message = " ".join((letter.message or "")[:_MAX_TEXT_LENGTH].split())
+    summary = (Run(safe(name), Tone.BAD), Run(f"{': ' if name and message else ''}{safe(message)}"))
+    yield from wrap_line(summary, width)[: 3 if is_tall else 2]
     trace = (letter.trace or "").splitlines()
-    deepest = next((line for line in reversed(trace) if line.startswith(_CAUSED_BY)), None)
-    if deepest is not None:
-        yield (Run(cut(safe(deepest[:_SHOWN]), width)),)
+    root_cause = next((line for line in reversed(trace) if line.startswith(_CAUSED_BY)), None)
+    if root_cause is not None:
+        yield (Run(cut(safe(root_cause[:_MAX_TEXT_LENGTH]), width)),)
     if len(topics := letter.source_topics) > 1:
-        names = safe(", ".join(topics)[:_SHOWN])
+        names = safe(", ".join(topics)[:_MAX_TEXT_LENGTH])
         yield (Run(cut(f"▲ The headers name several source topics: {names}", width), Tone.WARN),)
-    if is_roomy:
+    if is_tall:
         failed = "" if letter.group is None else f" Failed in consumer group {safe(letter.group)}."
         yield (_muted(cut(f"Written by {letter.writer}.{failed}", width)),)
         yield ()
 
 
-def _record(
-    record: Record, origin: str | None, texts: LetterTexts, times: Times, width: int, height: int
+def _record_lines(
+    record: Record, origin: str | None, decoder: LetterTexts, times: Times, width: int, height: int
 ) -> list[Line]:
     """Format a record's key, timestamp, headers and value within the given size. JSON is indented if it fits."""
-    key = texts.of(record.key, origin, RecordPart.KEY, record.headers)
-    at = "unknown" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
-    facts: list[Line] = [(_muted("key  "), Run(safe(key))), (_muted("time "), Run(at))]
-    for name, content in own_headers(record.headers)[:_HEADERS]:
+    key = decoder.of(record.key, origin, RecordPart.KEY, record.headers)
+    timestamp = "unknown" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
+    metadata: list[Line] = [(_muted("key  "), Run(safe(key))), (_muted("time "), Run(timestamp))]
+    for name, content in own_headers(record.headers)[:_MAX_HEADERS]:
         shown = "null" if content is None else content[:width].decode("utf-8", "backslashreplace")
-        facts.append((_muted(f"{safe(name)} "), Run(safe(shown))))
-    text = texts.of(record.value, origin, RecordPart.VALUE, record.headers)
+        metadata.append((_muted(f"{safe(name)} "), Run(safe(shown))))
+    text = decoder.of(record.value, origin, RecordPart.VALUE, record.headers)
     if not is_json(text):
         value = list(wrap_line((Run(safe(" ".join(text.split()))),), width))
-    elif len(parts := laid_out(text)) + len(facts) <= height:
+    elif len(parts := laid_out(text)) + len(metadata) <= height:
         value = [piece for part in parts for piece in wrap_line(coloured(part), width)]
     else:
         value = list(wrap_line(coloured(" ".join(part.strip() for part in parts)), width))
-    return [*facts[: max(1, height - len(value), height // 3)], *value][: max(0, height)]
+    return [*metadata[: max(1, height - len(value), height // 3)], *value][: max(0, height)]
 
 
 def _muted(text: str) -> Run:

@@ -44,23 +44,30 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
 
     If the plan is rejected, the form reopens with the values that the user entered.
     """
-    here = chosen.one(LettersHere)
-    if here is None:
+    selected = chosen.one(LettersHere)
+    if selected is None:
         app.refuse(f"No dead letter is selected. Press {app.state.key('dlq')} to list dead letters.")
         return
     operation, now = BY_NAME["send-back"], Now(app.state.clock_ms, app.state.times.shown_zone)
-    known = dict(here.values) if here.only is None else {**here.values, "first": None, "rate": 1}
-    what = f"cause {here.cause}" if here.only is None else "dead letter {}:{}".format(*here.only)
-    typed: Mapping[str, str] | None = None
+    fixed_values = (
+        dict(selected.values) if selected.only is None else {**selected.values, "first": None, "rate": 1}
+    )
+    description = (
+        f"cause {selected.cause}" if selected.only is None else "dead letter {}:{}".format(*selected.only)
+    )
+    form_values: Mapping[str, str] | None = None
     while True:
-        title = f"Send back {what} from {safe(here.topic)}"
-        form = ChangeForm(operation, title, known, now, app.state.newest, offered={"to": here.to})
-        if typed is not None:
-            form.refill(typed, "")
-        if (typed := await app.push_screen_wait(form)) is None:
+        title = f"Send back {description} from {safe(selected.topic)}"
+        form = ChangeForm(operation, title, fixed_values, now, app.state.newest, offered={"to": selected.to})
+        if form_values is not None:
+            form.refill(form_values, "")
+        if (form_values := await app.push_screen_wait(form)) is None:
             return
         dialog = SendBackDialog(
-            app.state, operation.asked({**known, **values_typed(operation, typed, now, known=known)})
+            app.state,
+            operation.asked(
+                {**fixed_values, **values_typed(operation, form_values, now, known=fixed_values)}
+            ),
         )
         await app.push_screen_wait(dialog)
         if not dialog.is_refused:

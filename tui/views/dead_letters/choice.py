@@ -33,9 +33,9 @@ class DeadLetterTopics(TopicsView):
     def _holds(self) -> Callable[[Topic], bool]:
         """Return a predicate that accepts possible dead-letter topics that match the name filter."""
         matches = self.name_filter.matches
-        of_connectors = {each.dead_letters for each in self.state.connectors.connectors or ()}
+        connector_topics = {connector.dead_letters for connector in self.state.connectors.connectors or ()}
         return lambda topic: (
-            (is_worth_a_look(topic.name) or topic.name in of_connectors) and matches(topic.name)
+            (is_worth_a_look(topic.name) or topic.name in connector_topics) and matches(topic.name)
         )
 
     def show_place(self, place: Place) -> None:

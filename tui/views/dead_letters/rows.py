@@ -27,8 +27,8 @@ LETTER_COLUMNS: Final = (
 def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
     """Return the columns of the cause table, sizing counts and topic names to fit and leaving the rest to CAUSE."""
     counts = () if causes is None else causes.causes
-    digits = max((len(number(each.count)) for each in counts), default=0)
-    longest = max((len(each.cause.topic or "") for each in counts), default=0)
+    digits = max((len(number(entry.count)) for entry in counts), default=0)
+    longest = max((len(entry.cause.topic or "") for entry in counts), default=0)
     return (
         ColumnSpec("count", "COUNT", max(5, digits), Align.RIGHT),
         ColumnSpec("waiting", "PENDING", max(7, digits), Align.RIGHT),
@@ -42,12 +42,12 @@ def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
 
 def cause_row(each: CauseCount, times: Times, now: float) -> Row:
     """Return the row for a failure cause and its dead-letter counts, keyed by the cause's ID."""
-    waiting = each.count - each.sent_back
+    pending = each.count - each.sent_back
     cells: tuple[Cell, ...] = (
         Run(number(each.count)),
-        Run(number(waiting), Tone.WARN if waiting else Tone.MUTED),
+        Run(number(pending), Tone.WARN if pending else Tone.MUTED),
         Run(safe(each.cause.topic or UNKNOWN)),
-        _cause(each),
+        _cause_cell(each),
         *(
             Run(UNKNOWN if at is None else times.short(at / 1000, now))
             for at in (each.first_ms, each.last_ms)
@@ -57,9 +57,9 @@ def cause_row(each: CauseCount, times: Times, now: float) -> Row:
     return Row(each.cause.id, cells)
 
 
-def _cause(each: CauseCount) -> Line:
+def _cause_cell(entry: CauseCount) -> Line:
     """Return the cell with a cause's exception name and message, or a placeholder if it has neither."""
-    name, message = cause_parts(each.cause)
+    name, message = cause_parts(entry.cause)
     if not name:
         return (Run(message),) if message else (Run(NOT_TOLD, Tone.MUTED),)
     return Run(name), Run(f"  {message}", Tone.MUTED)
@@ -81,17 +81,17 @@ def letter_row(
         Run(number(offset)),
         Run(safe(key)),
         Run(place_text(letter.origin)),
-        _state(letter, sent, sent_to or {}),
+        _state_cell(letter, sent, sent_to or {}),
     )
     return Row(letter.id, cells)
 
 
-def _state(letter: Listed, sent: Set[LetterId], sent_to: Mapping[str | None, Set[LetterId]]) -> Run:
+def _state_cell(letter: Listed, sent: Set[LetterId], sent_to: Mapping[str | None, Set[LetterId]]) -> Run:
     """Return a cell that shows whether a dead letter is pending, has been sent back or has failed again."""
     if letter.id in sent:
         topics = [topic for topic, letters in sent_to.items() if topic and letter.id in letters]
-        is_back = not topics or (letter.origin is not None and letter.origin.topic in topics)
-        return Run("sent back" if is_back else f"sent to {safe(topics[-1])}", Tone.GOOD)
+        went_to_source = not topics or (letter.origin is not None and letter.origin.topic in topics)
+        return Run("sent back" if went_to_source else f"sent to {safe(topics[-1])}", Tone.GOOD)
     if letter.returns >= MOST_RETURNS:
         return Run("failed 3 times", Tone.BAD)
     return Run("failed again", Tone.WARN) if letter.returns else Run("pending")
@@ -107,7 +107,7 @@ def place_text(origin: Origin | None) -> str:
 
 def summary(causes: Causes) -> str:
     """Summarise a dead-letter topic, such as `812 dead letters, 3 causes, 12 sent back`."""
-    sent = sum(each.sent_back for each in causes.causes)
-    words = f"{counted(causes.records, 'dead letter')}, {counted(len(causes.causes), 'cause')}"
-    words += f", {sent:,} sent back" if sent else ""
-    return words + (f" (reading, {causes.unread:,} left)" if causes.unread else "")
+    sent = sum(entry.sent_back for entry in causes.causes)
+    text = f"{counted(causes.records, 'dead letter')}, {counted(len(causes.causes), 'cause')}"
+    text += f", {sent:,} sent back" if sent else ""
+    return text + (f" (reading, {causes.unread:,} left)" if causes.unread else "")

@@ -39,8 +39,8 @@ if TYPE_CHECKING:
 
 PERIOD_S: Final = 3.0
 PAIR_S: Final = 60.0
-_STEP_S: Final = 0.5
-_RESTS: Final = 10.0
+_SCAN_STEP_S: Final = 0.5
+_DURATION_FACTOR: Final = 10.0
 
 
 class DeadLettersView(DetailedTableView):
@@ -71,17 +71,17 @@ class DeadLettersView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._counter = CauseCounter("")
-        self._cause: str | None = None
+        self._cause_id: str | None = None
         """The ID of the cause whose dead letters are listed, or None while the causes are listed."""
-        self._came_from: str | None = None
+        self._previous_cause_id: str | None = None
         self._is_confirmed = False
         """Whether the topic is known to contain dead letters. An ordinary topic is not scanned in full."""
-        self._causes: FreshReader[tuple[str, Causes | None]] = FreshReader(
-            state, self, self._took, self._count, period_s=PERIOD_S, rests=_RESTS
+        self._cause_reader: FreshReader[tuple[str, Causes | None]] = FreshReader(
+            state, self, self._handle_result, self._count_causes, period_s=PERIOD_S, rests=_DURATION_FACTOR
         )
-        self._wanted: tuple[str, LetterId] | None = None
-        self._pair: FreshReader[tuple[object, Pair | None]] = FreshReader(
-            state, self, self._took, self._read_pair, period_s=PAIR_S
+        self._requested_letter: tuple[str, LetterId] | None = None
+        self._pair_reader: FreshReader[tuple[object, Pair | None]] = FreshReader(
+            state, self, self._handle_result, self._read_pair, period_s=PAIR_S
         )
         self._decoder = decoder_of(
             state.settings, lambda: None
@@ -94,10 +94,10 @@ class DeadLettersView(DetailedTableView):
         is_new = topic != self._topic
         if is_new:
             self._counter, self._is_confirmed = CauseCounter(topic), False
-            self._causes.value = self._causes.error = None
-            self._causes.make_stale()
-        if is_new or place.aspect != self._cause:
-            self._came_from, self._cause = None if is_new else self._cause, place.aspect
+            self._cause_reader.value = self._cause_reader.error = None
+            self._cause_reader.make_stale()
+        if is_new or place.aspect != self._cause_id:
+            self._previous_cause_id, self._cause_id = None if is_new else self._cause_id, place.aspect
             self.name_filter = NameFilter()
             self.table.show(EMPTY_MODEL)
         super().show_place(place)
@@ -109,110 +109,114 @@ class DeadLettersView(DetailedTableView):
         return self._counter.topic
 
     @property
-    def _known(self) -> Causes | None:
+    def _loaded_causes(self) -> Causes | None:
         """Return the causes counted so far, or None if none have been loaded for the current topic."""
-        topic, causes = self._causes.value or ("", None)
+        topic, causes = self._cause_reader.value or ("", None)
         return causes if topic == self._topic else None
 
-    async def _count(self, cluster: Cluster) -> tuple[str, Causes | None]:
+    async def _count_causes(self, cluster: Cluster) -> tuple[str, Causes | None]:
         """Continue counting dead letters by cause, and return the topic with the counts.
 
         The counts are None if the topic is not a dead-letter topic.
         """
-        counter, operator = self._counter, cluster.operator
+        counter, executor = self._counter, cluster.operator
         topic = counter.topic
-        is_told = self._is_confirmed or is_named_so(topic) or connector_of(self.state.connectors, topic)
-        if not is_told and await writer_of(operator.admin, topic) is None:
+        is_dead_letter_topic = (
+            self._is_confirmed or is_named_so(topic) or connector_of(self.state.connectors, topic)
+        )
+        if not is_dead_letter_topic and await writer_of(executor.admin, topic) is None:
             return topic, None
-        cluster_id = (await operator.admin.identity()).cluster_id
-        return topic, await counter.step(operator.admin, operator.state_folder, cluster_id, within_s=_STEP_S)
+        cluster_id = (await executor.admin.identity()).cluster_id
+        return topic, await counter.step(
+            executor.admin, executor.state_folder, cluster_id, within_s=_SCAN_STEP_S
+        )
 
     async def _read_pair(self, cluster: Cluster) -> tuple[object, Pair | None]:
         """Fetch the requested dead letter and its original record, and return them with the key of the request."""
-        wanted = self._wanted
-        return wanted, wanted and await read_pair(cluster.operator.admin, *wanted)
+        requested = self._requested_letter
+        return requested, requested and await read_pair(cluster.operator.admin, *requested)
 
-    def _took(self) -> None:
+    def _handle_result(self) -> None:
         """Refresh the view after a read, and continue the scan immediately if records remain."""
-        known = self._known
-        self._is_confirmed = known is not None
-        if known is not None and known.unread and self._causes.error is None:
-            self._causes.make_stale()
+        causes = self._loaded_causes
+        self._is_confirmed = causes is not None
+        if causes is not None and causes.unread and self._cause_reader.error is None:
+            self._cause_reader.make_stale()
         if self.is_shown:
             self.update_view()
 
     def update_view(self) -> None:
         """Continue counting causes if that is due, and refresh the view."""
         if self.is_shown:
-            self._causes.keep_fresh()
+            self._cause_reader.keep_fresh()
         super().update_view()
 
     # Selection
 
-    def _cause_here(self) -> CauseCount | None:
+    def _selected_cause(self) -> CauseCount | None:
         """Return the cause whose dead letters are listed, or else the cause under the cursor, or None."""
-        wanted = self._cause or self.table.cursor_key
-        causes = () if self._known is None else self._known.causes
-        return next((each for each in causes if each.cause.id == wanted), None)
+        cause_id = self._cause_id or self.table.cursor_key
+        causes = () if self._loaded_causes is None else self._loaded_causes.causes
+        return next((entry for entry in causes if entry.cause.id == cause_id), None)
 
-    def _letter_here(self) -> Listed | None:
+    def _selected_letter(self) -> Listed | None:
         """Return the dead letter under the cursor or, in the list of causes, the selected cause's newest one."""
-        cause, key = self._cause_here(), self.table.cursor_key
+        cause, key = self._selected_cause(), self.table.cursor_key
         letters = () if cause is None else cause.newest
-        return next((each for each in letters if self._cause is None or each.id == key), None)
+        return next((letter for letter in letters if self._cause_id is None or letter.id == key), None)
 
     # Rendering
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return rows.cause_columns(self._known) if self._cause is None else rows.LETTER_COLUMNS
+        return rows.cause_columns(self._loaded_causes) if self._cause_id is None else rows.LETTER_COLUMNS
 
     def build(self) -> Steps[RowModel]:
         """Build the filtered rows for the causes, or for the open cause's dead letters, incrementally."""
-        known, cause = self._known, self._cause_here()
+        causes, cause = self._loaded_causes, self._selected_cause()
         times, now, matches = self.state.times, self.state.now(), self.name_filter.matches
-        made: list[Row] = []
-        if known is not None and self._cause is None:
-            for each in known.causes:
-                if matches(f"{each.cause.topic or ''} {cause_text(each.cause)} {each.cause.id}"):
-                    made.append(rows.cause_row(each, times, now))
+        table_rows: list[Row] = []
+        if causes is not None and self._cause_id is None:
+            for entry in causes.causes:
+                if matches(f"{entry.cause.topic or ''} {cause_text(entry.cause)} {entry.cause.id}"):
+                    table_rows.append(rows.cause_row(entry, times, now))
                 yield
-        elif known is not None and cause is not None:
-            texts = self._texts()
+        elif causes is not None and cause is not None:
+            decoder = self._create_decoder()
             for letter in cause.newest:
                 key = (
                     ""
                     if letter.key is None
-                    else texts.of(letter.key, cause.cause.topic, RecordPart.KEY, letter.origin_headers)
+                    else decoder.of(letter.key, cause.cause.topic, RecordPart.KEY, letter.origin_headers)
                 )
                 if matches(key):
-                    made.append(rows.letter_row(letter, key, known.sent, times, now, known.sent_to))
+                    table_rows.append(rows.letter_row(letter, key, causes.sent, times, now, causes.sent_to))
                 yield
-        return TupleModel(made)
+        return TupleModel(table_rows)
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows. After returning to the list of causes, select the cause that was open."""
         self._fit_columns()
         super().show_model(model)
-        if self._came_from is not None and self.table.move_to_key(self._came_from):
-            self._came_from = None
+        if self._previous_cause_id is not None and self.table.move_to_key(self._previous_cause_id):
+            self._previous_cause_id = None
 
-    def _texts(self) -> LetterTexts:
+    def _create_decoder(self) -> LetterTexts:
         """Return a decoder for the keys and values in the current dead-letter topic."""
         return LetterTexts(self._decoder, self._masks, self._topic)
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the comparison of the selected dead letter with its original, fetching both if necessary."""
         yield from ()
-        letter = self._letter_here()
+        letter = self._selected_letter()
         if letter is None:
             return ()
-        if self._wanted != (self._topic, letter.id):
-            self._wanted, self._pair.error = (self._topic, letter.id), None
-            self._pair.make_stale()
-        self._pair.keep_fresh()
-        read_for, pair = self._pair.value or (None, None)
-        if read_for != self._wanted:
-            error = self._pair.error
+        if self._requested_letter != (self._topic, letter.id):
+            self._requested_letter, self._pair_reader.error = (self._topic, letter.id), None
+            self._pair_reader.make_stale()
+        self._pair_reader.keep_fresh()
+        loaded_key, pair = self._pair_reader.value or (None, None)
+        if loaded_key != self._requested_letter:
+            error = self._pair_reader.error
             return (
                 (
                     Run("Reading the record…", Tone.MUTED)
@@ -222,48 +226,48 @@ class DeadLettersView(DetailedTableView):
             )
         if pair is None:
             return ((Run("This dead letter is no longer in the topic.", Tone.WARN),),)
-        return pair_lines(pair, self._texts(), self.state.times, self.size.width, self.detail_height)
+        return pair_lines(pair, self._create_decoder(), self.state.times, self.size.width, self.detail_height)
 
     def title(self) -> Line:
-        known, cause = self._known, self._cause_here()
+        causes, cause = self._loaded_causes, self._selected_cause()
         name = Run(safe(self._topic), Tone.TITLE)
-        if known is None:
+        if causes is None:
             return name, Run("  dead letters", Tone.MUTED)
-        if self._cause is None or cause is None:
-            return name, Run(f"  {rows.summary(known)}", Tone.MUTED)
-        some = f"the newest {len(cause.newest):,} of " if len(cause.newest) < cause.count else ""
+        if self._cause_id is None or cause is None:
+            return name, Run(f"  {rows.summary(causes)}", Tone.MUTED)
+        prefix = f"the newest {len(cause.newest):,} of " if len(cause.newest) < cause.count else ""
         return name, Run(
-            f"  {some}{counted(cause.count, 'dead letter')} with cause {self._cause}", Tone.MUTED
+            f"  {prefix}{counted(cause.count, 'dead letter')} with cause {self._cause_id}", Tone.MUTED
         )
 
     def empty_text(self, model: RowModel) -> str:
-        if self._known is None and self._causes.error is not None:
-            return f"Cannot read {safe(self._topic)}: {safe(str(self._causes.error))}"
-        if self._causes.value is None or self._causes.value[0] != self._topic:
+        if self._loaded_causes is None and self._cause_reader.error is not None:
+            return f"Cannot read {safe(self._topic)}: {safe(str(self._cause_reader.error))}"
+        if self._cause_reader.value is None or self._cause_reader.value[0] != self._topic:
             return "Reading dead letters…"
-        if self._known is None:
+        if self._loaded_causes is None:
             return f"The newest records in {safe(self._topic)} are not dead letters: they have no failure headers."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
-        return "No dead letters." if self._known.is_complete else "No dead letters were read."
+        return "No dead letters." if self._loaded_causes.is_complete else "No dead letters were read."
 
     def faults(self) -> Sequence[Fault]:
         """Return the cluster's read failures, plus failures to read the dead-letter topic."""
         where = f"topic {self._topic}"
-        unread = () if self._known is None else self._known.faults
-        own = (Fault("dead letters", where, reason, self.state.now()) for reason in unread)
-        return (*super().faults(), *own, *self._causes.faults("dead letters", where))
+        reasons = () if self._loaded_causes is None else self._loaded_causes.faults
+        scan_failures = (Fault("dead letters", where, reason, self.state.now()) for reason in reasons)
+        return (*super().faults(), *scan_failures, *self._cause_reader.faults("dead letters", where))
 
     # Commands
 
     def offers(self) -> frozenset[str]:
         """Return the table commands except history, plus open and send back if a dead letter is selected."""
         offered = super().offers() - {"history"}
-        return offered if self._letter_here() is None else offered | {"open", "send-back"}
+        return offered if self._selected_letter() is None else offered | {"open", "send-back"}
 
     def leads(self, command: str) -> Place | None:
         """Return the location of the selected dead letter's record for `tail-here`, or None in any other case."""
-        letter = None if self._cause is None else self._letter_here()
+        letter = None if self._cause_id is None else self._selected_letter()
         if letter is None or command != "tail-here":
             return None
         return Place(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
@@ -276,11 +280,11 @@ class DeadLettersView(DetailedTableView):
 
         If the headers name no source topic, the connector's only topic is suggested as the target.
         """
-        cause, letter = self._cause_here(), self._letter_here()
+        cause, letter = self._selected_cause(), self._selected_letter()
         if cause is None or letter is None:
             return Selection()
         connector = None if cause.cause.topic else connector_of(self.state.connectors, self._topic)
-        only = None if self._cause is None else letter.id[:2]
+        only = None if self._cause_id is None else letter.id[:2]
         to = "" if connector is None else connector.only_topic or ""
         return Selection(thing=LettersHere(self._topic, cause.cause.id, only, to))
 
@@ -291,7 +295,7 @@ class DeadLettersView(DetailedTableView):
         self.post_message(
             Go(
                 Place(SCREEN, self._topic, str(event.key))
-                if self._cause is None
+                if self._cause_id is None
                 else self.leads("tail-here") or Place(ScreenName.TAIL, self._topic)
             )
         )

@@ -12,13 +12,13 @@ from ktui.tui.views.events.rows import ShownStories
 
 def folded_text(chosen: ShownStories, times: Times) -> Iterator[str]:
     """Yield one line of text for each event group, with its start time and summary."""
-    for story in chosen.stories:
-        mark = OBSERVED if story.is_observed else " "
-        yield f"{mark}{times.full(story.started_at)}  {folded(story)}"
+    for group in chosen.stories:
+        mark = OBSERVED if group.is_observed else " "
+        yield f"{mark}{times.full(group.started_at)}  {folded(group)}"
 
 
 def raw_lines(chosen: ShownStories) -> Iterator[str]:
     """Yield one JSON line for each event, as `ktui events --json` prints it. Each group's cause comes first."""
-    for story in chosen.stories:
-        for index in range(story.size):
-            yield entry_line(story.entry(index))
+    for group in chosen.stories:
+        for index in range(group.size):
+            yield entry_line(group.entry(index))

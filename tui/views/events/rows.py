@@ -67,8 +67,8 @@ class ShownStories:
         """Return the number of event rows below a group, which is 0 if the group is collapsed."""
         if story.id not in self.opened:
             return 0
-        some = self.opened[story.id]
-        return story.size if some is None else len(some)
+        indexes = self.opened[story.id]
+        return story.size if indexes is None else len(indexes)
 
 
 class EventRows:
@@ -76,110 +76,110 @@ class EventRows:
 
     def __init__(self, chosen: ShownStories, look: EventLook) -> None:
         self.chosen = chosen
-        self._look = look
+        self._time_format = look
         self._starts: list[int] = []
         """The row indexes of the expanded groups, in ascending order."""
         self._positions: list[int] = []
         """The index of each expanded group in the list of groups, parallel to `_starts`."""
         extra = 0
         count = len(chosen.stories)
-        places = sorted((self._position(key) for key in chosen.opened), reverse=True)
-        for position in places:
+        positions = sorted((self._group_index(key) for key in chosen.opened), reverse=True)
+        for position in positions:
             self._positions.append(position)
             self._starts.append(count - 1 - position + extra)
             extra += chosen.entry_count(chosen.stories[position])
         self.count = count + extra
 
-    def _position(self, story_id: int) -> int:
+    def _group_index(self, group_id: int) -> int:
         """Return the index of an event group in the list of groups, using binary search by ID."""
-        return bisect_left(self.chosen.stories, story_id, key=lambda story: story.id)
+        return bisect_left(self.chosen.stories, group_id, key=lambda group: group.id)
 
     def at(self, index: int) -> tuple[Story, int | None]:
         """Return a row's event group and the event's index in it. The index is None for the group's own row."""
-        stories = self.chosen.stories
+        groups = self.chosen.stories
         opened = bisect_right(self._starts, index) - 1
         if opened < 0:
-            return stories[len(stories) - 1 - index], None
+            return groups[len(groups) - 1 - index], None
         start, position = self._starts[opened], self._positions[opened]
-        story = stories[position]
-        inside = index - start - 1
-        if inside < 0:
-            return story, None
-        shown = self.chosen.entry_count(story)
-        if inside < shown:
-            some = self.chosen.opened[story.id]
-            return story, inside if some is None else some[inside]
-        return stories[position - 1 - (inside - shown)], None
+        group = groups[position]
+        offset = index - start - 1
+        if offset < 0:
+            return group, None
+        shown = self.chosen.entry_count(group)
+        if offset < shown:
+            indexes = self.chosen.opened[group.id]
+            return group, offset if indexes is None else indexes[offset]
+        return groups[position - 1 - (offset - shown)], None
 
     def row(self, index: int) -> Row:
         """Build the row at an index, which shows either a group or one of its events."""
-        story, number = self.at(index)
-        if number is None:
-            return self._story_row(story)
-        return self._entry_row(story, number)
+        group, entry_index = self.at(index)
+        if entry_index is None:
+            return self._group_row(group)
+        return self._entry_row(group, entry_index)
 
     def index_of(self, key: Hashable) -> int | None:
         """Return the row index for a group ID or a (group ID, event index) key, or None if it is not listed."""
-        story_id, number = key if isinstance(key, tuple) else (key, None)
-        if not isinstance(story_id, int):
+        group_id, entry_index = key if isinstance(key, tuple) else (key, None)
+        if not isinstance(group_id, int):
             return None
-        position = self._position(story_id)
-        stories = self.chosen.stories
-        if position >= len(stories) or stories[position].id != story_id:
+        position = self._group_index(group_id)
+        groups = self.chosen.stories
+        if position >= len(groups) or groups[position].id != group_id:
             return None
-        row = len(stories) - 1 - position
+        row = len(groups) - 1 - position
         for other in self._positions:
             if other > position:
-                row += self.chosen.entry_count(stories[other])
-        if number is None:
+                row += self.chosen.entry_count(groups[other])
+        if entry_index is None:
             return row
-        if story_id not in self.chosen.opened:
+        if group_id not in self.chosen.opened:
             return None
-        some = self.chosen.opened[story_id]
-        inside = number if some is None else bisect_left(some, number)
-        is_there = inside < self.chosen.entry_count(stories[position])
-        is_it = some is None or (is_there and some[inside] == number)
-        return row + 1 + inside if is_there and is_it else None
+        indexes = self.chosen.opened[group_id]
+        offset = entry_index if indexes is None else bisect_left(indexes, entry_index)
+        is_in_range = offset < self.chosen.entry_count(groups[position])
+        is_listed = indexes is None or (is_in_range and indexes[offset] == entry_index)
+        return row + 1 + offset if is_in_range and is_listed else None
 
-    def _story_row(self, story: Story) -> Row:
+    def _group_row(self, group: Story) -> Row:
         """Return the summary row of an event group, or the event's own text if the group has only one."""
-        time = self._time(story.started_at, is_observed=story.is_observed)
-        tone = story_tone(story)
-        if not is_folded(story) and story.size:
-            entry = story.entry(0)
+        time = self._time_cell(group.started_at, is_observed=group.is_observed)
+        tone = story_tone(group)
+        if not is_folded(group) and group.size:
+            entry = group.entry(0)
             first, rest = in_two_cells(entry)
-            return Row(story.id, (time, Run(first, tone), Run(rest, tone), self._outcome(story, tone)))
-        sign = OPEN if story.id in self.chosen.opened else CLOSED
-        what, rest = title(story), consequences(story)
-        if not rest and story.head is not None and not subject(story.head):
-            what, rest = in_two_cells(story.head)
-        cells = (time, Run(what, tone), Run(rest), self._outcome(story, tone))
-        return Row(story.id, cells, sign=Run(sign, Tone.MUTED))
+            return Row(group.id, (time, Run(first, tone), Run(rest, tone), self._outcome_cell(group, tone)))
+        symbol = OPEN if group.id in self.chosen.opened else CLOSED
+        headline, rest = title(group), consequences(group)
+        if not rest and group.head is not None and not subject(group.head):
+            headline, rest = in_two_cells(group.head)
+        cells = (time, Run(headline, tone), Run(rest), self._outcome_cell(group, tone))
+        return Row(group.id, cells, sign=Run(symbol, Tone.MUTED))
 
-    def _outcome(self, story: Story, tone: Tone) -> Run:
+    def _outcome_cell(self, group: Story, tone: Tone) -> Run:
         """Return the cell that shows whether an event group is ongoing or resolved."""
-        return Run(short_outcome(story, self._look.now), tone if story.is_open else Tone.MUTED)
+        return Run(short_outcome(group, self._time_format.now), tone if group.is_open else Tone.MUTED)
 
-    def _entry_row(self, story: Story, number: int) -> Row:
+    def _entry_row(self, group: Story, entry_index: int) -> Row:
         """Return the indented row of one event in an expanded group."""
-        entry = story.entry(number)
-        time = self._time(entry.at, is_observed=entry.is_observed)
+        entry = group.entry(entry_index)
+        time = self._time_cell(entry.at, is_observed=entry.is_observed)
         tone = entry_tone(entry.kind) if entry.kind in UNCLEAN else Tone.NORMAL
         first, rest = in_two_cells(entry)
-        return Row((story.id, number), (time, Run(f"  {first}", tone), Run(rest, tone), Run("")))
+        return Row((group.id, entry_index), (time, Run(f"  {first}", tone), Run(rest, tone), Run("")))
 
-    def _time(self, at: float, *, is_observed: bool) -> Run:
+    def _time_cell(self, at: float, *, is_observed: bool) -> Run:
         """Return a time cell, marked as approximate if the event was detected by polling."""
         mark = OBSERVED if is_observed else " "
-        return Run(mark + self._look.times.exact(at, self._look.now), Tone.MUTED)
+        return Run(mark + self._time_format.times.exact(at, self._time_format.now), Tone.MUTED)
 
 
 def in_two_cells(entry: Entry) -> tuple[str, str]:
     """Split an event's text into its subject and its description. Without a subject, split after the first word."""
-    about, what = subject(entry), what_happened(entry)
-    if about:
-        return about, what
-    first, _, rest = what.partition(" ")
+    name, description = subject(entry), what_happened(entry)
+    if name:
+        return name, description
+    first, _, rest = description.partition(" ")
     return first, rest
 
 
@@ -189,7 +189,7 @@ class StorySearch:
     def __init__(self, name_filter: NameFilter, broker: int | None = None) -> None:
         self._filter = name_filter
         self._broker = broker
-        self._known: dict[Story, bool] = {}
+        self._cached_matches: dict[Story, bool] = {}
         self._times: Times | None = None
 
     def choose(
@@ -200,78 +200,80 @@ class StorySearch:
         If `times` is given, a filter such as `01:01` also matches a group's start time.
         """
         if times != self._times:
-            self._times, self._known = times, {}
-        stories: Sequence[Story] = view.stories
+            self._times, self._cached_matches = times, {}
+        groups: Sequence[Story] = view.stories
         if not self._filter.is_empty or self._broker is not None:
-            known = self._known
-            self._known = {}
-            chosen: list[Story] = []
-            for story in stories:
-                matches = known.get(story)
+            cached = self._cached_matches
+            self._cached_matches = {}
+            matching: list[Story] = []
+            for group in groups:
+                matches = cached.get(group)
                 if matches is None:
-                    matches = yield from self._matches(story)
-                self._known[story] = matches
+                    matches = yield from self._matches(group)
+                self._cached_matches[group] = matches
                 if matches:
-                    chosen.append(story)
-            stories = chosen
+                    matching.append(group)
+            groups = matching
         entries: dict[int, Sequence[int] | None] = {}
-        for story in stories:
-            if story.id in opened and is_folded(story):
-                entries[story.id] = (yield from self._entries(story)) if not self._filter.is_empty else None
-        return ShownStories(stories, entries)
+        for group in groups:
+            if group.id in opened and is_folded(group):
+                entries[group.id] = (
+                    (yield from self._matching_entries(group)) if not self._filter.is_empty else None
+                )
+        return ShownStories(groups, entries)
 
-    def _matches(self, story: Story) -> Steps[bool]:
+    def _matches(self, group: Story) -> Steps[bool]:
         """Check incrementally whether a group involves the broker and its text or topics pass the filter."""
-        if self._broker is not None and not _is_about(story, self._broker):
+        if self._broker is not None and not _involves_broker(group, self._broker):
             return False
         if self._filter.is_empty:
             return True
-        wanted = self._filter.matches
-        hits = any if not self._filter.is_inverse else all
+        matches = self._filter.matches
+        combine = any if not self._filter.is_inverse else all
         # Match the time only if the filter looks like one, because a broker ID such as 3 occurs in most timestamps.
         is_time = ":" in self._filter.text
-        when = f" {self._times.clock(story.started_at)}" if self._times and is_time else ""
-        if wanted(f"{title(story)} {consequences(story)}{when}") is not self._filter.is_inverse:
+        when = f" {self._times.clock(group.started_at)}" if self._times and is_time else ""
+        if matches(f"{title(group)} {consequences(group)}{when}") is not self._filter.is_inverse:
             return not self._filter.is_inverse
-        for part in story.parts:
+        for part in group.parts:
             names = part.topics
             for first in range(0, len(names), SLICE):
-                found = hits(map(wanted, names[first : first + SLICE]))
+                found = combine(map(matches, names[first : first + SLICE]))
                 if found is not self._filter.is_inverse:
                     return found
                 yield
         return self._filter.is_inverse
 
-    def _entries(self, story: Story) -> Steps[Sequence[int] | None]:
+    def _matching_entries(self, group: Story) -> Steps[Sequence[int] | None]:
         """Find the indexes of a group's events whose topic matches the filter, incrementally.
 
         Returns None, meaning all events, if no topic matches, because the filter then matched the group itself.
         """
         found = array("i")
         start = 0
-        for part in story.parts:
-            for row in _rows(part, self._filter.matches):
+        for part in group.parts:
+            for row in _matching_indexes(part, self._filter.matches):
                 found.append(start + row)
             start += part.size
             yield
         return found or None
 
 
-def _rows(part: Part, matches: Callable[[str], bool]) -> Iterator[int]:
+def _matching_indexes(part: Part, matches: Callable[[str], bool]) -> Iterator[int]:
     """Yield the indexes of the events in one part of a group whose topic name matches."""
     if isinstance(part, Changes):
-        wanted = {number for number, name in enumerate(part.topics) if matches(name)}
-        if wanted:
-            yield from (row for row, number in enumerate(part.topic) if number in wanted)
+        topic_indexes = {topic_index for topic_index, name in enumerate(part.topics) if matches(name)}
+        if topic_indexes:
+            yield from (row for row, topic_index in enumerate(part.topic) if topic_index in topic_indexes)
     elif any(map(matches, part.topics)):
         yield 0
 
 
-def _is_about(story: Story, broker: int) -> bool:
+def _involves_broker(group: Story, broker: int) -> bool:
     """Return whether an event group is about a broker, or names no broker but contains an event about it."""
-    if story.broker is not None:
-        return story.broker == broker
-    return any(isinstance(part, Entry) and part.broker == broker for part in story.parts)
+    if group.broker is not None:
+        return group.broker == broker
+    return any(isinstance(part, Entry) and part.broker == broker for part in group.parts)
 
 
 def title_line(view: TimelineView, times: Times, now: float, about: str = "") -> Line:

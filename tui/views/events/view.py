@@ -52,13 +52,13 @@ class EventsView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self.table = BigTable(self.COLUMNS, follow_top=True)
-        self._opened: set[int] = set()
+        self._expanded: set[int] = set()
         self._broker: int | None = None
         self._search = events.StorySearch(NameFilter())
-        self._past = LinesPanel(wrap=True, classes="footnote")
+        self._hint_panel = LinesPanel(wrap=True, classes="footnote")
 
     def content(self) -> Sequence[Widget]:
-        return (*super().content(), self._past)
+        return (*super().content(), self._hint_panel)
 
     def show_place(self, place: Place) -> None:
         """Show all events, or only those of the broker named by the location."""
@@ -66,9 +66,9 @@ class EventsView(DetailedTableView):
         if broker != self._broker:
             self._broker = broker
             self._search = events.StorySearch(self.name_filter, broker)
-        self._past.display = self.state.player is None
-        if self._past.display:
-            self._past.show(
+        self._hint_panel.display = self.state.player is None
+        if self._hint_panel.display:
+            self._hint_panel.show(
                 past_lines(self.state.snapshot.mode, is_recorded=is_recorded(self.state.settings.name))
             )
         super().show_place(place)
@@ -80,8 +80,8 @@ class EventsView(DetailedTableView):
     def build(self) -> Steps[RowModel]:
         """Filter the timeline incrementally and build its row model."""
         state = self.state
-        chosen = yield from self._search.choose(state.timeline, self._opened, state.times)
-        return events.EventRows(chosen, events.EventLook(state.times, state.now()))
+        groups = yield from self._search.choose(state.timeline, self._expanded, state.times)
+        return events.EventRows(groups, events.EventLook(state.times, state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the list of events in the selected group, or the untruncated text of a single event."""
@@ -89,15 +89,15 @@ class EventsView(DetailedTableView):
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return ()
-        story, number = model.at(index)
-        look = events.EventLook(self.state.times, self.state.now())
-        if number is not None or (story.size and not events.is_folded(story)):
-            return entry_lines(story.entry(number or 0), look, self.size.width)
-        return story_lines(story, look, self.size.width, self.detail_height)
+        group, entry_index = model.at(index)
+        time_format = events.EventLook(self.state.times, self.state.now())
+        if entry_index is not None or (group.size and not events.is_folded(group)):
+            return entry_lines(group.entry(entry_index or 0), time_format, self.size.width)
+        return story_lines(group, time_format, self.size.width, self.detail_height)
 
     def title(self) -> Line:
-        about = "" if self._broker is None else f" for broker {self._broker}"
-        return events.title_line(self.state.timeline, self.state.times, self.state.now(), about)
+        suffix = "" if self._broker is None else f" for broker {self._broker}"
+        return events.title_line(self.state.timeline, self.state.times, self.state.now(), suffix)
 
     def empty_text(self, model: RowModel) -> str:
         since = self.state.timeline.since
@@ -105,18 +105,20 @@ class EventsView(DetailedTableView):
             return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
             return super().empty_text(model)
-        brokers = (one for one in self.state.snapshot.brokers if self._broker in (None, one.id))
-        if starts := [(one.registered_at, one.id) for one in brokers if one.registered_at is not None]:
+        brokers = (broker for broker in self.state.snapshot.brokers if self._broker in (None, broker.id))
+        if starts := [
+            (broker.registered_at, broker.id) for broker in brokers if broker.registered_at is not None
+        ]:
             (at, last), short, now = max(starts), self.state.times.short, self.state.now()
             if at < since:
                 return (
                     f"No events since {short(since, now)}. "
                     f"Most recent broker start: broker {last} ({short(at, now)})."
                 )
-        whom = "" if self._broker is None else f" for broker {self._broker}"
+        suffix = "" if self._broker is None else f" for broker {self._broker}"
         # After a seek, a replay's timeline starts about half an hour before the target time.
         when = "the console started" if self.state.player is None else self.state.times.clock(since)
-        return f"No events{whom} since {when}."
+        return f"No events{suffix} since {when}."
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"export"}
@@ -136,34 +138,34 @@ class EventsView(DetailedTableView):
         model = self.table.model
         if not isinstance(model, events.EventRows):
             return
-        story, number = model.at(event.index)
-        if number is None and events.is_folded(story):
-            self._opened ^= {story.id}
+        group, entry_index = model.at(event.index)
+        if entry_index is None and events.is_folded(group):
+            self._expanded ^= {group.id}
             self.rebuild_from_start()
             return
-        place = _place_of(story.entry(number or 0))
-        if place is not None:
-            self.post_message(Go(place))
+        location = _event_location(group.entry(entry_index or 0))
+        if location is not None:
+            self.post_message(Go(location))
 
     def topic_here(self) -> str | None:
         """Return the topic of the selected event, or None if it has none or an expandable group is selected."""
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return None
-        story, number = model.at(index)
-        if number is None and events.is_folded(story):
+        group, entry_index = model.at(index)
+        if entry_index is None and events.is_folded(group):
             return None
-        return story.entry(number or 0).topic if story.size else None
+        return group.entry(entry_index or 0).topic if group.size else None
 
     async def _export(self) -> None:
         """Export the listed events to the current directory, and report the result in a notification."""
         model = self.table.model
         if isinstance(model, events.EventRows):
-            sentence = await asyncio.to_thread(_written, model.chosen, self.state)
-            self.post_message(Say(sentence))
+            message = await asyncio.to_thread(_write_export_files, model.chosen, self.state)
+            self.post_message(Say(message))
 
 
-def _place_of(entry: Entry) -> Place | None:
+def _event_location(entry: Entry) -> Place | None:
     """Return the location of an event's connector, topic or broker, or None if it has none."""
     if entry.connector is not None:
         return Place(ScreenName.CONNECTOR, entry.connector)
@@ -172,11 +174,13 @@ def _place_of(entry: Entry) -> Place | None:
     return None if entry.broker is None else Place(ScreenName.BROKER, entry.broker)
 
 
-def _written(chosen: events.ShownStories, state: ConsoleState) -> str:
+def _write_export_files(groups: events.ShownStories, state: ConsoleState) -> str:
     """Write event groups to a text file and a JSON Lines file, and return a message about the result.
 
     This runs in a thread, because a long history is slow to write.
     """
     stem = f"ktui-events-{state.times.moment(state.now()):%Y%m%d-%H%M%S}"
-    told = {"txt": folded_text(chosen, state.times), "jsonl": raw_lines(chosen)}
-    return write_new(stem, {ending: (f"{line}\n" for line in lines) for ending, lines in told.items()})
+    contents = {"txt": folded_text(groups, state.times), "jsonl": raw_lines(groups)}
+    return write_new(
+        stem, {extension: (f"{line}\n" for line in lines) for extension, lines in contents.items()}
+    )
