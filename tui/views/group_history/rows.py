@@ -1,4 +1,4 @@
-"""The past of a group: a verdict, a curve of its lag with marks, and a row an event."""
+"""Formats a consumer group's history as a summary, a lag chart and a table of events."""
 
 from __future__ import annotations
 
@@ -24,20 +24,22 @@ COLUMNS: Final = (
     ColumnSpec("what", "EVENT", 60, grow=True, min_width=20),
 )
 _NAMED: Final = 3
-"""Members in one line."""
+"""The maximum number of members named in one line."""
 _MARKS: Final = 6
 
 
 class CurveSize(NamedTuple):
+    """The size of a lag chart in cells, and the glyph set used to draw it."""
+
     width: int
     height: int
     glyphs: Glyphs = Glyphs.BLOCKS
 
 
 def facts(history: GroupHistory, times: Times, since: float | None = None) -> tuple[Line, ...]:
-    """Since when it is behind, or was; and from where on the log tells everything.
+    """Return lines that say when the group lagged, when its history starts and what could not be read.
 
-    `since`: as the list of what is wrong has it, where it is behind now.
+    `since` is the start time from the problem list, if the group is lagging now.
     """
     past = history.past
     if past.whole_from is None:
@@ -54,6 +56,7 @@ def facts(history: GroupHistory, times: Times, since: float | None = None) -> tu
 
 
 def _verdict(history: GroupHistory, times: Times, now: float, since: float | None) -> Line:
+    """Return a line with the group's lag status, its latest lag period, its rebalance count and the history's start."""
     rebalances = sum(event.kind is PastKind.REBALANCED for event in events_of(history))
     known_from = _moment((history.past.whole_from or 0) / 1000, times, now)
     whole = Run(f"   {counted(rebalances, 'rebalance')}   history starts {known_from}", Tone.MUTED)
@@ -74,7 +77,7 @@ def _verdict(history: GroupHistory, times: Times, now: float, since: float | Non
 
 
 def _not_behind(history: GroupHistory, since: float | None) -> Run:
-    """Describe a group that the history does not show as behind now. That alone does not make it healthy."""
+    """Describe a group that the history does not show as lagging now. Such a group is not necessarily healthy."""
     if history.errors:
         return Run("Lag history is incomplete", Tone.WARN)
     members = members_at(history.past.generations, history.past.read_at)
@@ -90,27 +93,29 @@ def _not_behind(history: GroupHistory, since: float | None) -> Run:
 
 
 def _moment(at: float, times: Times, now: float) -> str:
-    """To the second: it is found by halves."""
+    """Format a timestamp without fractions of a second, because it comes from a binary search."""
     return times.exact(at, now).partition(".")[0]
 
 
 def _since(behind: Behind, times: Times, now: float) -> str:
+    """Format the start of a lag period, adding "or earlier" if the group was already lagging by then."""
     text = _moment(behind.began_ms / 1000, times, now)
     return f"{text} or earlier" if behind.was_so_before else text
 
 
 def curve(history: GroupHistory, times: Times, size: CurveSize) -> tuple[Line, ...]:
-    """The lag over time, with a mark where it fell behind, and where members came or left."""
+    """Draw a group's lag over time, with markers where it fell behind and where members joined or left."""
     points = [(point.at_ms / 1000, point.lag) for point in history.points]
     return _drawn(points, _marks(history), times, size)
 
 
 def watched_curve(past: Past, times: Times, size: CurveSize) -> tuple[Line, ...]:
-    """The same of what the console itself has watched."""
+    """Draw a group's lag over time from the samples that the console has collected itself."""
     return _drawn([(float(step * PAST_STEP_S), lag) for step, lag in past], (), times, size)
 
 
 def _drawn(points: Points, marks: Sequence[Happening], times: Times, size: CurveSize) -> tuple[Line, ...]:
+    """Draw lag samples as a titled area chart, or return no lines if no sample shows any lag."""
     if not any(lag for _, lag in points):
         return ()
     start, end = points[0][0], points[-1][0]
@@ -120,6 +125,7 @@ def _drawn(points: Points, marks: Sequence[Happening], times: Times, size: Curve
 
 
 def _marks(history: GroupHistory) -> Sequence[Happening]:
+    """Return chart markers for the most recent membership changes and starts of lag."""
     marks = []
     for event in events_of(history):
         if event.kind is PastKind.FELL_BEHIND:
@@ -132,13 +138,14 @@ def _marks(history: GroupHistory) -> Sequence[Happening]:
 
 
 def _change(event: PastEvent) -> str:
+    """Format the numbers of members that joined and left, such as `+2 -1`."""
     signs = [f"+{len(event.joined)}"] if event.joined else []
     signs += [f"-{len(event.left)}"] if event.left else []
     return " ".join(signs)
 
 
 def event_rows(history: GroupHistory, times: Times) -> list[Row]:
-    """Newest first; the cursor stays where it is when there are more."""
+    """Return a row for each group event, newest first. Stable keys keep the cursor in place as events are added."""
     now = history.past.read_at / 1000
     made = [
         Row(
@@ -151,13 +158,13 @@ def event_rows(history: GroupHistory, times: Times) -> list[Row]:
 
 
 def members(history: GroupHistory, event: PastEvent) -> Run:
-    """How many there were afterwards."""
+    """Return a cell with the number of members that the group had after an event."""
     count = members_at(history.past.generations, event.at_ms)
     return Run(UNKNOWN if count is None else str(count), Tone.BAD if count == 0 else Tone.NORMAL)
 
 
 def words(event: PastEvent) -> Line:
-    """What happened, in one line."""
+    """Return a one-line description of an event in a group's history."""
     match event.kind:
         case PastKind.FELL_BEHIND:
             return (Run(f"fell behind: peak lag {number(event.lag)}", Tone.BAD),)
@@ -182,6 +189,7 @@ def words(event: PastEvent) -> Line:
 
 
 def _names(members: Sequence[Member]) -> str:
+    """Format the client IDs and hosts of the first few members, followed by a count of the rest."""
     shown = ", ".join(f"{safe(member.client_id)} ({safe(member.host)})" for member in members[:_NAMED])
     more = len(members) - _NAMED
     return f"{shown} and {more} more" if more > 0 else shown

@@ -1,4 +1,4 @@
-"""The past of one group: since when it is behind, the curve of its lag, and what happened to its members."""
+"""The screen that shows a consumer group's past lag and membership changes."""
 
 from __future__ import annotations
 
@@ -38,16 +38,21 @@ SPANS: Final = {
 }
 PERIOD_S: Final = 30.0
 _RESTS: Final = 100.0
-"""The log of a busy coordinator takes seconds to read."""
+"""The minimum reload period as a multiple of the last read's duration.
+
+The log of a busy coordinator takes seconds to read.
+"""
 _FIRST_SPAN: Final = 2
 _STEPS: Final = {"shorter": -1, "longer": 1}
 _MS: Final = timedelta(milliseconds=1)
 _CHART_PART: Final = 0.35
-"""Of the height."""
+"""The share of the terminal's height used for the lag chart."""
 _LEAST_ROWS: Final = 5
 
 
 class GroupHistoryView(View):
+    """A view of one consumer group's history: a summary, a lag chart and a table of rebalances and other events."""
+
     ABOUT = HelpPage(
         "A consumer group's past lag, membership changes and rebalances.",
         (
@@ -73,7 +78,7 @@ class GroupHistoryView(View):
         self._group = ""
         self._span = _FIRST_SPAN
         self._past: GroupPast | None = None
-        """What was read already, when only the span is another one."""
+        """The group's log from the last read, which is reused when only the time range has changed."""
         self._facts = LinesPanel(classes="facts", wrap=True)
         self._curve = LinesPanel(classes="curve")
         self._table = BigTable(rows.COLUMNS)
@@ -88,6 +93,7 @@ class GroupHistoryView(View):
         self._table.focus()
 
     def show_place(self, place: Place) -> None:
+        """Show the history of the location's group, discarding the history of any other group."""
         name = str(place.subject)
         if name != self._group:
             self._group, self._past = name, None
@@ -96,22 +102,28 @@ class GroupHistoryView(View):
         super().show_place(place)
 
     async def _ask(self, cluster: Cluster) -> GroupHistory:
+        """Read the group's history for the selected time range, or recompute it from the cached log.
+
+        Raises NoResponseError if the log cannot be read for a reason other than a missing permission.
+        """
         topics, past = self.state.newest.topics, self._past
         since_ms = round(self.state.now() * 1000) - tuple(SPANS.values())[self._span] // _MS
         if past is not None:
             return await history_of(cluster.pool, topics, past, since_ms)
         history = await read_history(cluster.pool, topics, self._group, since_ms)
         if history.past.whole_from is None and history.past.reason and not history.past.is_denied:
-            # What was read before stays on the screen, and it is asked for again soon.
+            # Raising keeps the previous history on the screen and triggers an early retry.
             raise NoResponseError(history.past.reason)
         return history
 
     def _took(self) -> None:
+        """Drop the cached log after a read, and refresh the view if it is visible."""
         self._past = None
         if self.is_shown:
             self.update_view()
 
     def update_view(self) -> None:
+        """Reload the history if it is due, and refresh the summary, the chart and the event table."""
         if self.state.newest.is_loaded:
             self._reader.keep_fresh()
         history = self._reader.value
@@ -129,6 +141,7 @@ class GroupHistoryView(View):
         super().update_view()
 
     def _show_curve(self, history: GroupHistory | None) -> None:
+        """Draw the lag chart from the history or, if that could not be read, from the console's own samples."""
         height = max(_LEAST_ROWS, int(self.app.size.height * _CHART_PART))
         size = rows.CurveSize(self.room - 2, height, self.state.glyphs)
         detail = self.state.groups.details.get(self._group)
@@ -145,22 +158,24 @@ class GroupHistoryView(View):
             self.update_view()
 
     def _empty_text(self, history: GroupHistory | None) -> str:
+        """Return the message to show when the event table has no rows."""
         if history is None:
             return "Reading __consumer_offsets…"
         return "No rebalances in this time range." if history.past.whole_from is not None else ""
 
     def faults(self) -> Sequence[Fault]:
-        """What is shown may be of an hour ago."""
+        """Return the cluster's read failures, plus any failure to refresh the history, which may then be very old."""
         return (*super().faults(), *self._reader.faults("history", f"group {self._group}"))
 
     def wanted_groups(self) -> Wanted:
-        """Its lag goes on where the past cannot be read."""
+        """Return a request to poll this group, so that its live lag can be charted if the history is unreadable."""
         return Wanted(groups=frozenset({self._group}))
 
     def title(self) -> Line:
         return (Run(safe(self._group), Tone.TITLE), Run("  history", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
+        """Return the list of time ranges, with the active one highlighted."""
         names = enumerate(SPANS)
         return (
             tuple(
@@ -173,6 +188,7 @@ class GroupHistoryView(View):
         return frozenset({"why-here", "shorter", "longer", "copy"})
 
     def run_command(self, name: str) -> None:
+        """Handle `shorter` and `longer` by changing the time range and recomputing the history."""
         span = min(len(SPANS) - 1, max(0, self._span + _STEPS.get(name, 0)))
         if span != self._span:
             self._span = span
@@ -181,9 +197,11 @@ class GroupHistoryView(View):
             self.update_view()
 
     def chosen(self) -> Selection:
+        """Return the group being shown as the selection."""
         return Selection(thing=GroupHere(self._group))
 
     def copied_text(self) -> str | None:
+        """Return the selected row as tab-separated text, or the group's name if no row is selected."""
         table = self._table
         if table.cursor_key is None:
             return safe(self._group)

@@ -1,4 +1,4 @@
-"""Asks where the offsets of a group are set to. Runs in a worker."""
+"""Opens the form that resets a consumer group's offsets."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ktui.tui.dialogs.opening import ask
 
 
 async def reset(app: DialogHost, chosen: Selection) -> None:
-    """Of the topic or partition under the cursor, if there is one."""
+    """Open the form that resets offsets, prefilled with the selected topic or partition. Runs in a worker."""
     indexes = ",".join(map(str, chosen.partitions.get(chosen.topic or "", ())))
     offered = {"only": f"{chosen.topic}:{indexes}" if indexes else chosen.topic or ""}
     await ask(app, BY_NAME["reset-offsets"], chosen, offered)

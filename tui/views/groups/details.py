@@ -1,4 +1,4 @@
-"""What stands below the table of groups: what is wrong with the selected one, and its partitions, the latest first."""
+"""Builds the detail panel of the group list: the selected group's warnings, partitions and lag chart."""
 
 from __future__ import annotations
 
@@ -31,17 +31,21 @@ _UNITS_S: Final = (86_400, 3_600, 60)
 
 
 class GroupLook(NamedTuple):
-    """What the lines of a group need besides it."""
+    """The display settings and the retention lookup used to render a group's detail panel."""
 
     times: Times
     kept_for: KeptFor = lambda topic: None
+    """A function that returns a topic's retention time in seconds."""
     keymap: Mapping[str, str] | None = {}
-    """None in a replay, where no next step can be taken."""
+    """The key bindings used in advice, or None in a replay, where no advice is given."""
     glyphs: Glyphs = Glyphs.BLOCKS
 
 
 def group_lines(detail: GroupDetail, look: GroupLook, width: int, height: int) -> Sequence[Line]:
-    """Nothing while its offsets are not known."""
+    """Return a group's heading, warnings and partitions, plus a lag chart if it is lagging and there is space.
+
+    Returns no lines while the group's offsets are unknown.
+    """
     if not detail.parts:
         return ()
     members = "" if detail.seen is None else f", {counted(len(detail.seen.members), 'member')}"
@@ -60,7 +64,7 @@ def group_lines(detail: GroupDetail, look: GroupLook, width: int, height: int) -
 
 
 def _partitions(parts: Sequence[GroupPart], room: int) -> Sequence[Line]:
-    """The latest first, in the order of what is shown."""
+    """Return a table of as many partitions as fit, sorted by displayed time lag and then by lag, highest first."""
     worst = sorted(parts, key=lambda part: (-_shown_age(part), -(part.lag or 0), part.topic, part.index))
     shown = worst if len(worst) < room else worst[: max(1, room - 2)]
     longest = max(cell_width((Run(_name(part)),)) for part in shown)
@@ -71,13 +75,13 @@ def _partitions(parts: Sequence[GroupPart], room: int) -> Sequence[Line]:
 
 
 def _shown_age(part: GroupPart) -> int:
-    """Two ages that look the same are the same here: the greater lag stands first then."""
+    """Round a partition's time lag down to its display unit, so that lags that look equal sort as equal."""
     seconds = int(part.behind_s or 0)
     return next((seconds - seconds % unit for unit in _UNITS_S if seconds >= unit), seconds)
 
 
 def beside(lines: Sequence[Line], others: Sequence[Line], left: int) -> Sequence[Line]:
-    """Both next to each other; `left`: cells of the former."""
+    """Place `others` to the right of `lines`, which are fitted to `left` cells."""
     pairs = zip_longest(lines, others, fillvalue=())
     return tuple((*fit_line(line, left), *other) if other else line for line, other in pairs)
 
@@ -87,6 +91,7 @@ def _name(part: GroupPart) -> str:
 
 
 def _line(part: GroupPart, room_for_names: int) -> Line:
+    """Format a partition's name, committed offset, end offset, lag, time lag and consumer."""
     member = part.member
     cells = (
         Run(committed_cell(part).text),
@@ -100,5 +105,6 @@ def _line(part: GroupPart, room_for_names: int) -> Line:
 
 
 def _header(room_for_names: int) -> Line:
+    """Return the column titles of the partition table."""
     numbers = "".join(fit(title, _NUMBER, Align.RIGHT) for title in ("COMMITTED", "END", "LAG", "TIME LAG"))
     return (Run(f"   {fit('PARTITION', room_for_names)}{numbers}  CONSUMER", Tone.MUTED),)

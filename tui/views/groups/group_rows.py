@@ -1,4 +1,4 @@
-"""One group: its facts, a line a partition, a line a member."""
+"""Builds the title, the summary and the partition and member rows for a single consumer group."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def facts(
     *,
     is_stale: bool = False,
 ) -> tuple[Line, ...]:
-    """State and lag in two lines; then what is wrong, and why something is missing."""
+    """Return two lines with a group's state and lag, followed by warnings and the reason for any missing data."""
     seen = None if detail is None else detail.seen
     lag = None if detail is None or not detail.parts else detail.lag
     assignor = f"   assignor {safe(seen.assignor)}" if seen is not None and seen.assignor else ""
@@ -87,12 +87,16 @@ def facts(
 
 
 def title(name: str, group: GroupListed | None) -> Line:
+    """Return the screen title: the group's name and type."""
     kind = () if group is None else (Run(f"  {type_word(group)}", Tone.MUTED),)
     return (Run(safe(exact(name)), Tone.TITLE), *kind)
 
 
 class PartitionRows:
-    """Made as they come into sight: a group may have thousands. The key of a row is topic and index."""
+    """The row model of a group's partitions, keyed by topic and partition index.
+
+    Rows are built on demand, because a group can have thousands of partitions.
+    """
 
     def __init__(
         self,
@@ -120,23 +124,25 @@ class PartitionRows:
 
     @cached_property
     def _places(self) -> Mapping[Hashable, int]:
+        """Return the row index for each topic and partition index."""
         return {(part.topic, part.index): place for place, part in enumerate(self._parts)}
 
 
 def partition_rows(
     parts: Iterable[GroupPart], matches: Callable[[str], bool], *, is_empty: bool = False
 ) -> list[Row]:
-    """All of them."""
+    """Return a list with a row for each of a group's partitions whose topic matches."""
     rows = PartitionRows(tuple(parts), matches, is_empty=is_empty)
     return [rows.row(index) for index in range(rows.count)]
 
 
 def those_behind_first(parts: Iterable[GroupPart]) -> list[GroupPart]:
-    """Of hundreds of partitions one may be stuck."""
+    """Move lagging or unhealthy partitions to the front, so that one stuck partition among hundreds is visible."""
     return sorted(parts, key=lambda part: not (is_late(part) or part.status in _BEHIND))
 
 
 def _partition_row(part: GroupPart, status: Run) -> Row:
+    """Return the table row for a partition's offsets, lag, status and consumer."""
     member = part.member
     cells = (
         Run(safe(part.topic)),
@@ -154,11 +160,12 @@ def _partition_row(part: GroupPart, status: Run) -> Row:
 
 
 def _never(part: GroupPart) -> Run:
+    """Return the status cell of a partition without a committed offset: unknown if hidden, else "never committed"."""
     return Run(UNKNOWN if part.is_hidden else "never committed", Tone.MUTED)
 
 
 def member_rows(members: Iterable[Member], matches: Callable[[str], bool]) -> list[Row]:
-    """The key of a row is the member's id."""
+    """Return a row for each member whose client ID, member ID or host matches, keyed by member ID."""
     ordered = sorted(members, key=lambda member: (member.client_id, member.id))
     return [_member_row(m) for m in ordered if matches(m.client_id) or matches(m.id) or matches(m.host)]
 
@@ -178,13 +185,13 @@ def _member_row(member: Member) -> Row:
 
 
 def assigned_text(member: Member) -> str:
-    """`orders 0-2,5  payments 1`; `-` for none."""
+    """Format a member's assignment, such as `orders 0-2,5  payments 1`, or return `-` if it is empty."""
     parts = (member.assigned or {}).items()
     return "  ".join(f"{safe(topic)} {ranges(indexes)}" for topic, indexes in sorted(parts)) or NONE
 
 
 def ranges(indexes: Iterable[int]) -> str:
-    """`0-2,5`."""
+    """Format partition indexes as compact ranges, such as `0-2,5`."""
     runs: list[list[int]] = []
     for index in sorted(indexes):
         if runs and index == runs[-1][1] + 1:

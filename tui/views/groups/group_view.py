@@ -1,4 +1,4 @@
-"""One group: how far it has read each partition, and who its members are."""
+"""The screen that shows one consumer group's offsets and members, and exports its offsets."""
 
 from __future__ import annotations
 
@@ -33,11 +33,15 @@ from ktui.widgets.text.cells import Line
 
 
 class GroupTab(StrEnum):
+    """The tabs of the group screen."""
+
     PARTITIONS = "partitions"
     MEMBERS = "members"
 
 
 class GroupView(TabbedView):
+    """A tabbed view of one consumer group's offsets and lag per partition, and of its members."""
+
     ABOUT = HelpPage(
         "A consumer group's offsets and lag per partition, and its members.",
         (
@@ -75,13 +79,16 @@ class GroupView(TabbedView):
 
     @property
     def _group(self) -> GroupListed | None:
+        """Return the group's entry in the group list, or None if it is not listed."""
         return self.state.groups.by_name.get(self.subject)
 
     @property
     def _detail(self) -> GroupDetail | None:
+        """Return the group's members and offsets, or None if they have not been loaded."""
         return self.state.groups.details.get(self.subject)
 
     def update_view(self) -> None:
+        """Refresh the group's summary and the active tab's table."""
         group, detail = self._group, self._detail
         kept_for = kept_in(self.state.snapshot.topics)
         is_stale = group is not None and self.state.groups.is_stale(group)
@@ -93,6 +100,7 @@ class GroupView(TabbedView):
         super().update_view()
 
     def _rows(self, detail: GroupDetail | None) -> RowModel:
+        """Return the row model for the active tab: the members, or the partitions with lagging ones first."""
         matches = self.name_filter.matches
         if detail is None:
             return EMPTY_MODEL
@@ -105,6 +113,7 @@ class GroupView(TabbedView):
         return group_rows.PartitionRows(parts, matches, is_empty=not has_members(detail), is_stale=is_stale)
 
     def _empty_text(self, group: GroupListed | None, detail: GroupDetail | None) -> str:
+        """Return the message to show when the active tab has no rows."""
         if group is None:
             if not self.state.groups.is_listed:
                 return "Loading consumer groups…"
@@ -125,15 +134,18 @@ class GroupView(TabbedView):
         return "No committed offsets." if detail.parts is not None else "The offsets could not be read."
 
     def wanted_groups(self) -> Wanted:
+        """Return a request to poll the group list and this group."""
         return Wanted(has_list=True, groups=frozenset({self.subject}))
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus failures to read consumer groups."""
         return (*super().faults(), *self.state.groups.faults)
 
     def title(self) -> Line:
         return group_rows.title(self.subject, self._group)
 
     def offers(self) -> frozenset[str]:
+        """Return the commands that apply to the group, its loaded offsets and the selected partition."""
         offered = {"next-tab", "copy", "filter"} | ({"history"} if self.state.player is None else set())
         if self.tab == GroupTab.PARTITIONS and self.table.cursor_key is not None:
             offered |= {"open", "delete-offsets"}
@@ -144,9 +156,11 @@ class GroupView(TabbedView):
         return frozenset(offered)
 
     def history_here(self) -> Place | None:
+        """Return the location of the group's history."""
         return Place(ScreenName.GROUP_HISTORY, self.subject)
 
     def chosen(self) -> Selection:
+        """Return the group as the selection, with the partition under the cursor if there is one."""
         key = self.table.cursor_key
         if not isinstance(key, tuple):
             return Selection(thing=GroupHere(self.subject))
@@ -154,6 +168,7 @@ class GroupView(TabbedView):
         return Selection((topic,), {topic: (index,)}, thing=GroupHere(self.subject))
 
     def run_command(self, name: str) -> None:
+        """Handle tab switching, and export the group's offsets to a CSV file for `export`."""
         super().run_command(name)
         if name == "export" and self._detail is not None:
             told = export_offsets(self.subject, self._detail.parts or (), self.state.now())
@@ -163,16 +178,18 @@ class GroupView(TabbedView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the topic of the selected partition."""
         event.stop()
         if isinstance(event.key, tuple):
             self.post_message(Go(Place(ScreenName.TOPIC, event.key[0])))
 
     def topic_here(self) -> str | None:
+        """Return the topic of the selected partition, or None if no partition is selected."""
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None
 
     def leads(self, command: str) -> Place | None:
-        """A tail begins where the group goes on in the partition under the cursor."""
+        """Return the selected partition's records from the committed offset for `tail-here`, or else None."""
         if command != "tail-here":
             return None
         key = self.table.cursor_key
@@ -184,9 +201,11 @@ class GroupView(TabbedView):
         return Place(ScreenName.TAIL, part.topic, f"partition={part.index}", start)
 
 
-# The committed offsets of a group, written into a file of the current directory that `R` and Kafka's tool read.
 def export_offsets(group: str, parts: Iterable[GroupPart], now: float) -> str:
-    """Says what became of it. A file that is there already is left alone."""
+    """Write a group's committed offsets to a CSV file in the current directory, and return a result message.
+
+    Both ktui's offset reset and Kafka's own tool can read the file. An existing file is never overwritten.
+    """
     offsets = {(part.topic, part.index): part.committed for part in parts if part.committed is not None}
     stem, text = file_stem(group, now), offsets_text({group: offsets})
     return write_new(stem, {"csv": (text,)}, f"{counted(len(offsets), 'offset')} in ")

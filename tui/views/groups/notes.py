@@ -1,4 +1,4 @@
-"""What is wrong with the offsets of a group, each thing as what it is."""
+"""Formats warnings and advice about a consumer group's offsets."""
 
 from __future__ import annotations
 
@@ -15,13 +15,14 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 NAMED: Final = 3
 KeptFor = Callable[[str], float | None]
-"""For how many seconds a topic keeps its records; None: not by their age, or not known."""
+"""A function that returns a topic's retention time in seconds, or None if it is unknown or not time-based."""
 
 
 def kept_in(topics: TopicMap) -> KeptFor:
-    """As the settings of these topics say."""
+    """Return a function that looks up a topic's retention time in the configs of `topics`."""
 
     def kept_for(name: str) -> float | None:
+        """Return a topic's retention time in seconds, or None if it is unknown or unlimited."""
         topic = topics.get(name)
         return None if topic is None else kept_s(topic.settings)
 
@@ -29,18 +30,21 @@ def kept_in(topics: TopicMap) -> KeptFor:
 
 
 def kept_s(settings: TopicSettings) -> float | None:
-    """-1 ms is for ever."""
+    """Return a topic's retention time in seconds, or None if it is unknown or records are not deleted by age.
+
+    A `retention.ms` of -1 means that records are kept forever.
+    """
     is_deleted = "delete" in (settings.cleanup_policy or "")
     kept_ms = settings.retention_ms
     return kept_ms / 1000 if is_deleted and kept_ms is not None and kept_ms >= 0 else None
 
 
 def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) -> Iterator[Line]:
-    """A line each; none where all is well."""
+    """Yield a line for each kind of offset problem, such as lost records or a blocking transaction."""
     lost = [part for part in parts if part.lost]
     if lost:
         count = counted(sum(part.lost or 0 for part in lost), "record")
-        # What is left begins with the first unread record: the lost ones were written before it.
+        # The lost records are older than the first remaining unconsumed record.
         ages = [part.behind_s for part in lost if part.behind_s]
         older = f" older than {age(min(ages))}" if ages else ""
         yield _note(f"{count}{older} deleted before being consumed: {_where(lost)}.", Tone.BAD)
@@ -65,7 +69,10 @@ def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) ->
 
 
 def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:
-    """What is wrong with a group that does not keep up, and what to do about it. A replay has no `keymap`."""
+    """Yield a line that says why a group is not keeping up and what to do, or nothing for other statuses.
+
+    The advice is omitted if `keymap` is None, as it is in a replay.
+    """
     why = key_text(BY_NAME["why-here"], keymap or {})
     match detail.status:
         case LagStatus.STALLED:
@@ -84,11 +91,12 @@ def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator
 
 
 def _note(sentence: str, tone: Tone) -> Line:
+    """Return a message as a line that starts with the warning symbol."""
     return (Run(f"▲ {sentence}", tone),)
 
 
 def _where(parts: Sequence[GroupPart]) -> str:
-    """`orders-0, orders-1 and 4 more`."""
+    """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
     names = ", ".join(f"{safe(part.topic)}-{part.index}" for part in parts[:NAMED])
     more = len(parts) - NAMED
     return f"{names} and {number(more)} more" if more > 0 else names

@@ -1,4 +1,7 @@
-"""The rows of the table of groups: what all are called, and the rest of those in sight."""
+"""Filters and sorts consumer groups, and builds the rows of the group list.
+
+Every group's name is known, but its other columns may be loaded only once it is visible.
+"""
 
 from __future__ import annotations
 
@@ -33,6 +36,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
+    """Return the group table's columns for a sparkline width."""
     return (
         ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
         ColumnSpec("state", "STATE", 19, min_width=14),
@@ -54,13 +58,13 @@ COLUMNS: Final = columns(SPARKS.narrow)
 SORTS: Final = ("behind", "lag", "trend", "name", "state", "type")
 GREATEST_FIRST: Final = frozenset({"behind", "lag", "trend"})
 ASKED: Final = 200
-"""Up to this many groups, all unknown ones are asked for at once; above it, only those in sight."""
+"""The largest list for which all unloaded groups are requested at once. Longer lists load only visible groups."""
 SLICE: Final = 2_000
 STALE_SIGN: Final = Run("▲", Tone.WARN)
 
 
 class GroupRows:
-    """The key of a row is the group's name."""
+    """The row model of the group list. Rows are built on demand and keyed by group name."""
 
     def __init__(
         self, groups: Sequence[GroupListed], view: GroupsView, spark_width: int = SPARKS.narrow
@@ -84,14 +88,14 @@ class GroupRows:
         return self._rows.get(key) if isinstance(key, str) else None
 
     def over(self, view: GroupsView, spark_width: int) -> GroupRows:
-        """The same rows with newer details."""
+        """Return a model with the same groups in the same order, but with details from a newer snapshot."""
         rows = GroupRows(self.groups, view, spark_width)
         rows._rows = self._rows
         return rows
 
 
 def group_row(group: GroupListed, detail: GroupDetail | None, view: GroupsView, spark_width: int) -> Row:
-    """`detail`: None until it was asked for."""
+    """Return the table row for a group. `detail` is None until the group has been polled."""
     is_stale = view.is_stale(group)
     lag = None if detail is None or not detail.parts else detail.lag
     cells = (
@@ -111,7 +115,10 @@ def group_row(group: GroupListed, detail: GroupDetail | None, view: GroupsView, 
 
 
 def reading_cell(group: GroupListed, detail: GroupDetail | None) -> Run:
-    """Whether it keeps up; Kafka's own word while members come and go, and where there is nothing to say."""
+    """Return a group's STATE cell, which shows whether it is keeping up.
+
+    Kafka's own group state is shown instead during a rebalance, and when there is no lag status to report.
+    """
     state = state_cell(state_of(group, detail))
     if state.tone is not Tone.MUTED or detail is None or not detail.parts:
         return state
@@ -122,7 +129,10 @@ def reading_cell(group: GroupListed, detail: GroupDetail | None) -> Run:
 
 
 def measure(detail: GroupDetail, column: str) -> tuple[float, float] | None:
-    """By what it is ordered; None: not known. Unread records of an unknown age may be older than any other."""
+    """Return a group's sort value for the trend, lag or time lag column, or None if it is unknown.
+
+    Unconsumed records of unknown age rank highest in time lag, because they may be older than all others.
+    """
     if column == "trend":
         return None if detail.trend is None else (detail.trend, 0)
     if column == "lag":
@@ -136,11 +146,15 @@ def measure(detail: GroupDetail, column: str) -> tuple[float, float] | None:
 def _by_number(
     groups: Sequence[GroupListed], view: GroupsView, column: str, *, is_reversed: bool
 ) -> Steps[Sequence[GroupListed]]:
-    """Those whose number is not known come last; equal ones stay in their order."""
+    """Sort groups incrementally by a numeric column, highest first unless reversed.
+
+    The sort is stable, and groups with an unknown value always come last.
+    """
     known: list[GroupListed] = []
     others: list[GroupListed] = []
 
     def value(group: GroupListed) -> tuple[float, float] | None:
+        """Return a group's sort value, or None if it is unknown."""
         detail = view.details.get(group.name)
         return None if detail is None else measure(detail, column)
 
@@ -155,7 +169,7 @@ def _by_number(
 def kept(
     view: GroupsView, matches: Callable[[str], bool], column: str, *, is_reversed: bool
 ) -> Steps[Sequence[GroupListed]]:
-    """Those whose name matches, in an order, in slices."""
+    """Select the groups whose name matches and sort them by a column, yielding to the event loop."""
     found: list[GroupListed] = []
     for start in range(0, len(view.listed), SLICE):
         found += [group for group in view.listed[start : start + SLICE] if matches(group.name)]

@@ -1,4 +1,4 @@
-"""Who reads, how far behind. Only the rows in sight are asked for more than their names."""
+"""The screen that lists consumer groups and their lag."""
 
 from __future__ import annotations
 
@@ -29,6 +29,11 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 
 
 class GroupListView(DetailedTableView):
+    """A table of consumer groups and their lag, with the selected group's partitions below it.
+
+    The view requests details mainly for its visible rows.
+    """
+
     ABOUT = HelpPage(
         "Consumer groups and their lag.",
         (
@@ -71,10 +76,11 @@ class GroupListView(DetailedTableView):
         return rows.columns(spark_width)
 
     def build(self) -> Steps[RowModel]:
+        """Build the row model incrementally, reusing the previous order while it is still valid."""
         view = self.state.groups
         column, is_reversed = self.sort
         now = self.state.monotonic()
-        # Rows that go by a number stay in their places for a while, unless more is known.
+        # A numeric order is kept for a while so that rows do not jump, unless more groups have been loaded.
         by_number = column in self.GREATEST_FIRST
         known = sum(detail.behind_s is not None for detail in view.details.values()) if by_number else 0
         wish = (id(view.listed), self.sort, self.name_filter.text, known)
@@ -85,7 +91,8 @@ class GroupListView(DetailedTableView):
         return self._made.over(view, self.spark_width)
 
     def show_model(self, model: RowModel) -> None:
-        # Whoever has not done anything yet looks at the worst, not at the one that was it before.
+        """Display new rows, and keep the cursor on the top row until the user presses a key or clicks."""
+        # Until the user interacts, select the group that is worst now rather than the one that was worst before.
         self._seeks_worst = self._seeks_worst and self.is_untouched
         super().show_model(model)
         if self._seeks_worst:
@@ -93,10 +100,12 @@ class GroupListView(DetailedTableView):
         self.post_message(OthersInSight())
 
     def hide(self) -> None:
+        """Hide the view, and stop moving the cursor to the top row."""
         super().hide()
         self._seeks_worst = False
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Build the detail lines for the selected group."""
         yield from ()
         detail = self.state.groups.details.get(str(self.table.cursor_key))
         if detail is None:
@@ -131,9 +140,13 @@ class GroupListView(DetailedTableView):
         return "No consumer groups exist, or you are not authorized to describe any."
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus failures to read consumer groups."""
         return (*super().faults(), *self.state.groups.faults)
 
     def wanted_groups(self) -> Wanted:
+        """Return the groups to poll: the visible ones, plus those with unknown time lag in a short list sorted
+        by lag.
+        """
         model = self.table.model
         if not isinstance(model, rows.GroupRows):
             return Wanted(has_list=True)
@@ -146,19 +159,23 @@ class GroupListView(DetailedTableView):
         return Wanted(has_list=True, groups=frozenset(seen))
 
     def offers(self) -> frozenset[str]:
+        """Return the table commands, plus the commands for the selected group."""
         on_group = {"open", "why-here", "reset-offsets", "delete", "delete-group"}
         return super().offers() | (on_group if self.table.cursor_key is not None else set())
 
     def history_here(self) -> Place | None:
+        """Return the location of the selected group's history, or None in a replay or without a selection."""
         key = self.table.cursor_key
         is_live = self.state.player is None
         return Place(ScreenName.GROUP_HISTORY, key) if is_live and isinstance(key, str) else None
 
     def chosen(self) -> Selection:
+        """Return the group under the cursor as the selection."""
         key = self.table.cursor_key
         return Selection(thing=GroupHere(key) if isinstance(key, str) else None)
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the selected group."""
         event.stop()
         self.post_message(Go(Place(ScreenName.GROUP, str(event.key))))

@@ -1,1 +1,1 @@
-"""The help of each screen, made from the registries of commands and rights."""
+"""The help screen, which `view.py` generates from the command and permission registries."""

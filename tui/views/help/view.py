@@ -1,4 +1,4 @@
-"""The help, made from the registry of commands."""
+"""The help screen and the functions that generate its text from the command and permission registries."""
 
 from __future__ import annotations
 
@@ -77,13 +77,13 @@ _OF_GROUPS: Final = (
 )
 _PALETTE_KEY: Final = ("ctrl+p", "search all commands and topics")
 _LINE: Final = 77
-"""Cells per line in an 80-column terminal, between the margins and the scroll bar."""
+"""The number of cells per line in an 80-column terminal, between the margins and the scroll bar."""
 _WIDTH: Final = 74
 _RIGHT: Final = 27
 
 
 class HelpScreen(ClosesOnce[None]):
-    """All keys; those that work in the view below first."""
+    """A scrollable help page that lists all keys, starting with those of the current view."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q,question_mark,f1,enter", "dismiss", "Close", show=False, id="help.close"),
@@ -109,6 +109,7 @@ class HelpScreen(ClosesOnce[None]):
         self._panel.focus()
 
     def action_search(self) -> None:
+        """Close the help and open the command palette."""
         self.dismiss()
         self.app.call_later(self.app.action_command_palette)
 
@@ -121,13 +122,17 @@ def help_lines(
     is_replay: bool = False,
     page: HelpPage | None = None,
 ) -> tuple[Line, ...]:
-    """List what works on this screen, then its legend, then all commands. Those not offered here are grey."""
+    """Return the full help text: the current screen's keys and legend, all commands, and the reference sections.
+
+    Commands that are not in `offered` are greyed out.
+    """
     about = () if page is None else (*screen_lines(page, offered, keymap), ())
     shown = (*about, *_lines(offered, keymap, is_replay), (), *rates_lines(rates))
     return shown if is_replay else (*shown, (), *groups_lines(), (), *permissions_lines())
 
 
 def _lines(offered: Collection[str], keymap: Mapping[str, str], is_replay: bool) -> Iterator[Line]:
+    """Yield all commands by category, followed by the record filter syntax and the symbol legend."""
     for group in HelpGroup:
         here = [c for c in COMMANDS if c.group is group and c.in_replay in (None, is_replay)]
         if not here or (is_replay and group is HelpGroup.CHANGING):
@@ -148,6 +153,7 @@ def _lines(offered: Collection[str], keymap: Mapping[str, str], is_replay: bool)
 
 
 def _command_lines(command: Command, is_here: bool, keymap: Mapping[str, str]) -> Iterator[Line]:
+    """Yield a command's key, name and help text, greyed out if the command is not available."""
     word = command.spoken if command.argument is NOTHING else f"{command.spoken} {command.argument.value}"
     how = how_to_run(command, keymap)
     key, tone = "" if how == command.spoken else how, Tone.NORMAL if is_here else Tone.MUTED
@@ -156,21 +162,23 @@ def _command_lines(command: Command, is_here: bool, keymap: Mapping[str, str]) -
 
 
 def _hanging(start: Line, text: Run) -> Iterator[Line]:
-    """Wrap the text in the column to the right of `start`."""
+    """Yield `start` followed by `text`, with continuation lines indented to the width of `start`."""
     indent = cell_width(start)
     for number, piece in enumerate(wrap_line((text,), _LINE - indent)):
         yield (*((Run(" " * indent),) if number else start), *piece)
 
 
 def _filter(text: str, meaning: str) -> Line:
+    """Return a help line with a filter expression and its meaning."""
     return (Run(f"  {fit(text, 21)}", Tone.KEY), Run(meaning))
 
 
 def _sign(sign: str, meaning: str) -> Iterator[Line]:
+    """Yield a symbol or key with its wrapped meaning."""
     return _hanging((Run(f"  {fit(sign, 13)}", Tone.KEY),), Run(meaning))
 
 
-# The part of the help that is about the screen one came from.
+# Help for the current screen
 def screen_lines(page: HelpPage, offered: Collection[str], keymap: Mapping[str, str]) -> Iterator[Line]:
     """Yield the screen's purpose, the keys that work on it now, and then its legend."""
     yield (Run(page.answers, Tone.TITLE),)
@@ -189,7 +197,7 @@ def screen_lines(page: HelpPage, offered: Collection[str], keymap: Mapping[str, 
 def _other_keys(
     page: HelpPage, offered: Collection[str], keymap: Mapping[str, str]
 ) -> Iterator[tuple[str, str]]:
-    """Yield the commands that are specific to this screen and that its page does not describe."""
+    """Yield the key and help text of each screen-specific command that the screen's help page does not list."""
     listed = {how_to_run(BY_NAME[name], keymap) for name, _ in page.next if name in offered}
     own = [
         c for c in COMMANDS if c.name in offered and (c.is_local or c.needs_topic or c.where or c.in_replay)
@@ -201,17 +209,21 @@ def _other_keys(
             yield key, command.help
 
 
-# The help's words about groups: what the lag is, and when which status is given.
+# Help on consumer groups
 def groups_lines() -> Iterator[Line]:
+    """Yield the help section that explains consumer lag and the group statuses."""
     yield (Run("Consumer groups", Tone.TITLE),)
     for sentence in _OF_GROUPS:
         for piece in wrap_line(line(sentence), _WIDTH):
             yield (Run("  "), *piece)
 
 
-# The rights, for the help: a line for each thing that is seen or done.
+# Help on required permissions
 def permissions_lines(*, with_changes: bool = True) -> Iterator[Line]:
-    """By the right that comes first; a title before them."""
+    """Yield the help section that lists the permissions for reading data and, optionally, for making changes.
+
+    Each entry is labelled with its first permission. Consecutive identical labels are shown once.
+    """
     yield (Run("Required permissions", Tone.TITLE),)
     before = ""
     for right, meaning in (*_seeing(), *(_changing() if with_changes else ())):
@@ -222,6 +234,7 @@ def permissions_lines(*, with_changes: bool = True) -> Iterator[Line]:
 
 
 def _seeing() -> Iterator[tuple[str, str]]:
+    """Yield the main permission and a description for each kind of data that needs a permission to be read."""
     for use in SEEING:
         if use.needs:
             more = [f"and {grant.text}" for grant in use.needs[1:]]
@@ -230,12 +243,14 @@ def _seeing() -> Iterator[tuple[str, str]]:
 
 
 def _changing() -> Iterator[tuple[str, str]]:
+    """Yield the main permission and a description for each change that needs a permission."""
     for use in filter(lambda each: each.rights, changing()):
-        # Describe is among what is looked at, above.
+        # Describe is already listed with the read permissions.
         first, *others = (grant for grant in use.rights if grant.operation is not AclOperation.DESCRIBE)
         right, _, instead = first.text.partition(", ")
         yield right, _with(use.what, [*filter(None, [instead]), *(f"and {grant.text}" for grant in others)])
 
 
 def _with(what: str, more: Sequence[str]) -> str:
+    """Append comma-separated qualifiers to a description in parentheses, if there are any."""
     return f"{what} ({', '.join(more)})" if more else what

@@ -1,4 +1,4 @@
-"""What is told of the selected node, or of the marked ones together."""
+"""Builds the detail panel that explains the verdict for the selected node, or for the marked nodes together."""
 
 from __future__ import annotations
 
@@ -23,12 +23,16 @@ _HANGING: Final = Run("     ")
 _WOULD: Final = {ReasonKind.OFFLINE: "would be offline", ReasonKind.REFUSES_WRITES: "would be under min ISR"}
 _NOUNS: Final = {Role.BROKER: "Broker", Role.CONTROLLER: "Controller", Role.BOTH: "Broker and controller"}
 LEAST_LISTED: Final = 4
-"""Lines: a blank, headings, and two partitions."""
+"""The minimum height of the partition list: a blank line, the headings and two partitions."""
 MOST_LISTED: Final = 200
-"""Partitions that are looked at for the list, of the worst reasons: more than any window shows."""
+"""The maximum number of partitions considered for the list, worst reasons first. No window shows more."""
 
 
 def of_one(verdict: Verdict, word: str, looked: Looked, move_key: str, width: int) -> Iterator[Line]:
+    """Yield a heading and bullet points that explain whether one node is safe to stop.
+
+    `word` is the verdict's label, and `move_key` is the key that starts a reassignment.
+    """
     what = _NOUNS[verdict.role]
     yield heading((Run(f"{what} {verdict.id}: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     if verdict.is_away:
@@ -47,7 +51,7 @@ def of_one(verdict: Verdict, word: str, looked: Looked, move_key: str, width: in
 
 
 def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, height: int) -> Sequence[Line]:
-    """Those that suffer, by name, where there is room for some."""
+    """Return a table of the partitions that stopping would affect, or no lines if there are none or no space."""
     reasons = (*verdict.blocks, *verdict.warnings)
     first = dict.fromkeys(islice(chain.from_iterable(reason.partitions for reason in reasons), MOST_LISTED))
     found = [
@@ -70,6 +74,7 @@ def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, heig
 
 
 def of_several(together: Verdict, word: str, looked: Looked, width: int) -> Iterator[Line]:
+    """Yield a heading and bullet points that explain whether the marked nodes are safe to stop together."""
     who = nodes(sorted(looked.verdicts.marks), "Node")
     yield heading((Run(f"{who} together: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     yield from _reasons(together, width)
@@ -78,6 +83,7 @@ def of_several(together: Verdict, word: str, looked: Looked, width: int) -> Iter
 
 
 def _reasons(verdict: Verdict, width: int) -> Iterator[Line]:
+    """Yield a bullet point for each blocking reason, for unverified preconditions and for each warning."""
     for reason in verdict.blocks:
         sign, tone = ("?", Tone.WARN) if reason.is_inconclusive else ("✕", Tone.BAD)
         yield from said(sign, tone, with_detail(reason), width)
@@ -88,7 +94,7 @@ def _reasons(verdict: Verdict, width: int) -> Iterator[Line]:
 
 
 def _harmless(verdict: Verdict, snapshot: ClusterSnapshot) -> Iterator[tuple[str, Tone, str]]:
-    """What goes on all the same, and what to mind."""
+    """Yield the symbol, tone and text of notes on what keeps working, and what to watch, if a safe node is stopped."""
     share = snapshot.shares.get(verdict.id)
     if share is not None and not any(reason.total for reason in verdict.warnings):
         text = f"its {counted(share.replicas, 'partition')} would stay online and writable"
@@ -112,7 +118,7 @@ def _harmless(verdict: Verdict, snapshot: ClusterSnapshot) -> Iterator[tuple[str
 
 
 def said(sign: str, tone: Tone, text: str, width: int) -> Iterator[Line]:
-    """A point of a list, wrapped below its own text."""
+    """Yield a bullet point with the symbol `sign`, wrapped to `width` with a hanging indent."""
     room = width - len(_HANGING.text) - 1
     for number, piece in enumerate(wrap_line((Run(text),), room)):
         start = (_INDENT, Run(f"{sign or ' '} ", tone)) if number == 0 else (_HANGING,)
