@@ -23,9 +23,9 @@ COLUMNS: Final = (
     ColumnSpec("members", "MEMBERS", 7, Align.RIGHT),
     ColumnSpec("what", "EVENT", 60, grow=True, min_width=20),
 )
-_NAMED: Final = 3
+_MAX_LISTED_MEMBERS: Final = 3
 """The maximum number of members named in one line."""
-_MARKS: Final = 6
+_MAX_CHART_MARKERS: Final = 6
 
 
 class CurveSize(NamedTuple):
@@ -43,40 +43,42 @@ def facts(history: GroupHistory, times: Times, since: float | None = None) -> tu
     """
     past = history.past
     if past.whole_from is None:
-        why = safe(past.reason or "the log is empty")
-        return ((Run(f"▲ Cannot read the group's history: {why}. Showing live data only.", Tone.WARN),),)
+        reason = safe(past.reason or "the log is empty")
+        return ((Run(f"▲ Cannot read the group's history: {reason}. Showing live data only.", Tone.WARN),),)
     now = past.read_at / 1000
-    lines: list[Line] = [_verdict(history, times, now, since)]
+    lines: list[Line] = [_status_line(history, times, now, since)]
     if past.reason:
         lines.append((Run(f"▲ {safe(past.reason)}", Tone.WARN),))
     lines += [(Run(f"▲ {safe(error)}", Tone.WARN),) for error in history.errors]
     if not history.errors and not (history.points and history.points[-1].is_behind):
-        lines += [(Run(f"▲ {doubt}", Tone.WARN),) for doubt in history.doubts]
+        lines += [(Run(f"▲ {caveat}", Tone.WARN),) for caveat in history.doubts]
     return tuple(lines)
 
 
-def _verdict(history: GroupHistory, times: Times, now: float, since: float | None) -> Line:
+def _status_line(history: GroupHistory, times: Times, now: float, since: float | None) -> Line:
     """Return a line with the group's lag status, its latest lag period, its rebalance count and the history's start."""
     rebalances = sum(event.kind is PastKind.REBALANCED for event in events_of(history))
-    known_from = _moment((history.past.whole_from or 0) / 1000, times, now)
-    whole = Run(f"   {counted(rebalances, 'rebalance')}   history starts {known_from}", Tone.MUTED)
+    known_from = _format_to_second((history.past.whole_from or 0) / 1000, times, now)
+    overview = Run(f"   {counted(rebalances, 'rebalance')}   history starts {known_from}", Tone.MUTED)
     if not history.points:
-        return (Run("No commits", Tone.MUTED), whole)
+        return (Run("No commits", Tone.MUTED), overview)
     lag = Run(f", lag {number(None if history.errors else history.points[-1].lag)}")
     newest = history.behind[-1] if history.behind else None
     if newest is None:
-        return (_not_behind(history, since), lag, whole)
+        return (_non_lagging_status(history, since), lag, overview)
     if newest.ended_ms is None:
         began = newest.began_ms / 1000 if since is None else since
-        known = _since(newest, times, now) if since is None else _moment(since, times, now)
-        text = f"Lagging since {known}, for {age(now - began)}"
-        return (Run(text, Tone.BAD), lag, whole)
-    until = _moment(newest.ended_ms / 1000, times, now)
-    was = f"   lagged from {_since(newest, times, now)} to {until}, peak lag {number(newest.peak.lag)}"
-    return (_not_behind(history, since), lag, Run(was, Tone.WARN), whole)
+        start_text = (
+            _format_lag_start(newest, times, now) if since is None else _format_to_second(since, times, now)
+        )
+        text = f"Lagging since {start_text}, for {age(now - began)}"
+        return (Run(text, Tone.BAD), lag, overview)
+    until = _format_to_second(newest.ended_ms / 1000, times, now)
+    last_period = f"   lagged from {_format_lag_start(newest, times, now)} to {until}, peak lag {number(newest.peak.lag)}"
+    return (_non_lagging_status(history, since), lag, Run(last_period, Tone.WARN), overview)
 
 
-def _not_behind(history: GroupHistory, since: float | None) -> Run:
+def _non_lagging_status(history: GroupHistory, since: float | None) -> Run:
     """Describe a group that the history does not show as lagging now. Such a group is not necessarily healthy."""
     if history.errors:
         return Run("Lag history is incomplete", Tone.WARN)
@@ -88,43 +90,45 @@ def _not_behind(history: GroupHistory, since: float | None) -> Run:
         return Run("Current status unknown", Tone.WARN)
     if members is None:
         return Run("Not lagging now")
-    is_whole = not history.behind and all(point.lag is not None for point in history.points)
-    return Run("Kept up throughout" if is_whole else "Keeping up", Tone.GOOD)
+    never_lagged = not history.behind and all(point.lag is not None for point in history.points)
+    return Run("Kept up throughout" if never_lagged else "Keeping up", Tone.GOOD)
 
 
-def _moment(at: float, times: Times, now: float) -> str:
+def _format_to_second(at: float, times: Times, now: float) -> str:
     """Format a timestamp without fractions of a second, because it comes from a binary search."""
     return times.exact(at, now).partition(".")[0]
 
 
-def _since(behind: Behind, times: Times, now: float) -> str:
+def _format_lag_start(period: Behind, times: Times, now: float) -> str:
     """Format the start of a lag period, adding "or earlier" if the group was already lagging by then."""
-    text = _moment(behind.began_ms / 1000, times, now)
-    return f"{text} or earlier" if behind.was_so_before else text
+    text = _format_to_second(period.began_ms / 1000, times, now)
+    return f"{text} or earlier" if period.was_so_before else text
 
 
 def curve(history: GroupHistory, times: Times, size: CurveSize) -> tuple[Line, ...]:
     """Draw a group's lag over time, with markers where it fell behind and where members joined or left."""
     points = [(point.at_ms / 1000, point.lag) for point in history.points]
-    return _drawn(points, _marks(history), times, size)
+    return _draw_lag_chart(points, _chart_markers(history), times, size)
 
 
 def watched_curve(past: Past, times: Times, size: CurveSize) -> tuple[Line, ...]:
     """Draw a group's lag over time from the samples that the console has collected itself."""
-    return _drawn([(float(step * PAST_STEP_S), lag) for step, lag in past], (), times, size)
+    return _draw_lag_chart([(float(step * PAST_STEP_S), lag) for step, lag in past], (), times, size)
 
 
-def _drawn(points: Points, marks: Sequence[Happening], times: Times, size: CurveSize) -> tuple[Line, ...]:
+def _draw_lag_chart(
+    points: Points, marks: Sequence[Happening], times: Times, size: CurveSize
+) -> tuple[Line, ...]:
     """Draw lag samples as a titled area chart, or return no lines if no sample shows any lag."""
     if not any(lag for _, lag in points):
         return ()
     start, end = points[0][0], points[-1][0]
     data = AreaData(points, end, max(1.0, end - start), short_number, times.shown_zone, tuple(marks))
-    drawn = area_chart(data, size.width, size.height, size.glyphs)
-    return ((Run("Total lag", Tone.TITLE),), *drawn)
+    chart = area_chart(data, size.width, size.height, size.glyphs)
+    return ((Run("Total lag", Tone.TITLE),), *chart)
 
 
-def _marks(history: GroupHistory) -> Sequence[Happening]:
+def _chart_markers(history: GroupHistory) -> Sequence[Happening]:
     """Return chart markers for the most recent membership changes and starts of lag."""
     marks = []
     for event in events_of(history):
@@ -132,29 +136,31 @@ def _marks(history: GroupHistory) -> Sequence[Happening]:
             marks.append(Happening(event.at_ms / 1000, "lagging", Tone.BAD))
         elif event.joined or event.left:
             marks.append(
-                Happening(event.at_ms / 1000, _change(event), Tone.WARN if event.left else Tone.MUTED)
+                Happening(
+                    event.at_ms / 1000, _format_member_delta(event), Tone.WARN if event.left else Tone.MUTED
+                )
             )
-    return marks[-_MARKS:]
+    return marks[-_MAX_CHART_MARKERS:]
 
 
-def _change(event: PastEvent) -> str:
+def _format_member_delta(event: PastEvent) -> str:
     """Format the numbers of members that joined and left, such as `+2 -1`."""
-    signs = [f"+{len(event.joined)}"] if event.joined else []
-    signs += [f"-{len(event.left)}"] if event.left else []
-    return " ".join(signs)
+    deltas = [f"+{len(event.joined)}"] if event.joined else []
+    deltas += [f"-{len(event.left)}"] if event.left else []
+    return " ".join(deltas)
 
 
 def event_rows(history: GroupHistory, times: Times) -> list[Row]:
     """Return a row for each group event, newest first. Stable keys keep the cursor in place as events are added."""
     now = history.past.read_at / 1000
-    made = [
+    rows = [
         Row(
             (event.at_ms, event.kind, event.generation),
             (Run(times.exact(event.at_ms / 1000, now), Tone.MUTED), members(history, event), words(event)),
         )
         for event in events_of(history)
     ]
-    return made[::-1]
+    return rows[::-1]
 
 
 def members(history: GroupHistory, event: PastEvent) -> Run:
@@ -175,21 +181,23 @@ def words(event: PastEvent) -> Line:
         case PastKind.DELETED:
             return (Run("the group was deleted", Tone.WARN),)
         case PastKind.RESTARTED:
-            return (Run(f"restarted: {_names(event.joined)}   "), Run("no rebalance", Tone.MUTED))
+            return (Run(f"restarted: {_format_members(event.joined)}   "), Run("no rebalance", Tone.MUTED))
     runs = []
     if event.new_type is not None:
         runs.append(Run(f"type changed to {event.new_type}   "))
     if event.left:
-        runs.append(Run(f"left: {_names(event.left)}   ", Tone.WARN))
+        runs.append(Run(f"left: {_format_members(event.left)}   ", Tone.WARN))
     if event.joined:
-        runs.append(Run(f"joined: {_names(event.joined)}   ", Tone.GOOD))
+        runs.append(Run(f"joined: {_format_members(event.joined)}   ", Tone.GOOD))
     if event.members == 0:
         runs.append(Run("no members remain   ", Tone.BAD))
     return (*runs, Run(f"rebalance {event.generation}", Tone.MUTED if runs else Tone.NORMAL))
 
 
-def _names(members: Sequence[Member]) -> str:
+def _format_members(members: Sequence[Member]) -> str:
     """Format the client IDs and hosts of the first few members, followed by a count of the rest."""
-    shown = ", ".join(f"{safe(member.client_id)} ({safe(member.host)})" for member in members[:_NAMED])
-    more = len(members) - _NAMED
+    shown = ", ".join(
+        f"{safe(member.client_id)} ({safe(member.host)})" for member in members[:_MAX_LISTED_MEMBERS]
+    )
+    more = len(members) - _MAX_LISTED_MEMBERS
     return f"{shown} and {more} more" if more > 0 else shown

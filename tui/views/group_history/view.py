@@ -37,17 +37,17 @@ SPANS: Final = {
     "7 days": timedelta(days=7),
 }
 PERIOD_S: Final = 30.0
-_RESTS: Final = 100.0
+_DURATION_FACTOR: Final = 100.0
 """The minimum reload period as a multiple of the last read's duration.
 
 The log of a busy coordinator takes seconds to read.
 """
-_FIRST_SPAN: Final = 2
-_STEPS: Final = {"shorter": -1, "longer": 1}
+_DEFAULT_SPAN_INDEX: Final = 2
+_SPAN_STEPS: Final = {"shorter": -1, "longer": 1}
 _MS: Final = timedelta(milliseconds=1)
-_CHART_PART: Final = 0.35
+_CHART_HEIGHT_SHARE: Final = 0.35
 """The share of the terminal's height used for the lag chart."""
-_LEAST_ROWS: Final = 5
+_MIN_CHART_HEIGHT: Final = 5
 
 
 class GroupHistoryView(View):
@@ -76,18 +76,18 @@ class GroupHistoryView(View):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._group = ""
-        self._span = _FIRST_SPAN
-        self._past: GroupPast | None = None
+        self._span = _DEFAULT_SPAN_INDEX
+        self._cached_log: GroupPast | None = None
         """The group's log from the last read, which is reused when only the time range has changed."""
-        self._facts = LinesPanel(classes="facts", wrap=True)
-        self._curve = LinesPanel(classes="curve")
+        self._summary_panel = LinesPanel(classes="facts", wrap=True)
+        self._chart_panel = LinesPanel(classes="curve")
         self._table = BigTable(rows.COLUMNS)
         self._reader: FreshReader[GroupHistory] = FreshReader(
-            state, self, self._took, self._ask, period_s=PERIOD_S, rests=_RESTS
+            state, self, self._handle_result, self._load_history, period_s=PERIOD_S, rests=_DURATION_FACTOR
         )
 
     def content(self) -> Sequence[Widget]:
-        return (self._facts, self._curve, self._table)
+        return (self._summary_panel, self._chart_panel, self._table)
 
     def focus_content(self) -> None:
         self._table.focus()
@@ -96,29 +96,29 @@ class GroupHistoryView(View):
         """Show the history of the location's group, discarding the history of any other group."""
         name = str(place.subject)
         if name != self._group:
-            self._group, self._past = name, None
+            self._group, self._cached_log = name, None
             self._reader.value = self._reader.error = None
             self._reader.make_stale()
         super().show_place(place)
 
-    async def _ask(self, cluster: Cluster) -> GroupHistory:
+    async def _load_history(self, cluster: Cluster) -> GroupHistory:
         """Read the group's history for the selected time range, or recompute it from the cached log.
 
         Raises NoResponseError if the log cannot be read for a reason other than a missing permission.
         """
-        topics, past = self.state.newest.topics, self._past
+        topics, log = self.state.newest.topics, self._cached_log
         since_ms = round(self.state.now() * 1000) - tuple(SPANS.values())[self._span] // _MS
-        if past is not None:
-            return await history_of(cluster.pool, topics, past, since_ms)
+        if log is not None:
+            return await history_of(cluster.pool, topics, log, since_ms)
         history = await read_history(cluster.pool, topics, self._group, since_ms)
         if history.past.whole_from is None and history.past.reason and not history.past.is_denied:
             # Raising keeps the previous history on the screen and triggers an early retry.
             raise NoResponseError(history.past.reason)
         return history
 
-    def _took(self) -> None:
+    def _handle_result(self) -> None:
         """Drop the cached log after a read, and refresh the view if it is visible."""
-        self._past = None
+        self._cached_log = None
         if self.is_shown:
             self.update_view()
 
@@ -133,16 +133,16 @@ class GroupHistoryView(View):
             history = GroupHistory(GroupPast(self._group, reason=str(self._reader.error)), 0)
         times = self.state.times
         since = self.state.problems.group_since(self._group)
-        facts = () if history is None else rows.facts(history, times, since)
-        self._facts.show(facts)
-        self._show_curve(history)
+        summary = () if history is None else rows.facts(history, times, since)
+        self._summary_panel.show(summary)
+        self._show_lag_chart(history)
         self._table.empty_text = self.unless_paused(self._empty_text(history))
         self._table.show(EMPTY_MODEL if history is None else TupleModel(rows.event_rows(history, times)))
         super().update_view()
 
-    def _show_curve(self, history: GroupHistory | None) -> None:
+    def _show_lag_chart(self, history: GroupHistory | None) -> None:
         """Draw the lag chart from the history or, if that could not be read, from the console's own samples."""
-        height = max(_LEAST_ROWS, int(self.app.size.height * _CHART_PART))
+        height = max(_MIN_CHART_HEIGHT, int(self.app.size.height * _CHART_HEIGHT_SHARE))
         size = rows.CurveSize(self.room - 2, height, self.state.glyphs)
         detail = self.state.groups.details.get(self._group)
         lines: Sequence[Line] = ()
@@ -150,8 +150,8 @@ class GroupHistoryView(View):
             lines = rows.curve(history, self.state.times, size)
         elif history is not None and detail is not None:
             lines = rows.watched_curve(detail.past, self.state.times, size)
-        self._curve.display = bool(lines)
-        self._curve.show(lines)
+        self._chart_panel.display = bool(lines)
+        self._chart_panel.show(lines)
 
     def on_resize(self) -> None:
         if self.is_shown:
@@ -179,8 +179,8 @@ class GroupHistoryView(View):
         names = enumerate(SPANS)
         return (
             tuple(
-                Run(f" [{name}]", Tone.ACCENT) if place == self._span else Run(f"  {name} ", Tone.MUTED)
-                for place, name in names
+                Run(f" [{name}]", Tone.ACCENT) if index == self._span else Run(f"  {name} ", Tone.MUTED)
+                for index, name in names
             ),
         )
 
@@ -189,10 +189,10 @@ class GroupHistoryView(View):
 
     def run_command(self, name: str) -> None:
         """Handle `shorter` and `longer` by changing the time range and recomputing the history."""
-        span = min(len(SPANS) - 1, max(0, self._span + _STEPS.get(name, 0)))
+        span = min(len(SPANS) - 1, max(0, self._span + _SPAN_STEPS.get(name, 0)))
         if span != self._span:
             self._span = span
-            self._past = None if self._reader.value is None else self._reader.value.past
+            self._cached_log = None if self._reader.value is None else self._reader.value.past
             self._reader.make_stale()
             self.update_view()
 

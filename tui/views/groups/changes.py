@@ -11,5 +11,5 @@ from ktui.tui.dialogs.opening import ask
 async def reset(app: DialogHost, chosen: Selection) -> None:
     """Open the form that resets offsets, prefilled with the selected topic or partition. Runs in a worker."""
     indexes = ",".join(map(str, chosen.partitions.get(chosen.topic or "", ())))
-    offered = {"only": f"{chosen.topic}:{indexes}" if indexes else chosen.topic or ""}
-    await ask(app, BY_NAME["reset-offsets"], chosen, offered)
+    defaults = {"only": f"{chosen.topic}:{indexes}" if indexes else chosen.topic or ""}
+    await ask(app, BY_NAME["reset-offsets"], chosen, defaults)

@@ -18,15 +18,15 @@ from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Align, Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, fit, fit_line, wrap_line
 
-_NAME: Final = 30
-_LEAST_NAME: Final = 14
-_NUMBER: Final = 11
+_MAX_NAME_WIDTH: Final = 30
+_MIN_NAME_WIDTH: Final = 14
+_NUMBER_WIDTH: Final = 11
 _INDENT_WIDTH: Final = 3
 _INDENT: Final = Run(" " * _INDENT_WIDTH)
 _GAP: Final = 4
-_LEAST_CURVE: Final = 40
-_LEAST_HEIGHT: Final = 6
-_CURVE_HEIGHT: Final = 16
+_MIN_CHART_WIDTH: Final = 40
+_MIN_CHART_HEIGHT: Final = 6
+_MAX_CHART_HEIGHT: Final = 16
 _UNITS_S: Final = (86_400, 3_600, 60)
 
 
@@ -51,30 +51,32 @@ def group_lines(detail: GroupDetail, look: GroupLook, width: int, height: int) -
     members = "" if detail.seen is None else f", {counted(len(detail.seen.members), 'member')}"
     counts = f"  {counted(len(detail.parts), 'partition')}{members}"
     title = heading((Run(safe(detail.name), Tone.TITLE), Run(counts, Tone.MUTED)), width)
-    sentences = (*next_step(detail, look.keymap), *notes(detail.parts, look.kept_for))
-    said = [(_INDENT, *line) for each in sentences for line in wrap_line(each, width - _INDENT_WIDTH)]
-    room = max(1, height - 1 - len(said))
-    parts = _partitions(detail.parts, room)
-    left = max(map(cell_width, parts)) + _GAP
-    size = CurveSize(width - left, min(room - 1, _CURVE_HEIGHT), look.glyphs)
-    curve: Sequence[Line] = ()
-    if size.width >= _LEAST_CURVE and size.height >= _LEAST_HEIGHT and is_behind(detail):
-        curve = watched_curve(detail.past, look.times, size)
-    return (title, *said, *beside(parts, curve, left))
+    messages = (*next_step(detail, look.keymap), *notes(detail.parts, look.kept_for))
+    wrapped = [(_INDENT, *line) for message in messages for line in wrap_line(message, width - _INDENT_WIDTH)]
+    available_height = max(1, height - 1 - len(wrapped))
+    table = _partition_table(detail.parts, available_height)
+    table_width = max(map(cell_width, table)) + _GAP
+    size = CurveSize(width - table_width, min(available_height - 1, _MAX_CHART_HEIGHT), look.glyphs)
+    chart: Sequence[Line] = ()
+    if size.width >= _MIN_CHART_WIDTH and size.height >= _MIN_CHART_HEIGHT and is_behind(detail):
+        chart = watched_curve(detail.past, look.times, size)
+    return (title, *wrapped, *beside(table, chart, table_width))
 
 
-def _partitions(parts: Sequence[GroupPart], room: int) -> Sequence[Line]:
+def _partition_table(parts: Sequence[GroupPart], available_height: int) -> Sequence[Line]:
     """Return a table of as many partitions as fit, sorted by displayed time lag and then by lag, highest first."""
-    worst = sorted(parts, key=lambda part: (-_shown_age(part), -(part.lag or 0), part.topic, part.index))
-    shown = worst if len(worst) < room else worst[: max(1, room - 2)]
-    longest = max(cell_width((Run(_name(part)),)) for part in shown)
-    room_for_names = min(_NAME, max(_LEAST_NAME, longest + 1))
-    lines = (_header(room_for_names), *(_line(part, room_for_names) for part in shown))
-    left = len(worst) - len(shown)
-    return (*lines, (_INDENT, Run(f"and {number(left)} more", Tone.MUTED))) if left else lines
+    worst = sorted(
+        parts, key=lambda part: (-_rounded_time_lag(part), -(part.lag or 0), part.topic, part.index)
+    )
+    shown = worst if len(worst) < available_height else worst[: max(1, available_height - 2)]
+    longest = max(cell_width((Run(_partition_name(part)),)) for part in shown)
+    name_width = min(_MAX_NAME_WIDTH, max(_MIN_NAME_WIDTH, longest + 1))
+    lines = (_header_line(name_width), *(_partition_line(part, name_width) for part in shown))
+    remaining = len(worst) - len(shown)
+    return (*lines, (_INDENT, Run(f"and {number(remaining)} more", Tone.MUTED))) if remaining else lines
 
 
-def _shown_age(part: GroupPart) -> int:
+def _rounded_time_lag(part: GroupPart) -> int:
     """Round a partition's time lag down to its display unit, so that lags that look equal sort as equal."""
     seconds = int(part.behind_s or 0)
     return next((seconds - seconds % unit for unit in _UNITS_S if seconds >= unit), seconds)
@@ -86,11 +88,11 @@ def beside(lines: Sequence[Line], others: Sequence[Line], left: int) -> Sequence
     return tuple((*fit_line(line, left), *other) if other else line for line, other in pairs)
 
 
-def _name(part: GroupPart) -> str:
+def _partition_name(part: GroupPart) -> str:
     return f"{safe(part.topic)}-{part.index}"
 
 
-def _line(part: GroupPart, room_for_names: int) -> Line:
+def _partition_line(part: GroupPart, name_width: int) -> Line:
     """Format a partition's name, committed offset, end offset, lag, time lag and consumer."""
     member = part.member
     cells = (
@@ -99,12 +101,14 @@ def _line(part: GroupPart, room_for_names: int) -> Line:
         part_lag_cell(part),
         behind_cell(part),
     )
-    fitted = (run for cell in cells for run in fit_line(cell, _NUMBER, Align.RIGHT))
+    fitted = (run for cell in cells for run in fit_line(cell, _NUMBER_WIDTH, Align.RIGHT))
     client = "" if member is None else f"  {safe(member.client_id)}"
-    return (Run("   " + fit(_name(part), room_for_names)), *fitted, Run(client, Tone.MUTED))
+    return (Run("   " + fit(_partition_name(part), name_width)), *fitted, Run(client, Tone.MUTED))
 
 
-def _header(room_for_names: int) -> Line:
+def _header_line(name_width: int) -> Line:
     """Return the column titles of the partition table."""
-    numbers = "".join(fit(title, _NUMBER, Align.RIGHT) for title in ("COMMITTED", "END", "LAG", "TIME LAG"))
-    return (Run(f"   {fit('PARTITION', room_for_names)}{numbers}  CONSUMER", Tone.MUTED),)
+    numbers = "".join(
+        fit(title, _NUMBER_WIDTH, Align.RIGHT) for title in ("COMMITTED", "END", "LAG", "TIME LAG")
+    )
+    return (Run(f"   {fit('PARTITION', name_width)}{numbers}  CONSUMER", Tone.MUTED),)

@@ -48,7 +48,7 @@ MEMBER_COLUMNS: Final = (
 )
 
 
-_BEHIND: Final = frozenset(LagStatus) - {LagStatus.OK}
+_UNHEALTHY_STATUSES: Final = frozenset(LagStatus) - {LagStatus.OK}
 
 
 def facts(
@@ -59,10 +59,14 @@ def facts(
     is_stale: bool = False,
 ) -> tuple[Line, ...]:
     """Return two lines with a group's state and lag, followed by warnings and the reason for any missing data."""
-    seen = None if detail is None else detail.seen
+    description = None if detail is None else detail.seen
     lag = None if detail is None or not detail.parts else detail.lag
-    assignor = f"   assignor {safe(seen.assignor)}" if seen is not None and seen.assignor else ""
-    members = UNKNOWN if seen is None else counted(len(seen.members), "member")
+    assignor = (
+        f"   assignor {safe(description.assignor)}"
+        if description is not None and description.assignor
+        else ""
+    )
+    members = UNKNOWN if description is None else counted(len(description.members), "member")
     lines: list[Line] = [
         (
             state_cell(state_of(group, detail)),
@@ -120,12 +124,12 @@ class PartitionRows:
         return _partition_row(part, status)
 
     def index_of(self, key: Hashable) -> int | None:
-        return self._places.get(key)
+        return self._index_by_key.get(key)
 
     @cached_property
-    def _places(self) -> Mapping[Hashable, int]:
+    def _index_by_key(self) -> Mapping[Hashable, int]:
         """Return the row index for each topic and partition index."""
-        return {(part.topic, part.index): place for place, part in enumerate(self._parts)}
+        return {(part.topic, part.index): index for index, part in enumerate(self._parts)}
 
 
 def partition_rows(
@@ -138,7 +142,7 @@ def partition_rows(
 
 def those_behind_first(parts: Iterable[GroupPart]) -> list[GroupPart]:
     """Move lagging or unhealthy partitions to the front, so that one stuck partition among hundreds is visible."""
-    return sorted(parts, key=lambda part: not (is_late(part) or part.status in _BEHIND))
+    return sorted(parts, key=lambda part: not (is_late(part) or part.status in _UNHEALTHY_STATUSES))
 
 
 def _partition_row(part: GroupPart, status: Run) -> Row:
@@ -152,14 +156,14 @@ def _partition_row(part: GroupPart, status: Run) -> Row:
         part_lag_cell(part),
         behind_cell(part),
         trend_cell(part.trend, part.lag),
-        _never(part) if part.committed is None else status,
+        _no_commit_cell(part) if part.committed is None else status,
         Run(NONE if member is None else safe(member.client_id), Tone.MUTED),
         Run(NONE if member is None else safe(member.host), Tone.MUTED),
     )
     return Row((part.topic, part.index), cells)
 
 
-def _never(part: GroupPart) -> Run:
+def _no_commit_cell(part: GroupPart) -> Run:
     """Return the status cell of a partition without a committed offset: unknown if hidden, else "never committed"."""
     return Run(UNKNOWN if part.is_hidden else "never committed", Tone.MUTED)
 
@@ -167,7 +171,11 @@ def _never(part: GroupPart) -> Run:
 def member_rows(members: Iterable[Member], matches: Callable[[str], bool]) -> list[Row]:
     """Return a row for each member whose client ID, member ID or host matches, keyed by member ID."""
     ordered = sorted(members, key=lambda member: (member.client_id, member.id))
-    return [_member_row(m) for m in ordered if matches(m.client_id) or matches(m.id) or matches(m.host)]
+    return [
+        _member_row(entry)
+        for entry in ordered
+        if matches(entry.client_id) or matches(entry.id) or matches(entry.host)
+    ]
 
 
 def _member_row(member: Member) -> Row:

@@ -90,16 +90,16 @@ class GroupView(TabbedView):
     def update_view(self) -> None:
         """Refresh the group's summary and the active tab's table."""
         group, detail = self._group, self._detail
-        kept_for = kept_in(self.state.snapshot.topics)
+        retention = kept_in(self.state.snapshot.topics)
         is_stale = group is not None and self.state.groups.is_stale(group)
-        lines = group_rows.facts(group, detail, kept_for, is_stale=is_stale) if group is not None else ()
+        lines = group_rows.facts(group, detail, retention, is_stale=is_stale) if group is not None else ()
         self.show_facts(lines)
         self.show_tabs()
         self.table.empty_text = self._empty_text(group, detail)
-        self.table.show(self._rows(detail))
+        self.table.show(self._active_tab_rows(detail))
         super().update_view()
 
-    def _rows(self, detail: GroupDetail | None) -> RowModel:
+    def _active_tab_rows(self, detail: GroupDetail | None) -> RowModel:
         """Return the row model for the active tab: the members, or the partitions with lagging ones first."""
         matches = self.name_filter.matches
         if detail is None:
@@ -171,10 +171,10 @@ class GroupView(TabbedView):
         """Handle tab switching, and export the group's offsets to a CSV file for `export`."""
         super().run_command(name)
         if name == "export" and self._detail is not None:
-            told = export_offsets(self.subject, self._detail.parts or (), self.state.now())
+            message = export_offsets(self.subject, self._detail.parts or (), self.state.now())
             if self._detail.is_partial:
-                told += ". Offsets on topics that you cannot describe are omitted."
-            self.post_message(Say(told))
+                message += ". Offsets on topics that you cannot describe are omitted."
+            self.post_message(Say(message))
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

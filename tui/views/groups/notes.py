@@ -21,12 +21,12 @@ KeptFor = Callable[[str], float | None]
 def kept_in(topics: TopicMap) -> KeptFor:
     """Return a function that looks up a topic's retention time in the configs of `topics`."""
 
-    def kept_for(name: str) -> float | None:
+    def lookup(name: str) -> float | None:
         """Return a topic's retention time in seconds, or None if it is unknown or unlimited."""
         topic = topics.get(name)
         return None if topic is None else kept_s(topic.settings)
 
-    return kept_for
+    return lookup
 
 
 def kept_s(settings: TopicSettings) -> float | None:
@@ -34,9 +34,11 @@ def kept_s(settings: TopicSettings) -> float | None:
 
     A `retention.ms` of -1 means that records are kept forever.
     """
-    is_deleted = "delete" in (settings.cleanup_policy or "")
-    kept_ms = settings.retention_ms
-    return kept_ms / 1000 if is_deleted and kept_ms is not None and kept_ms >= 0 else None
+    has_delete_policy = "delete" in (settings.cleanup_policy or "")
+    retention_ms = settings.retention_ms
+    return (
+        retention_ms / 1000 if has_delete_policy and retention_ms is not None and retention_ms >= 0 else None
+    )
 
 
 def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) -> Iterator[Line]:
@@ -47,25 +49,34 @@ def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) ->
         # The lost records are older than the first remaining unconsumed record.
         ages = [part.behind_s for part in lost if part.behind_s]
         older = f" older than {age(min(ages))}" if ages else ""
-        yield _note(f"{count}{older} deleted before being consumed: {_where(lost)}.", Tone.BAD)
+        yield _warning_line(
+            f"{count}{older} deleted before being consumed: {_format_partition_list(lost)}.", Tone.BAD
+        )
     beyond = [part for part in parts if part.status is LagStatus.BEYOND_END]
     if beyond:
-        yield _note(
-            f"Committed offset is past the end: {_where(beyond)}. auto.offset.reset applies.", Tone.BAD
+        yield _warning_line(
+            f"Committed offset is past the end: {_format_partition_list(beyond)}. auto.offset.reset applies.",
+            Tone.BAD,
         )
-    about_to = [part for part in parts if not part.lost and part.may_lose(kept_for(part.topic))]
-    if about_to:
-        yield _note(f"Retention will soon delete unconsumed records: {_where(about_to)}.", Tone.WARN)
-    waiting = [part for part in parts if part.status is LagStatus.OPEN_TRANSACTION]
-    if waiting:
-        yield _note(
-            f"An open transaction is blocking read_committed consumers: {_where(waiting)}.", Tone.WARN
+    at_risk = [part for part in parts if not part.lost and part.may_lose(kept_for(part.topic))]
+    if at_risk:
+        yield _warning_line(
+            f"Retention will soon delete unconsumed records: {_format_partition_list(at_risk)}.", Tone.WARN
+        )
+    blocked = [part for part in parts if part.status is LagStatus.OPEN_TRANSACTION]
+    if blocked:
+        yield _warning_line(
+            f"An open transaction is blocking read_committed consumers: {_format_partition_list(blocked)}.",
+            Tone.WARN,
         )
     if any(part.is_off_by_one for part in parts):
-        yield _note("The consumers commit the last processed offset, not the next one.", Tone.MUTED)
-    doubtful = [part for part in parts if part.is_off_by_one is None and part.status is LagStatus.STALLED]
-    if doubtful:
-        yield _note(f"Stuck on the last record, or commits are off by one: {_where(doubtful)}.", Tone.WARN)
+        yield _warning_line("The consumers commit the last processed offset, not the next one.", Tone.MUTED)
+    ambiguous = [part for part in parts if part.is_off_by_one is None and part.status is LagStatus.STALLED]
+    if ambiguous:
+        yield _warning_line(
+            f"Stuck on the last record, or commits are off by one: {_format_partition_list(ambiguous)}.",
+            Tone.WARN,
+        )
 
 
 def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:
@@ -73,29 +84,29 @@ def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator
 
     The advice is omitted if `keymap` is None, as it is in a replay.
     """
-    why = key_text(BY_NAME["why-here"], keymap or {})
+    diagnose_key = key_text(BY_NAME["why-here"], keymap or {})
     match detail.status:
         case LagStatus.STALLED:
-            what = "The group has members but is not committing."
-            then = f"press {why} to find out why."
+            problem = "The group has members but is not committing."
+            action = f"press {diagnose_key} to find out why."
         case LagStatus.STOPPED:
-            what = "No consumers are running."
-            then = "start them to resume consumption."
+            problem = "No consumers are running."
+            action = "start them to resume consumption."
         case LagStatus.WARNING:
-            what = "The group is slower than the producers."
-            then = f"press {why} for advice."
+            problem = "The group is slower than the producers."
+            action = f"press {diagnose_key} for advice."
         case _:
             return
-    advice = () if keymap is None else (Run(f"Next: {then}", Tone.NORMAL),)
-    yield (Run(f"{what}  ", STATUS_TONE[detail.status]), *advice)
+    advice = () if keymap is None else (Run(f"Next: {action}", Tone.NORMAL),)
+    yield (Run(f"{problem}  ", STATUS_TONE[detail.status]), *advice)
 
 
-def _note(sentence: str, tone: Tone) -> Line:
+def _warning_line(message: str, tone: Tone) -> Line:
     """Return a message as a line that starts with the warning symbol."""
-    return (Run(f"▲ {sentence}", tone),)
+    return (Run(f"▲ {message}", tone),)
 
 
-def _where(parts: Sequence[GroupPart]) -> str:
+def _format_partition_list(parts: Sequence[GroupPart]) -> str:
     """Format a shortened list of partitions, such as `orders-0, orders-1, orders-2 and 4 more`."""
     names = ", ".join(f"{safe(part.topic)}-{part.index}" for part in parts[:NAMED])
     more = len(parts) - NAMED

@@ -70,9 +70,9 @@ class GroupRows:
         self, groups: Sequence[GroupListed], view: GroupsView, spark_width: int = SPARKS.narrow
     ) -> None:
         self.groups = groups
-        self._view = view
+        self._snapshot = view
         self._spark_width = spark_width
-        self._rows: dict[str, int] | None = None
+        self._index_by_name: dict[str, int] | None = None
 
     @property
     def count(self) -> int:
@@ -80,17 +80,17 @@ class GroupRows:
 
     def row(self, index: int) -> Row:
         group = self.groups[index]
-        return group_row(group, self._view.details.get(group.name), self._view, self._spark_width)
+        return group_row(group, self._snapshot.details.get(group.name), self._snapshot, self._spark_width)
 
     def index_of(self, key: Hashable) -> int | None:
-        if self._rows is None:
-            self._rows = {group.name: row for row, group in enumerate(self.groups)}
-        return self._rows.get(key) if isinstance(key, str) else None
+        if self._index_by_name is None:
+            self._index_by_name = {group.name: row for row, group in enumerate(self.groups)}
+        return self._index_by_name.get(key) if isinstance(key, str) else None
 
     def over(self, view: GroupsView, spark_width: int) -> GroupRows:
         """Return a model with the same groups in the same order, but with details from a newer snapshot."""
         rows = GroupRows(self.groups, view, spark_width)
-        rows._rows = self._rows
+        rows._index_by_name = self._index_by_name
         return rows
 
 
@@ -143,48 +143,48 @@ def measure(detail: GroupDetail, column: str) -> tuple[float, float] | None:
     return (inf, detail.lag or 0) if has_unread else None
 
 
-def _by_number(
-    groups: Sequence[GroupListed], view: GroupsView, column: str, *, is_reversed: bool
+def _sort_by_numeric_column(
+    groups: Sequence[GroupListed], snapshot: GroupsView, column: str, *, is_reversed: bool
 ) -> Steps[Sequence[GroupListed]]:
     """Sort groups incrementally by a numeric column, highest first unless reversed.
 
     The sort is stable, and groups with an unknown value always come last.
     """
     known: list[GroupListed] = []
-    others: list[GroupListed] = []
+    unknown: list[GroupListed] = []
 
-    def value(group: GroupListed) -> tuple[float, float] | None:
+    def sort_value(group: GroupListed) -> tuple[float, float] | None:
         """Return a group's sort value, or None if it is unknown."""
-        detail = view.details.get(group.name)
+        detail = snapshot.details.get(group.name)
         return None if detail is None else measure(detail, column)
 
     for start in range(0, len(groups), SLICE):
         for group in groups[start : start + SLICE]:
-            (others if value(group) is None else known).append(group)
+            (unknown if sort_value(group) is None else known).append(group)
         yield
-    ordered = yield from sorted_in_steps(known, value, is_reversed=not is_reversed)
-    return ordered + others
+    ordered = yield from sorted_in_steps(known, sort_value, is_reversed=not is_reversed)
+    return ordered + unknown
 
 
 def kept(
     view: GroupsView, matches: Callable[[str], bool], column: str, *, is_reversed: bool
 ) -> Steps[Sequence[GroupListed]]:
     """Select the groups whose name matches and sort them by a column, yielding to the event loop."""
-    found: list[GroupListed] = []
+    groups: list[GroupListed] = []
     for start in range(0, len(view.listed), SLICE):
-        found += [group for group in view.listed[start : start + SLICE] if matches(group.name)]
+        groups += [group for group in view.listed[start : start + SLICE] if matches(group.name)]
         yield
     if column in GREATEST_FIRST:
-        return (yield from _by_number(found, view, column, is_reversed=is_reversed))
+        return (yield from _sort_by_numeric_column(groups, view, column, is_reversed=is_reversed))
     if column != "name":
-        by_word: dict[str, list[GroupListed]] = {}
-        for start in range(0, len(found), SLICE):
-            for group in found[start : start + SLICE]:
-                word = (group.state or UNKNOWN) if column == "state" else type_word(group)
-                by_word.setdefault(word, []).append(group)
+        by_label: dict[str, list[GroupListed]] = {}
+        for start in range(0, len(groups), SLICE):
+            for group in groups[start : start + SLICE]:
+                label = (group.state or UNKNOWN) if column == "state" else type_word(group)
+                by_label.setdefault(label, []).append(group)
             yield
-        found = [group for word in sorted(by_word) for group in by_word[word]]
-    return found[::-1] if is_reversed else found
+        groups = [group for label in sorted(by_label) for group in by_label[label]]
+    return groups[::-1] if is_reversed else groups
 
 
 __getattr__ = old_names_of(__name__)

@@ -67,42 +67,48 @@ class GroupListView(DetailedTableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._made_for: Hashable = None
+        self._cache_key: Hashable = None
         self._ordered_at = 0.0
-        self._made: rows.GroupRows = rows.GroupRows((), EMPTY_GROUPS)
-        self._seeks_worst = True
+        self._cached_rows: rows.GroupRows = rows.GroupRows((), EMPTY_GROUPS)
+        self._follows_top_row = True
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         return rows.columns(spark_width)
 
     def build(self) -> Steps[RowModel]:
         """Build the row model incrementally, reusing the previous order while it is still valid."""
-        view = self.state.groups
+        snapshot = self.state.groups
         column, is_reversed = self.sort
         now = self.state.monotonic()
         # A numeric order is kept for a while so that rows do not jump, unless more groups have been loaded.
-        by_number = column in self.GREATEST_FIRST
-        known = sum(detail.behind_s is not None for detail in view.details.values()) if by_number else 0
-        wish = (id(view.listed), self.sort, self.name_filter.text, known)
-        is_old = by_number and now - self._ordered_at >= RESORT_S
-        if wish != self._made_for or is_old:
-            found = yield from rows.kept(view, self.name_filter.matches, column, is_reversed=is_reversed)
-            self._made_for, self._made, self._ordered_at = wish, rows.GroupRows(found, view), now
-        return self._made.over(view, self.spark_width)
+        is_numeric = column in self.GREATEST_FIRST
+        loaded_count = (
+            sum(detail.behind_s is not None for detail in snapshot.details.values()) if is_numeric else 0
+        )
+        cache_key = (id(snapshot.listed), self.sort, self.name_filter.text, loaded_count)
+        is_expired = is_numeric and now - self._ordered_at >= RESORT_S
+        if cache_key != self._cache_key or is_expired:
+            groups = yield from rows.kept(snapshot, self.name_filter.matches, column, is_reversed=is_reversed)
+            self._cache_key, self._cached_rows, self._ordered_at = (
+                cache_key,
+                rows.GroupRows(groups, snapshot),
+                now,
+            )
+        return self._cached_rows.over(snapshot, self.spark_width)
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows, and keep the cursor on the top row until the user presses a key or clicks."""
         # Until the user interacts, select the group that is worst now rather than the one that was worst before.
-        self._seeks_worst = self._seeks_worst and self.is_untouched
+        self._follows_top_row = self._follows_top_row and self.is_untouched
         super().show_model(model)
-        if self._seeks_worst:
+        if self._follows_top_row:
             self.table.move_to_index(0)
         self.post_message(OthersInSight())
 
     def hide(self) -> None:
         """Hide the view, and stop moving the cursor to the top row."""
         super().hide()
-        self._seeks_worst = False
+        self._follows_top_row = False
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the detail lines for the selected group."""
@@ -113,27 +119,27 @@ class GroupListView(DetailedTableView):
         settings = self.state.settings
         glyphs = self.state.glyphs
         keymap = settings.keymap if self.state.player is None else None
-        look = GroupLook(self.state.times, kept_in(self.state.snapshot.topics), keymap, glyphs)
-        return group_lines(detail, look, self.size.width, self.detail_height)
+        options = GroupLook(self.state.times, kept_in(self.state.snapshot.topics), keymap, glyphs)
+        return group_lines(detail, options, self.size.width, self.detail_height)
 
     def title(self) -> Line:
         name = Run("Groups", Tone.TITLE)
-        view = self.state.groups
-        if not view.listed and not view.is_listed:
+        snapshot = self.state.groups
+        if not snapshot.listed and not snapshot.is_listed:
             return (name, Run("  not loaded yet", Tone.MUTED))
-        shown = f"  {number(self.table.model.count)} of {number(len(view.listed))}"
-        more = () if view.is_listed else (Run("  loading…", Tone.MUTED),)
+        shown = f"  {number(self.table.model.count)} of {number(len(snapshot.listed))}"
+        more = () if snapshot.is_listed else (Run("  loading…", Tone.MUTED),)
         return (name, Run(shown, Tone.MUTED), *more)
 
     def empty_text(self, model: RowModel) -> str:
-        view = self.state.groups
-        if not view.is_listed and self.state.player is not None:
+        snapshot = self.state.groups
+        if not snapshot.is_listed and self.state.player is not None:
             return "No groups were recorded at this time."
-        if not view.is_listed:
+        if not snapshot.is_listed:
             return "Loading consumer groups…"
         if not self.name_filter.is_empty:
             return super().empty_text(model)
-        if view.stale_coordinators:
+        if snapshot.stale_coordinators:
             return "No groups found, but some brokers have not reported their groups."
         if why_no_groups(self.state.snapshot) is not None:
             return no_groups_hint(self.state.key("problems"))
@@ -150,18 +156,20 @@ class GroupListView(DetailedTableView):
         model = self.table.model
         if not isinstance(model, rows.GroupRows):
             return Wanted(has_list=True)
-        seen = {model.groups[row].name for row in self.table.visible_rows}
+        names = {model.groups[row].name for row in self.table.visible_rows}
         if self.sort[0] in self.GREATEST_FIRST and model.count <= rows.ASKED:
             details = self.state.groups.details
-            seen |= {
-                g.name for g in model.groups if g.name not in details or details[g.name].behind_s is None
+            names |= {
+                group.name
+                for group in model.groups
+                if group.name not in details or details[group.name].behind_s is None
             }
-        return Wanted(has_list=True, groups=frozenset(seen))
+        return Wanted(has_list=True, groups=frozenset(names))
 
     def offers(self) -> frozenset[str]:
         """Return the table commands, plus the commands for the selected group."""
-        on_group = {"open", "why-here", "reset-offsets", "delete", "delete-group"}
-        return super().offers() | (on_group if self.table.cursor_key is not None else set())
+        row_commands = {"open", "why-here", "reset-offsets", "delete", "delete-group"}
+        return super().offers() | (row_commands if self.table.cursor_key is not None else set())
 
     def history_here(self) -> Place | None:
         """Return the location of the selected group's history, or None in a replay or without a selection."""

@@ -49,7 +49,7 @@ SIGNS: Final = (
     ("live", "data is at most two refresh intervals old; otherwise its age is shown"),
 )
 WORD: Final = 16
-_OF_GROUPS: Final = (
+_GROUP_HELP: Final = (
     "LAG is the end offset minus the committed offset: records that are not yet consumed or not yet committed. "
     "Records that were deleted before the group consumed them count as lost, not as lag. For a share group, the "
     "coordinator reports the lag. Before Kafka 4.2, it also counts acknowledged records that follow an "
@@ -76,10 +76,10 @@ _OF_GROUPS: Final = (
     "… : the group has been observed for less than 20 seconds.",
 )
 _PALETTE_KEY: Final = ("ctrl+p", "search all commands and topics")
-_LINE: Final = 77
+_LINE_WIDTH: Final = 77
 """The number of cells per line in an 80-column terminal, between the margins and the scroll bar."""
-_WIDTH: Final = 74
-_RIGHT: Final = 27
+_PARAGRAPH_WIDTH: Final = 74
+_PERMISSION_WIDTH: Final = 27
 
 
 class HelpScreen(ClosesOnce[None]):
@@ -126,56 +126,59 @@ def help_lines(
 
     Commands that are not in `offered` are greyed out.
     """
-    about = () if page is None else (*screen_lines(page, offered, keymap), ())
-    shown = (*about, *_lines(offered, keymap, is_replay), (), *rates_lines(rates))
+    screen_help = () if page is None else (*screen_lines(page, offered, keymap), ())
+    shown = (*screen_help, *_reference_lines(offered, keymap, is_replay), (), *rates_lines(rates))
     return shown if is_replay else (*shown, (), *groups_lines(), (), *permissions_lines())
 
 
-def _lines(offered: Collection[str], keymap: Mapping[str, str], is_replay: bool) -> Iterator[Line]:
+def _reference_lines(offered: Collection[str], keymap: Mapping[str, str], is_replay: bool) -> Iterator[Line]:
     """Yield all commands by category, followed by the record filter syntax and the symbol legend."""
     for group in HelpGroup:
-        here = [c for c in COMMANDS if c.group is group and c.in_replay in (None, is_replay)]
-        if not here or (is_replay and group is HelpGroup.CHANGING):
+        commands = [c for c in COMMANDS if c.group is group and c.in_replay in (None, is_replay)]
+        if not commands or (is_replay and group is HelpGroup.CHANGING):
             continue
         yield (Run(group.value, Tone.TITLE),)
-        for command in here:
+        for command in commands:
             yield from _command_lines(command, command.name in offered, keymap)
         if group is HelpGroup.MOVING:
             for keys, meaning in TABLE_KEYS:
-                yield from _sign(keys, meaning)
+                yield from _legend_lines(keys, meaning)
         yield ()
     yield (Run("Record filters", Tone.TITLE),)
-    yield from (_filter(text, meaning) for text, meaning in TAIL_FILTERS)
+    yield from (_filter_syntax_line(text, meaning) for text, meaning in TAIL_FILTERS)
     yield ()
     yield (Run("Symbols", Tone.TITLE),)
-    for sign, meaning in SIGNS:
-        yield from _sign(sign, meaning)
+    for symbol, meaning in SIGNS:
+        yield from _legend_lines(symbol, meaning)
 
 
-def _command_lines(command: Command, is_here: bool, keymap: Mapping[str, str]) -> Iterator[Line]:
+def _command_lines(command: Command, is_available: bool, keymap: Mapping[str, str]) -> Iterator[Line]:
     """Yield a command's key, name and help text, greyed out if the command is not available."""
-    word = command.spoken if command.argument is NOTHING else f"{command.spoken} {command.argument.value}"
-    how = how_to_run(command, keymap)
-    key, tone = "" if how == command.spoken else how, Tone.NORMAL if is_here else Tone.MUTED
-    start = (Run(f"  {key:<6}", Tone.KEY if is_here else Tone.MUTED), Run(f" {word:<24} ", tone))
-    return _hanging(start, Run(command.help, tone))
+    usage = command.spoken if command.argument is NOTHING else f"{command.spoken} {command.argument.value}"
+    invocation = how_to_run(command, keymap)
+    key, tone = (
+        "" if invocation == command.spoken else invocation,
+        Tone.NORMAL if is_available else Tone.MUTED,
+    )
+    start = (Run(f"  {key:<6}", Tone.KEY if is_available else Tone.MUTED), Run(f" {usage:<24} ", tone))
+    return _wrap_with_hanging_indent(start, Run(command.help, tone))
 
 
-def _hanging(start: Line, text: Run) -> Iterator[Line]:
+def _wrap_with_hanging_indent(start: Line, text: Run) -> Iterator[Line]:
     """Yield `start` followed by `text`, with continuation lines indented to the width of `start`."""
     indent = cell_width(start)
-    for number, piece in enumerate(wrap_line((text,), _LINE - indent)):
+    for number, piece in enumerate(wrap_line((text,), _LINE_WIDTH - indent)):
         yield (*((Run(" " * indent),) if number else start), *piece)
 
 
-def _filter(text: str, meaning: str) -> Line:
+def _filter_syntax_line(text: str, meaning: str) -> Line:
     """Return a help line with a filter expression and its meaning."""
     return (Run(f"  {fit(text, 21)}", Tone.KEY), Run(meaning))
 
 
-def _sign(sign: str, meaning: str) -> Iterator[Line]:
+def _legend_lines(symbol: str, meaning: str) -> Iterator[Line]:
     """Yield a symbol or key with its wrapped meaning."""
-    return _hanging((Run(f"  {fit(sign, 13)}", Tone.KEY),), Run(meaning))
+    return _wrap_with_hanging_indent((Run(f"  {fit(symbol, 13)}", Tone.KEY),), Run(meaning))
 
 
 # Help for the current screen
@@ -186,12 +189,12 @@ def screen_lines(page: HelpPage, offered: Collection[str], keymap: Mapping[str, 
         if name in offered:
             yield (Run(f"  {fit(how_to_run(BY_NAME[name], keymap), WORD)} ", Tone.KEY), Run(purpose))
     for key, purpose in (*_other_keys(page, offered, keymap), _PALETTE_KEY):
-        yield from _hanging((Run(f"  {fit(key, WORD)} ", Tone.KEY),), Run(purpose))
+        yield from _wrap_with_hanging_indent((Run(f"  {fit(key, WORD)} ", Tone.KEY),), Run(purpose))
     if page.words:
         yield ()
         yield (Run("Legend", Tone.TITLE),)
-    for word, meaning in page.words:
-        yield (Run(f"  {fit(word, WORD)} ", Tone.ACCENT), Run(meaning))
+    for term, meaning in page.words:
+        yield (Run(f"  {fit(term, WORD)} ", Tone.ACCENT), Run(meaning))
 
 
 def _other_keys(
@@ -213,8 +216,8 @@ def _other_keys(
 def groups_lines() -> Iterator[Line]:
     """Yield the help section that explains consumer lag and the group statuses."""
     yield (Run("Consumer groups", Tone.TITLE),)
-    for sentence in _OF_GROUPS:
-        for piece in wrap_line(line(sentence), _WIDTH):
+    for paragraph in _GROUP_HELP:
+        for piece in wrap_line(line(paragraph), _PARAGRAPH_WIDTH):
             yield (Run("  "), *piece)
 
 
@@ -225,32 +228,38 @@ def permissions_lines(*, with_changes: bool = True) -> Iterator[Line]:
     Each entry is labelled with its first permission. Consecutive identical labels are shown once.
     """
     yield (Run("Required permissions", Tone.TITLE),)
-    before = ""
-    for right, meaning in (*_seeing(), *(_changing() if with_changes else ())):
-        yield from _hanging(
-            (Run(f"  {fit(right if right != before else '', _RIGHT)}", Tone.KEY),), Run(meaning)
+    previous = ""
+    for permission, meaning in (*_read_permissions(), *(_change_permissions() if with_changes else ())):
+        yield from _wrap_with_hanging_indent(
+            (Run(f"  {fit(permission if permission != previous else '', _PERMISSION_WIDTH)}", Tone.KEY),),
+            Run(meaning),
         )
-        before = right
+        previous = permission
 
 
-def _seeing() -> Iterator[tuple[str, str]]:
+def _read_permissions() -> Iterator[tuple[str, str]]:
     """Yield the main permission and a description for each kind of data that needs a permission to be read."""
     for use in SEEING:
         if use.needs:
             more = [f"and {grant.text}" for grant in use.needs[1:]]
             more += [f"or {use.instead.text}"] if use.instead is not None else []
-            yield use.needs[0].text, _with(use.what, more)
+            yield use.needs[0].text, _append_qualifiers(use.what, more)
 
 
-def _changing() -> Iterator[tuple[str, str]]:
+def _change_permissions() -> Iterator[tuple[str, str]]:
     """Yield the main permission and a description for each change that needs a permission."""
-    for use in filter(lambda each: each.rights, changing()):
+    for use in filter(lambda change: change.rights, changing()):
         # Describe is already listed with the read permissions.
         first, *others = (grant for grant in use.rights if grant.operation is not AclOperation.DESCRIBE)
-        right, _, instead = first.text.partition(", ")
-        yield right, _with(use.what, [*filter(None, [instead]), *(f"and {grant.text}" for grant in others)])
+        permission, _, alternative = first.text.partition(", ")
+        yield (
+            permission,
+            _append_qualifiers(
+                use.what, [*filter(None, [alternative]), *(f"and {grant.text}" for grant in others)]
+            ),
+        )
 
 
-def _with(what: str, more: Sequence[str]) -> str:
+def _append_qualifiers(description: str, qualifiers: Sequence[str]) -> str:
     """Append comma-separated qualifiers to a description in parentheses, if there are any."""
-    return f"{what} ({', '.join(more)})" if more else what
+    return f"{description} ({', '.join(qualifiers)})" if qualifiers else description
