@@ -1,4 +1,8 @@
-"""The newest verdicts: at once by the picture, and for sure when all brokers were asked twice."""
+"""Keeps the safe-to-stop verdicts up to date.
+
+A provisional verdict is computed immediately from the cluster state. It is confirmed once every broker has been
+queried twice.
+"""
 
 from __future__ import annotations
 
@@ -29,23 +33,29 @@ if TYPE_CHECKING:
 PICTURE_S: Final = 1.0
 QUORUM_S: Final = 2.0
 RESTS: Final = 2.0
-"""Every broker tells all of its topics: where that takes long it is asked for less often."""
+"""The minimum period of the broker queries, as a multiple of their duration.
+
+Every broker returns all of its topics, so slow queries are repeated less often.
+"""
 _WHAT: Final = "safe-to-stop check"
 
 
 @frozen
 class Verdicts:
-    """What was found of each node by itself, and of the marked ones together."""
+    """The safe-to-stop verdicts for each node on its own, and for the marked nodes together."""
 
     each: Judgement
     together: Verdict | None = None
     marks: frozenset[int] = frozenset()
-    """Those that `together` is about."""
+    """The IDs of the nodes that `together` applies to."""
 
 
 @frozen
 class Looked:
-    """All of one look. A yes counts only if it is sure."""
+    """The safe-to-stop verdicts, with the snapshot that they were computed from.
+
+    A "yes" is valid only once the brokers have confirmed it, as `is_sure` and `is_sure_together` indicate.
+    """
 
     snapshot: ClusterSnapshot
     leaders_away: Mapping[int, int]
@@ -55,14 +65,17 @@ class Looked:
 
 
 class Looks:
-    """Asks while it is kept fresh."""
+    """A poller that combines quick safe-to-stop verdicts from the snapshot with verdicts confirmed by the brokers.
+
+    It sends requests only while its owner keeps refreshing it.
+    """
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
         self._state = state
         self._began_at = state.now()
         self._marks: frozenset[int] = frozenset()
         self._judged_of: tuple[ClusterSnapshot, frozenset[int]] | None = None
-        """Large clusters are judged anew only when they are other ones."""
+        """The snapshot and marks that were last evaluated, so that a large cluster is re-evaluated only on change."""
         self._checks: dict[frozenset[int] | None, StopCheck] = {}
         self._probes: Probes | None = None
         self._picture: FreshReader[Looked] = FreshReader(
@@ -73,29 +86,34 @@ class Looks:
         )
 
     def begin(self) -> None:
-        """What was found before is too old to count."""
+        """Discard the confirmed verdicts and the state of the checks, which are too old to trust, and start again."""
         self._checks, self._probes, self._began_at = {}, None, self._state.now()
         self._asked.value = None
         self._picture.make_stale()
         self._asked.make_stale()
 
     def mark(self, marks: frozenset[int]) -> None:
-        """Ask of these together, too, if they are several."""
+        """Set the nodes that are also checked together. This takes effect only for two or more nodes."""
         if marks != self._marks:
             self._marks = marks
             self._picture.make_stale()
             self._asked.make_stale()
 
     def keep_fresh(self) -> None:
+        """Start the snapshot evaluation and the broker queries if they are due."""
         self._picture.keep_fresh()
         self._asked.keep_fresh()
 
     @property
     def error(self) -> AdapterError | None:
+        """Return the error of the last broker query or snapshot evaluation, or None if both succeeded."""
         return self._asked.error or self._picture.error
 
     def faults(self) -> tuple[Fault, ...]:
-        """Also before the first answer: the rows are there then, and would only say that they ask."""
+        """Return a read failure if the brokers could not be queried.
+
+        It is reported even before the first response, because the provisional rows would only say "checking".
+        """
         error = self._asked.error
         if error is not None and self._asked.value is None and self._picture.value is not None:
             return (Fault(_WHAT, "cluster", str(error), self._began_at),)
@@ -103,6 +121,10 @@ class Looks:
 
     @property
     def value(self) -> Looked | None:
+        """Return the latest verdicts, or None before the first evaluation.
+
+        They are marked as confirmed only if the last broker query succeeded and is recent.
+        """
         looked, asked = self._picture.value, self._asked.value
         is_stale = (self._asked.age_s() or 0.0) > TOO_OLD_S
         if looked is None or asked is None or self._asked.error is not None or is_stale:
@@ -115,6 +137,7 @@ class Looks:
         return replace(looked, verdicts=verdicts, is_sure=True, is_sure_together=is_same)
 
     async def _judge(self, cluster: Cluster) -> Looked:
+        """Compute provisional verdicts from the current snapshot, or reuse them, and attach a fresh quorum state."""
         snapshot, marks, before = cluster.pictures.snapshot(), self._marks, self._picture.value
         about = (snapshot, marks)
         if before is None or self._judged_of != about:
@@ -123,6 +146,7 @@ class Looks:
         return replace(before, snapshot=replace(snapshot, quorum=await quorum_now(cluster, snapshot)))
 
     async def _ask(self, cluster: Cluster) -> Verdicts:
+        """Poll the brokers once, and return verdicts for each node and for the marked nodes together."""
         several, known = _several(self._marks), self._checks
         wanted = (None, several) if several else (None,)
         self._checks = {nodes: known.get(nodes) or self._check(cluster, nodes) for nodes in wanted}
@@ -130,6 +154,7 @@ class Looks:
         return Verdicts(each, await asyncio.to_thread(as_one, together[0]) if together else None, several)
 
     def _check(self, cluster: Cluster, nodes: frozenset[int] | None) -> StopCheck:
+        """Create a stop check for a set of nodes together, or for each node on its own if `nodes` is None."""
         snapshot, timeout_s = cluster.pictures.snapshot, cluster.target.timeout_s
         self._probes = self._probes or Probes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
         return StopCheck(
@@ -143,11 +168,15 @@ class Looks:
 
 
 def _several(marks: frozenset[int]) -> frozenset[int]:
+    """Return the marked nodes if there are at least two, or else an empty set."""
     return marks if len(marks) > 1 else frozenset()
 
 
 async def quorum_now(cluster: Cluster, snapshot: ClusterSnapshot) -> Quorum | None:
-    """A controller is back within seconds: the picture may never have missed it."""
+    """Fetch the KRaft quorum state, falling back to the snapshot's on error. Return None if there is no quorum.
+
+    A controller can restart within seconds, so the snapshot may miss the outage entirely.
+    """
     if snapshot.quorum is None:
         return None
     client = KafkaClient(cluster.pool, timeout_s=QUORUM_S)
@@ -158,13 +187,18 @@ async def quorum_now(cluster: Cluster, snapshot: ClusterSnapshot) -> Quorum | No
 
 
 def _judged(snapshot: ClusterSnapshot, marks: frozenset[int]) -> Looked:
+    """Compute provisional verdicts from a snapshot alone, for each node and for the marked nodes together."""
     several = _several(marks)
     together = as_one(judge(snapshot, several)) if several else None
     return Looked(snapshot, leaders_away(snapshot.topics), Verdicts(judge(snapshot), together, several))
 
 
 def surest(quick: Verdict, asked: Verdict | None) -> Verdict:
-    """What all brokers said, unless the picture knows something worse by now, or who came or went since."""
+    """Combine the snapshot's verdict `quick` with the brokers' verdict `asked`, preferring the brokers'.
+
+    The snapshot's verdict wins if only it forbids the stop. It is returned as unconfirmed if the brokers gave
+    no verdict, or if the node has gone down or come back since.
+    """
     if asked is None or quick.is_away is not asked.is_away:
         return unconfirmed(quick)
     return quick if asked.may_stop and not quick.may_stop else asked

@@ -1,4 +1,4 @@
-"""What to do next, in words: who may go, who is waited for, and why nobody should be stopped."""
+"""Describes the next step of a rolling restart: which node to stop, what to wait for, or why not to continue."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ def round_lines(
     width: int,
     harm: str = "",
 ) -> Sequence[Line]:
-    """`keys`: those of commands, by name. `harm`: what suffers when the next one stops."""
+    """Return a heading with the progress of a rolling restart, followed by advice on the next step.
+
+    `keys` maps command names to their keys. `harm` describes the impact of stopping the next node.
+    """
     done = len(turns.at(Stage.DONE))
     of = len(turns.turns) - len(turns.at(Stage.LEFT_OUT))
     title = (Run("Rolling restart", Tone.TITLE), Run(f"  {done} of {of} done", Tone.MUTED))
@@ -33,6 +36,7 @@ def round_lines(
 def _advice(
     turns: Round, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float, harm: str
 ) -> Iterator[tuple[str, Tone, str]]:
+    """Yield the symbol, tone and text of each piece of advice for the current state of a rolling restart."""
     following = turns.next
     match turns.advice:
         case Advice.TROUBLE:
@@ -66,14 +70,17 @@ def _advice(
 
 
 def _then(turn: Turn, keys: Mapping[str, str]) -> str:
-    """Nobody tells of a controller that was back within two seconds."""
+    """Return a sentence that says what to expect after stopping a node.
+
+    A controller that restarts within two seconds is not detected, so the user may have to skip it manually.
+    """
     if turn.node.is_controller:
         return f"If it restarts too quickly to be detected, press {keys['put-off']} to skip it"
     return "The next step will appear here"
 
 
 def _troubles(turns: Round, problems: Mapping[str, Problem]) -> str:
-    """The first, and how many more."""
+    """Name the first problem that the restart does not explain, and count the others."""
     told = [what(problem) for key, problem in problems.items() if key in turns.troubles]
     if not told:
         return "a new problem"
@@ -81,10 +88,12 @@ def _troubles(turns: Round, problems: Mapping[str, Problem]) -> str:
 
 
 def name_of(turn: Turn) -> str:
+    """Return the role and ID of a turn's node, such as `broker 2` or `controller 101`."""
     return f"{'controller' if turn.node.is_controller else 'broker'} {turn.node.id}"
 
 
 def _waiting(turn: Turn, keys: Mapping[str, str], now: float) -> str:
+    """Explain why the restart is waiting for a node: it is down, catching up or has not regained leadership."""
     node, who = turn.node, name_of(turn).capitalize()
     if turn.stage is Stage.AWAY and node.is_only_silent:
         return f"{who} is not responding. Do not stop another node until it responds."

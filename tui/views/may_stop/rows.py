@@ -1,4 +1,4 @@
-"""The rows of brokers and controllers: may each be stopped, and how far it is in the round."""
+"""Builds a row for each broker and controller, with its safe-to-stop verdict and its rolling restart stage."""
 
 from __future__ import annotations
 
@@ -57,7 +57,11 @@ _SIGN: Final = {
 
 
 def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
-    """In a word or two; a yes takes two looks at every broker. `is_held`: the round says to stop nobody."""
+    """Return a short label for a verdict, such as "yes", "no", "wait" or "checking".
+
+    A "yes" requires `is_sure`, which means that every broker was polled twice. `is_held` means that the rolling
+    restart forbids stopping a node now.
+    """
     if verdict.is_away:
         return "down"
     if any(reason.unseen is not Unseen.CONFIRMATION for reason in verdict.blocks):
@@ -70,7 +74,7 @@ def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
 
 
 def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) -> list[Row]:
-    """In the order of the round."""
+    """Return a row for each node, in the order of the rolling restart."""
     places = {turn.node.id: place for place, turn in enumerate(turns.in_order)}
     verdicts = looked.verdicts.each.verdicts
     return [
@@ -86,6 +90,7 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
 
 
 def _row(verdict: Verdict, looked: Looked, word: str, stage: Run, *, is_marked: bool) -> Row:
+    """Return a node's row with its verdict, the impact of stopping it and its restart stage."""
     broker, tone = looked.snapshot.broker(verdict.id), ANSWER_TONE[word]
     cells = (
         Run(f"{verdict.id} {CONTROLLER_SIGN if verdict.is_active else ''}".rstrip()),
@@ -99,6 +104,7 @@ def _row(verdict: Verdict, looked: Looked, word: str, stage: Run, *, is_marked: 
 
 
 def _counts(verdict: Verdict) -> tuple[Run, ...]:
+    """Return the OFFLINE, UNDER MIN ISR, AT MIN ISR and LEADERS cells, with `?` for counts that are unknown."""
     if any(reason.unseen in (Unseen.TOPICS, Unseen.REPLICAS) for reason in verdict.blocks):
         return (*(Run("?", Tone.WARN),) * 3, _count(verdict.leaders, Tone.NORMAL))
     is_known = all(reason.unseen is not Unseen.MINIMUM for reason in (*verdict.blocks, *verdict.warnings))
@@ -111,16 +117,17 @@ def _counts(verdict: Verdict) -> tuple[Run, ...]:
 
 
 def _count(value: int, tone: Tone) -> Run:
+    """Return a number in the given tone, or muted if it is zero."""
     return Run(number(value), tone if value else Tone.MUTED)
 
 
 def hit(verdict: Verdict, kind: ReasonKind) -> int:
-    """Partitions to which this would happen, whether waiting helps or not."""
+    """Return the number of partitions affected by one kind of reason, across both blocking reasons and warnings."""
     return sum(reason.total for reason in (*verdict.blocks, *verdict.warnings) if reason.kind is kind)
 
 
 def in_short(verdict: Verdict) -> str:
-    """The worst that would happen: `4 partitions of orders would refuse writes`."""
+    """Describe the worst effect of stopping a node in one phrase, such as how many partitions would be offline."""
     if verdict.is_away:
         return "it is already down"
     reason = next(iter((*verdict.blocks, *verdict.warnings)), None)
@@ -138,7 +145,7 @@ def in_short(verdict: Verdict) -> str:
 
 
 def stage_cell(turns: Round, turn: Turn | None, now: float) -> Run:
-    """`next`, `away 35s`, `3 catch up`, `✓ done`."""
+    """Return the cell for a node's rolling restart stage, such as `next`, `down 35s` or `✓ done`."""
     if turn is None:
         return Run("")
     node = turn.node

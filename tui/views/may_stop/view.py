@@ -1,4 +1,4 @@
-"""May a broker or controller be stopped now, and who goes next in a round of restarts."""
+"""The screen that shows which nodes are safe to stop and which is next in a rolling restart."""
 
 from __future__ import annotations
 
@@ -33,11 +33,14 @@ from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, Run, Tone
 
 FOLLOW_S: Final = 1.0
-"""Between two looks at who is up, also while another screen is shown."""
+"""The interval at which the rolling restart is updated while another screen is shown."""
 
 
 class MayStopView(DetailedTableView):
-    """Follows the round also while another screen is shown, once it was opened."""
+    """A table that shows whether each broker and controller is safe to stop, and tracks a rolling restart.
+
+    Once the view has been opened, it keeps tracking the restart while other screens are shown.
+    """
 
     ABOUT = HelpPage(
         "Check whether a node is safe to stop, and follow a rolling restart.",
@@ -71,24 +74,27 @@ class MayStopView(DetailedTableView):
         super().__init__(state)
         self._round = Round()
         self._round_of_rows = self._round
-        """Rows are made a little later than a round, and the lines below them must say the same."""
+        """The restart state that the rows were built from. Rows lag slightly, and the advice must agree with them."""
         self._round_panel = LinesPanel(classes="round")
         self._is_told = False
-        """Whether to ring when the next may go."""
+        """Whether to ring the bell when the next node is safe to stop."""
         self._has_waited = False
         self._seeks: int | None = None
         self._looks = Looks(state, self, self._took)
 
     def content(self) -> Sequence[Widget]:
-        """What to do next stands high up, where no message covers it."""
+        """Return the table, the restart advice and the details. The advice is high up so that no notification
+        covers it.
+        """
         return (self.table, self._round_panel, self.detail_panel)
 
     def on_mount(self) -> None:
         self.set_interval(FOLLOW_S, self._follow_unseen)
 
-    # The round
+    # Tracking the rolling restart
 
     def _took(self) -> None:
+        """Advance the rolling restart with the latest verdicts, and refresh the view if it is visible."""
         looked = self._looks.value
         if looked is not None:
             self._follow(looked.snapshot, looked)
@@ -97,13 +103,18 @@ class MayStopView(DetailedTableView):
             self._show_round()
 
     def _follow_unseen(self) -> None:
-        """Who goes and comes back is seen all the same; to say who is next takes a look."""
+        """Keep tracking the rolling restart while another screen is shown.
+
+        The snapshot shows which nodes stop and return. The brokers are polled only if the bell is enabled,
+        because determining the next safe node requires their confirmation.
+        """
         if self._is_told:
             self._looks.keep_fresh()
         elif not self.is_shown:
             self._follow(self.state.newest, None)
 
     def _follow(self, snapshot: ClusterSnapshot, looked: Looked | None) -> None:
+        """Update the rolling restart from the nodes' current state, and ring the bell, if enabled, when a wait ends."""
         if not snapshot.is_loaded:
             return
         sure = looked.verdicts.each if looked is not None and looked.is_sure else None
@@ -120,9 +131,10 @@ class MayStopView(DetailedTableView):
             if self._is_told:
                 self.app.bell()
 
-    # What is shown
+    # Rendering
 
     def show_place(self, place: Place) -> None:
+        """Restart the checks and select the location's node, or mark the nodes and racks that it names."""
         subject = place.subject
         if isinstance(subject, str):
             nodes, unknown = named(subject, self.state.newest)
@@ -139,12 +151,14 @@ class MayStopView(DetailedTableView):
         super().show_place(place)
 
     def update_view(self) -> None:
+        """Poll the verdicts if they are due, and refresh the table and the restart advice."""
         if self.is_shown:
             self._looks.keep_fresh()
         super().update_view()
         self._show_round()
 
     def _show_round(self) -> None:
+        """Display the progress of the rolling restart and the advice on its next step."""
         keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
         problems = self.state.problems.by_key
         looked, following = self._looks.value, self._round_of_rows.next
@@ -154,6 +168,7 @@ class MayStopView(DetailedTableView):
         self._round_panel.show(lines if self._round_of_rows.turns else ())
 
     def build(self) -> Steps[RowModel]:
+        """Build a row for each node from the latest verdicts."""
         yield from ()
         looked, self._round_of_rows = self._looks.value, self._round
         if looked is None:
@@ -161,6 +176,7 @@ class MayStopView(DetailedTableView):
         return TupleModel(rows.rows(looked, self._round, self.state.now(), self.marks))
 
     def show_model(self, model: RowModel) -> None:
+        """Display new rows and the matching restart advice, and select the requested node once it is listed."""
         super().show_model(model)
         self._show_round()
         if self._seeks is not None and model.index_of(self._seeks) is not None:
@@ -168,6 +184,7 @@ class MayStopView(DetailedTableView):
             self._seeks = None
 
     def details(self) -> Steps[Sequence[Line]]:
+        """Build the explanation and the affected partitions for the marked nodes, or else for the selected node."""
         yield from ()
         looked, here, width = self._looks.value, self._here, self.size.width
         if looked is None or here is None:
@@ -184,21 +201,25 @@ class MayStopView(DetailedTableView):
 
     @property
     def _here(self) -> Verdict | None:
+        """Return the verdict for the node under the cursor, or None if there is none."""
         key, looked = self.table.cursor_key, self._looks.value
         return looked.verdicts.each.of(key) if looked is not None and isinstance(key, int) else None
 
     @property
     def _marked(self) -> frozenset[int]:
+        """Return the IDs of the marked nodes."""
         return frozenset(mark for mark in self.marks if isinstance(mark, int))
 
     def title(self) -> Line:
         return (Run("Safe to stop?", Tone.TITLE),)
 
     def remarks(self) -> Sequence[Line]:
+        """Return the title-line notes, including a reminder if the bell is enabled."""
         told = (Run("bell rings when the next node is safe to stop", Tone.ACCENT),) if self._is_told else ()
         return tuple(remark for remark in (told, *super().remarks()) if remark)
 
     def faults(self) -> Sequence[Fault]:
+        """Return the cluster's read failures, plus any failure of the safe-to-stop check."""
         return (*super().faults(), *self._looks.faults())
 
     def empty_text(self, model: RowModel) -> str:
@@ -206,19 +227,22 @@ class MayStopView(DetailedTableView):
         return "Checking…" if error is None else f"Cannot query the cluster: {safe(str(error))}."
 
     def _is_there(self, marked: Hashable) -> bool:
+        """Return whether a marked node still exists. Marks are kept until the first verdicts arrive."""
         looked = self._looks.value
         return looked is None or any(verdict.id == marked for verdict in looked.verdicts.each.verdicts)
 
     def _end_used_marks(self) -> None:
-        """These marks ask which nodes may stop together: no change uses them up."""
+        """Keep the marks after a change, because here they only select the nodes to check together."""
 
     def set_marks(self, marks: frozenset[Hashable]) -> None:
+        """Set the marked nodes, and have them checked together."""
         super().set_marks(marks)
         self._looks.mark(self._marked)
 
-    # What can be done
+    # Commands
 
     def offers(self) -> frozenset[str]:
+        """Return the table and node commands, plus leader election or reassignment if either would help."""
         offered = super().offers() | {"tell-me"}
         if self._here is not None:
             offered |= {"open", "put-off"}
@@ -230,28 +254,31 @@ class MayStopView(DetailedTableView):
 
     @property
     def _leads_elsewhere(self) -> int | None:
-        """The broker whose leaders the round waits for, wherever the cursor is."""
+        """Return the ID of a restarted broker that has not regained leadership, regardless of the cursor, or None."""
         return next((turn.node.id for turn in self._round.at(Stage.LEADERS_AWAY)), None)
 
     @property
     def _only_here(self) -> tuple[str, ...]:
-        """Topics of which the selected broker has the only copy, while there is nothing to wait for first."""
+        """Return the topics whose only replica is on the selected broker, if that broker is otherwise safe to stop."""
         warnings = self._here.warnings if self._here is not None and self._here.may_stop else ()
         return tuple(
             topic for reason in warnings if reason.kind is ReasonKind.OFFLINE for topic, _ in reason.by_topic
         )
 
     def chosen_for(self, command: str) -> Selection:
+        """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or else the selection."""
         if command == "elect" and self._leads_elsewhere is not None:
             return Selection(thing=BrokerHere(self._leads_elsewhere))
         return Selection(topics=self._only_here) if command == "move" and self._only_here else self.chosen()
 
     def chosen(self) -> Selection:
+        """Return the broker under the cursor as the selection, which is empty for a dedicated controller."""
         key = self.table.cursor_key
         is_broker = isinstance(key, int) and self.state.newest.broker(key) is not None
         return Selection(thing=BrokerHere(key) if is_broker and isinstance(key, int) else None)
 
     def run_command(self, name: str) -> None:
+        """Toggle the bell, skip or requeue the selected node, or delegate any other command."""
         key = self.table.cursor_key
         if name == "tell-me":
             self._is_told = not self._is_told
@@ -264,6 +291,7 @@ class MayStopView(DetailedTableView):
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
+        """Navigate to the selected broker's partitions, or to the quorum screen for a dedicated controller."""
         event.stop()
         if isinstance(event.key, int):
             is_broker = self.state.newest.broker(event.key) is not None
@@ -272,12 +300,15 @@ class MayStopView(DetailedTableView):
 
 
 def _is_older(problem: Problem, than: float) -> bool:
-    """A group may be found stuck minutes after it stopped: no restart that came later did that."""
+    """Return whether a problem concerns a consumer group and began before `timestamp`.
+
+    A group may be detected as stuck minutes after it stopped, so a later restart must not be blamed for it.
+    """
     return problem.about.group is not None and problem.since is not None and problem.since < than
 
 
 def named(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:
-    """Nodes by their ids, and brokers by their rack: `1 3`, `r2`. With the words that name none."""
+    """Resolve node IDs and rack names, such as `1 3` or `r2`. Return the node IDs and the unrecognised words."""
     names = {str(node): {node} for node in node_ids(snapshot)}
     racks: dict[str, set[int]] = {}
     for broker in snapshot.brokers:

@@ -1,4 +1,4 @@
-"""Who led, and when nobody did, as far as the timeline knows."""
+"""Derives the history of controller leadership from the timeline, and draws it as a chart or a list."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from ktui.tui.views.detailed_table import heading
 from ktui.widgets.text.cells import Line, Run, Tone
 
 LOOKED_AT: Final = 100
-"""Of the newest stories."""
+"""The number of most recent event groups that are searched for leader changes."""
 NOBODY: Final = "none"
 LANES_FROM: Final = 100
-"""Cells across, from which on reigns are drawn; else they are listed."""
+"""The minimum width in cells at which leader terms are drawn as a chart instead of listed."""
 _KINDS: Final = frozenset({Kind.CONTROLLER_MOVED, Kind.QUORUM_LOST, Kind.QUORUM_REGAINED})
 _NAME: Final = 12
 _NOTE: Final = 6
@@ -28,7 +28,11 @@ _NOTE: Final = 6
 
 @frozen
 class Reign:
-    """`leader` None: nobody led. `began` None: before anybody watched. `ended` None: it goes on."""
+    """A period in which one controller was the leader, or in which there was no leader.
+
+    `leader` is None if there was no leader, `began` is None if the term began before monitoring did, and
+    `ended` is None if the term is ongoing.
+    """
 
     leader: int | None
     began: float | None
@@ -36,11 +40,15 @@ class Reign:
 
     @property
     def name(self) -> str:
+        """Return the leader's ID as text, or "none" if there was no leader."""
         return NOBODY if self.leader is None else str(self.leader)
 
 
 def reigns(timeline: TimelineView, snapshot: ClusterSnapshot) -> Sequence[Reign]:
-    """Oldest first, one after the other."""
+    """Return the consecutive controller leader terms in the timeline, oldest first.
+
+    If the timeline has no leader change, the only term is that of the current controller.
+    """
     found: list[Reign] = []
     for entry in sorted(_entries(timeline), key=lambda entry: entry.at):
         after = entry.after if isinstance(entry.after, int) else None
@@ -56,6 +64,7 @@ def reigns(timeline: TimelineView, snapshot: ClusterSnapshot) -> Sequence[Reign]
 
 
 def _entries(timeline: TimelineView) -> Iterator[Entry]:
+    """Yield the recent events in which the controller moved or the quorum was lost or regained."""
     for story in timeline.stories[-LOOKED_AT:]:
         if not _KINDS.isdisjoint(story.counts):
             yield from (part for part in story.parts if isinstance(part, Entry) and part.kind in _KINDS)
@@ -64,9 +73,9 @@ def _entries(timeline: TimelineView) -> Iterator[Entry]:
 def reign_lines(
     known: Sequence[Reign], watched_since: float | None, times: Times, now: float, width: int, height: int
 ) -> Sequence[Line]:
-    """With a title, in as many lines as there are at most."""
+    """Return the titled leader history in at most `height` lines: a chart if there is space, or else a list."""
     if height < 2 or all(reign.began is None for reign in known):
-        return ()  # who leads now is told elsewhere
+        return ()  # The summary already shows the current leader.
     title = heading((Run("Leader history", Tone.TITLE),), width)
     lanes = {reign.name for reign in known}
     if len(known) > 1 and width >= LANES_FROM and height >= len(lanes) + 2:
@@ -75,7 +84,7 @@ def reign_lines(
 
 
 def _listed(reign: Reign, times: Times, now: float) -> Line:
-    """`13:58:29   nobody      12s`."""
+    """Format a leader term's start time, leader and duration, such as `13:58:29   none        12s`."""
     began = "earlier" if reign.began is None else times.clock(reign.began)
     ended = now if reign.ended is None else reign.ended
     lasted = "" if reign.began is None else age(ended - reign.began)
@@ -86,7 +95,7 @@ def _listed(reign: Reign, times: Times, now: float) -> Line:
 def _lanes(
     known: Sequence[Reign], watched_since: float | None, times: Times, now: float, width: int
 ) -> Iterator[Line]:
-    """A line for each that led, and the times below."""
+    """Yield a timeline bar for each leader and for leaderless periods, followed by a time axis."""
     first = known[0].began or min(watched_since or now, known[0].ended or now)
     room = width - _NAME - _NOTE
     scale = (room - 1) / max(1.0, now - first)
@@ -99,6 +108,7 @@ def _lanes(
 
 
 def _lane(own: Sequence[Reign], first: float, scale: float, now: float) -> Line:
+    """Draw one leader's terms as bars on a timeline, each followed by its duration if there is space."""
     runs, at = [Run(f"   {own[0].name:<{_NAME - 3}}", Tone.MUTED)], 0
     for number, reign in enumerate(own):
         began, ended = reign.began or first, now if reign.ended is None else reign.ended

@@ -1,4 +1,4 @@
-"""Can the controllers still elect, who lags: the quorum in KRaft, the controller's znode in ZooKeeper mode."""
+"""Builds the summary and the rows of the quorum screen, for both KRaft and ZooKeeper clusters."""
 
 from __future__ import annotations
 
@@ -39,7 +39,10 @@ GONE_SIGN: Final = STATE_SIGN[BrokerState.MISSING]
 
 
 def rows(snapshot: ClusterSnapshot, times: Times | None = None, now: float | None = None) -> list[Row]:
-    """All controllers that are known, whoever leads, and the brokers that follow the log."""
+    """Return a row for each known controller, and for each broker that observes the metadata log.
+
+    Without a leader, the rows are built from direct queries to the controllers.
+    """
     times, now = times or Times(), snapshot.taken_at if now is None else now
     quorum = snapshot.quorum
     if quorum is None:
@@ -56,13 +59,13 @@ def rows(snapshot: ClusterSnapshot, times: Times | None = None, now: float | Non
 
 
 def _asked(snapshot: ClusterSnapshot, times: Times, now: float) -> Iterator[Row]:
-    """While there is no leader: each by its own word."""
+    """Yield a row for each controller from its own response, for use while the quorum has no leader."""
     for each in snapshot.controllers:
         yield _answering(each) if each.answers else _silent(each, times, now)
 
 
 def _silent(asked: AskedController, times: Times, now: float) -> Row:
-    """Gone, or out of our reach."""
+    """Return the row for a controller that is down or unreachable."""
     if asked.answers is None:
         state, heard = Run("unreachable", Tone.WARN), UNKNOWN
     elif asked.since is None:
@@ -74,6 +77,7 @@ def _silent(asked: AskedController, times: Times, now: float) -> Row:
 
 
 def _answering(asked: AskedController) -> Row:
+    """Return the row for a controller that responded directly, with the leader and epoch that it reports."""
     epoch = "" if asked.epoch is None else f"epoch {asked.epoch}"
     if asked.reason is not None:
         state, said = Run("responding", Tone.GOOD), safe(asked.reason)
@@ -86,6 +90,7 @@ def _answering(asked: AskedController) -> Row:
 
 
 def _row_of(asked: AskedController, state: Run, heard: Run, said: Run, sign: Run) -> Row:
+    """Assemble the row for a directly queried controller from the given cells."""
     cells = (
         Run(UNKNOWN if asked.id is None else str(asked.id)),
         Run("voter", Tone.MUTED),
@@ -100,7 +105,7 @@ def _row_of(asked: AskedController, state: Run, heard: Run, said: Run, sign: Run
 
 
 def _waiting(snapshot: ClusterSnapshot) -> Iterator[Row]:
-    """Brokers follow the log; without a leader there is nobody to tell how far they are."""
+    """Yield a row for each broker that is not a voter. Its offset and lag are unknown without a leader."""
     voters = {each.id for each in snapshot.controllers}
     for broker in snapshot.brokers:
         if broker.id not in voters:
@@ -126,7 +131,10 @@ def _waiting(snapshot: ClusterSnapshot) -> Iterator[Row]:
 def _row(
     snapshot: ClusterSnapshot, replica: QuorumReplica, role: str, quorum: Quorum, address: str | None
 ) -> Row:
-    """`address`: where the quorum does not tell of one."""
+    """Return the row for a voter or observer as reported by the quorum leader.
+
+    `address` is used if the quorum reports no endpoint.
+    """
     is_leader = replica.id == quorum.leader_id
     caught_up = has_log(snapshot, replica)
     state = {True: Run("caught up", Tone.MUTED), False: Run("lagging", Tone.BAD), None: Run(UNKNOWN)}[
@@ -150,15 +158,17 @@ def _row(
 
 
 def _caught_up_age(seconds: float) -> str:
+    """Format the time since a replica was last caught up, or return "now" if that was very recently."""
     return "now" if seconds <= FRESH_S else f"{age(seconds)} ago"
 
 
 def facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int = 80) -> tuple[Line, ...]:
-    """The lines above the table."""
+    """Return the lines above the table, which describe the leader, the quorum's health and the metadata version."""
     return tuple(_facts(snapshot, times, now, width))
 
 
 def _facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> Iterator[Line]:
+    """Yield the summary: any migration status, then the outage, the quorum state or the controller."""
     if snapshot.mode is Mode.MIGRATING:
         yield from migration_lines(snapshot, now)
     stopped = standstill(snapshot, times)
@@ -186,7 +196,7 @@ def _facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> I
 
 
 def _lacking(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
-    """Controllers that the leader has to do without, and how many more it could."""
+    """Yield a line for each controller problem, with its effect on the quorum and any advice."""
     for problem in controllers(snapshot):
         since = "" if problem.since is None else f" ({age(now - problem.since)})"
         step = next_step(problem)
@@ -198,6 +208,7 @@ def _lacking(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
 
 
 def _controller_facts(snapshot: ClusterSnapshot, times: Times) -> Iterator[Line]:
+    """Yield the active controller's ID, epoch, address, start time and data source, or why there is none."""
     controller = snapshot.controller
     if controller is None:
         yield line("Controller  ", Run(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
@@ -220,7 +231,7 @@ SAYS: Final = {
 
 
 def no_rows_sentence(snapshot: ClusterSnapshot) -> str:
-    """Why there is no table of voters."""
+    """Return a message that explains why there is no table of voters."""
     if snapshot.mode is Mode.ZOOKEEPER:
         return "This cluster stores its metadata in ZooKeeper, so it has no controller quorum."
     if snapshot.mode is Mode.MIGRATING and snapshot.migration is not None:

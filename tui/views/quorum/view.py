@@ -1,4 +1,4 @@
-"""Can the controllers still elect, who lags."""
+"""The screen that shows the controller quorum."""
 
 from __future__ import annotations
 
@@ -23,10 +23,12 @@ from ktui.widgets.tables.rows import RowModel, TupleModel
 from ktui.widgets.text.cells import Line, Run, Tone
 
 LEAST_PAST: Final = 5
-"""Lines: a title, some reigns, and blanks."""
+"""The minimum height of the leader history: a title, a few terms and blank lines."""
 
 
 class QuorumView(TableView):
+    """A view of the controller quorum: a summary, a table of voters and observers, and the leader history."""
+
     ABOUT = HelpPage(
         "The controller quorum: its leader, voters and replication lag.",
         (
@@ -50,10 +52,12 @@ class QuorumView(TableView):
         return (self._facts, self.table, self._past)
 
     def build(self) -> Steps[RowModel]:
+        """Build a row for each voter and observer."""
         yield from ()
         return TupleModel(quorum.rows(self.state.snapshot, self.state.times, self.state.now()))
 
     def show_model(self, model: RowModel) -> None:
+        """Display new rows and resize the table and the leader history to fit them."""
         super().show_model(model)
         self._share_room()
 
@@ -62,6 +66,7 @@ class QuorumView(TableView):
         self._share_room()
 
     def update_view(self) -> None:
+        """Refresh the summary and the leader history, and hide the table if there is no quorum to list."""
         snapshot = self.state.snapshot
         lines = quorum.facts(snapshot, self.state.times, self.state.now(), self.room)
         has_table = snapshot.quorum is not None or bool(snapshot.controllers)
@@ -74,7 +79,7 @@ class QuorumView(TableView):
         super().update_view()
 
     def _share_room(self) -> None:
-        """The past stands below the rows where there are few of them."""
+        """Show the leader history below the table if there is space, or else give the table the remaining height."""
         rows = HEADER_HEIGHT + self.table.model.count
         has_room = not self.table.display or rows + len(self._facts.lines) + LEAST_PAST <= self.size.height
         wanted = str(rows + 1) if has_room else "1fr"
@@ -84,6 +89,7 @@ class QuorumView(TableView):
         self._tell_past()
 
     def _tell_past(self) -> None:
+        """Redraw the leader history to fit its panel, if the panel is visible."""
         if self._past.display:
             width, height = self._past.size
             known = reigns(self.state.timeline, self.state.snapshot)
@@ -94,6 +100,7 @@ class QuorumView(TableView):
         (self.table if self.table.display else self._facts).focus()
 
     def history_here(self) -> Place:
+        """Return the location of the cluster events."""
         return Place(ScreenName.EVENTS)
 
     def title(self) -> Line:

@@ -1,1 +1,1 @@
-"""Who is held to how much."""
+"""The screen that lists client quotas. Start with `view.py`, which takes its rows from `rows.py`."""

@@ -1,4 +1,4 @@
-"""Quotas as rows."""
+"""Formats client quotas as table rows."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ QUOTA_COLUMNS: Final = (
 
 
 def quota_rows(quotas: Iterable[Quota], matches: Callable[[str], bool]) -> list[Row]:
-    """The key of a row is whom it is for."""
+    """Return a row for each quota whose entity matches, keyed by the entity."""
     return [
         Row(key_of(quota), (Run(text), Run(limits_text(quota), Tone.MUTED)))
         for quota in quotas
@@ -27,14 +27,15 @@ def quota_rows(quotas: Iterable[Quota], matches: Callable[[str], bool]) -> list[
 
 
 def key_of(quota: Quota) -> frozenset[tuple[str, str | None]]:
+    """Return a quota's entity as a hashable row key."""
     return frozenset(quota.entity.items())
 
 
 def entity_text(quota: Quota) -> str:
-    """`user alice, client-id (default)`"""
+    """Format a quota's entity, such as `user alice, client-id (default)`."""
     return safe(quota_order.entity_text(quota.entity))
 
 
 def limits_text(quota: Quota) -> str:
-    """`producer rate 20 MB/s, request percentage 200%`"""
+    """Format a quota's limits, such as `producer rate 20 MB/s, request percentage 200%`."""
     return safe(quota_limits.limits_text(quota.limits))

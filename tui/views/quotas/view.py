@@ -1,4 +1,4 @@
-"""Quotas: who is held to how much. Read again and again while they are on screen."""
+"""The screen that lists client quotas."""
 
 from __future__ import annotations
 
@@ -22,6 +22,8 @@ _ON_EACH: Final = frozenset({"edit-config", "edit-quota", "delete", "delete-quot
 
 
 class QuotasView(AccessView[Quota]):
+    """A table of user, client ID and IP quotas, which are polled while the view is visible."""
+
     ABOUT = HelpPage(
         "Quotas for users, client IDs and IP addresses.",
         (
@@ -46,12 +48,15 @@ class QuotasView(AccessView[Quota]):
         return rows.quota_rows(values, self.name_filter.matches)
 
     def _here(self) -> QuotaHere | None:
+        """Return the quota under the cursor, or None if there is none or ktui cannot edit it."""
         key = self.table.cursor_key
         quota = next((each for each in self.reader.value or () if rows.key_of(each) == key), None)
         return QuotaHere(quota) if quota is not None and QuotaHere.knows(quota) else None
 
     def offers(self) -> frozenset[str]:
+        """Return the table commands, plus those that add a quota and edit or delete the selected quota."""
         return super().offers() | {"add-rule", "add-quota"} | (_ON_EACH if self._here() else frozenset())
 
     def chosen(self) -> Selection:
+        """Return the quota under the cursor as the selection."""
         return Selection(thing=self._here(), listed=QuotaHere.kind)
