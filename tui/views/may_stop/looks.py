@@ -37,7 +37,7 @@ RESTS: Final = 2.0
 
 Every broker returns all of its topics, so slow queries are repeated less often.
 """
-_WHAT: Final = "safe-to-stop check"
+_FAILURE_NAME: Final = "safe-to-stop check"
 
 
 @frozen
@@ -74,50 +74,54 @@ class Looks:
         self._state = state
         self._began_at = state.now()
         self._marks: frozenset[int] = frozenset()
-        self._judged_of: tuple[ClusterSnapshot, frozenset[int]] | None = None
+        self._evaluated_for: tuple[ClusterSnapshot, frozenset[int]] | None = None
         """The snapshot and marks that were last evaluated, so that a large cluster is re-evaluated only on change."""
         self._checks: dict[frozenset[int] | None, StopCheck] = {}
         self._probes: Probes | None = None
-        self._picture: FreshReader[Looked] = FreshReader(
-            state, owner, changed, self._judge, period_s=PICTURE_S
+        self._snapshot_reader: FreshReader[Looked] = FreshReader(
+            state, owner, changed, self._evaluate_current_snapshot, period_s=PICTURE_S
         )
-        self._asked: FreshReader[Verdicts] = FreshReader(
-            state, owner, changed, self._ask, period_s=LOOK_AGAIN_S, rests=RESTS
+        self._broker_reader: FreshReader[Verdicts] = FreshReader(
+            state, owner, changed, self._query_brokers, period_s=LOOK_AGAIN_S, rests=RESTS
         )
 
     def begin(self) -> None:
         """Discard the confirmed verdicts and the state of the checks, which are too old to trust, and start again."""
         self._checks, self._probes, self._began_at = {}, None, self._state.now()
-        self._asked.value = None
-        self._picture.make_stale()
-        self._asked.make_stale()
+        self._broker_reader.value = None
+        self._snapshot_reader.make_stale()
+        self._broker_reader.make_stale()
 
     def mark(self, marks: frozenset[int]) -> None:
         """Set the nodes that are also checked together. This takes effect only for two or more nodes."""
         if marks != self._marks:
             self._marks = marks
-            self._picture.make_stale()
-            self._asked.make_stale()
+            self._snapshot_reader.make_stale()
+            self._broker_reader.make_stale()
 
     def keep_fresh(self) -> None:
         """Start the snapshot evaluation and the broker queries if they are due."""
-        self._picture.keep_fresh()
-        self._asked.keep_fresh()
+        self._snapshot_reader.keep_fresh()
+        self._broker_reader.keep_fresh()
 
     @property
     def error(self) -> AdapterError | None:
         """Return the error of the last broker query or snapshot evaluation, or None if both succeeded."""
-        return self._asked.error or self._picture.error
+        return self._broker_reader.error or self._snapshot_reader.error
 
     def faults(self) -> tuple[Fault, ...]:
         """Return a read failure if the brokers could not be queried.
 
         It is reported even before the first response, because the provisional rows would only say "checking".
         """
-        error = self._asked.error
-        if error is not None and self._asked.value is None and self._picture.value is not None:
-            return (Fault(_WHAT, "cluster", str(error), self._began_at),)
-        return self._asked.faults(_WHAT)
+        error = self._broker_reader.error
+        if (
+            error is not None
+            and self._broker_reader.value is None
+            and self._snapshot_reader.value is not None
+        ):
+            return (Fault(_FAILURE_NAME, "cluster", str(error), self._began_at),)
+        return self._broker_reader.faults(_FAILURE_NAME)
 
     @property
     def value(self) -> Looked | None:
@@ -125,35 +129,41 @@ class Looks:
 
         They are marked as confirmed only if the last broker query succeeded and is recent.
         """
-        looked, asked = self._picture.value, self._asked.value
-        is_stale = (self._asked.age_s() or 0.0) > TOO_OLD_S
-        if looked is None or asked is None or self._asked.error is not None or is_stale:
-            return looked
-        quick = looked.verdicts
-        each = tuple(surest(verdict, asked.each.of(verdict.id)) for verdict in quick.each.verdicts)
-        is_same = quick.marks == asked.marks
-        together = surest(quick.together, asked.together) if quick.together and is_same else quick.together
+        result, confirmed = self._snapshot_reader.value, self._broker_reader.value
+        is_stale = (self._broker_reader.age_s() or 0.0) > TOO_OLD_S
+        if result is None or confirmed is None or self._broker_reader.error is not None or is_stale:
+            return result
+        quick = result.verdicts
+        each = tuple(surest(verdict, confirmed.each.of(verdict.id)) for verdict in quick.each.verdicts)
+        is_same = quick.marks == confirmed.marks
+        together = (
+            surest(quick.together, confirmed.together) if quick.together and is_same else quick.together
+        )
         verdicts = Verdicts(replace(quick.each, verdicts=each), together, quick.marks)
-        return replace(looked, verdicts=verdicts, is_sure=True, is_sure_together=is_same)
+        return replace(result, verdicts=verdicts, is_sure=True, is_sure_together=is_same)
 
-    async def _judge(self, cluster: Cluster) -> Looked:
+    async def _evaluate_current_snapshot(self, cluster: Cluster) -> Looked:
         """Compute provisional verdicts from the current snapshot, or reuse them, and attach a fresh quorum state."""
-        snapshot, marks, before = cluster.pictures.snapshot(), self._marks, self._picture.value
-        about = (snapshot, marks)
-        if before is None or self._judged_of != about:
-            before = await asyncio.to_thread(_judged, snapshot, marks)
-            self._judged_of = about
-        return replace(before, snapshot=replace(snapshot, quorum=await quorum_now(cluster, snapshot)))
+        snapshot, marks, result = cluster.pictures.snapshot(), self._marks, self._snapshot_reader.value
+        inputs = (snapshot, marks)
+        if result is None or self._evaluated_for != inputs:
+            result = await asyncio.to_thread(_evaluate_snapshot, snapshot, marks)
+            self._evaluated_for = inputs
+        return replace(result, snapshot=replace(snapshot, quorum=await quorum_now(cluster, snapshot)))
 
-    async def _ask(self, cluster: Cluster) -> Verdicts:
+    async def _query_brokers(self, cluster: Cluster) -> Verdicts:
         """Poll the brokers once, and return verdicts for each node and for the marked nodes together."""
-        several, known = _several(self._marks), self._checks
-        wanted = (None, several) if several else (None,)
-        self._checks = {nodes: known.get(nodes) or self._check(cluster, nodes) for nodes in wanted}
-        each, *together = await asyncio.gather(*(check.look() for check in self._checks.values()))
-        return Verdicts(each, await asyncio.to_thread(as_one, together[0]) if together else None, several)
+        combined_nodes, existing = _combined_nodes(self._marks), self._checks
+        node_sets = (None, combined_nodes) if combined_nodes else (None,)
+        self._checks = {
+            nodes: existing.get(nodes) or self._create_check(cluster, nodes) for nodes in node_sets
+        }
+        individual, *together = await asyncio.gather(*(check.look() for check in self._checks.values()))
+        return Verdicts(
+            individual, await asyncio.to_thread(as_one, together[0]) if together else None, combined_nodes
+        )
 
-    def _check(self, cluster: Cluster, nodes: frozenset[int] | None) -> StopCheck:
+    def _create_check(self, cluster: Cluster, nodes: frozenset[int] | None) -> StopCheck:
         """Create a stop check for a set of nodes together, or for each node on its own if `nodes` is None."""
         snapshot, timeout_s = cluster.pictures.snapshot, cluster.target.timeout_s
         self._probes = self._probes or Probes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
@@ -167,7 +177,7 @@ class Looks:
         )
 
 
-def _several(marks: frozenset[int]) -> frozenset[int]:
+def _combined_nodes(marks: frozenset[int]) -> frozenset[int]:
     """Return the marked nodes if there are at least two, or else an empty set."""
     return marks if len(marks) > 1 else frozenset()
 
@@ -186,11 +196,13 @@ async def quorum_now(cluster: Cluster, snapshot: ClusterSnapshot) -> Quorum | No
         return snapshot.quorum
 
 
-def _judged(snapshot: ClusterSnapshot, marks: frozenset[int]) -> Looked:
+def _evaluate_snapshot(snapshot: ClusterSnapshot, marks: frozenset[int]) -> Looked:
     """Compute provisional verdicts from a snapshot alone, for each node and for the marked nodes together."""
-    several = _several(marks)
-    together = as_one(judge(snapshot, several)) if several else None
-    return Looked(snapshot, leaders_away(snapshot.topics), Verdicts(judge(snapshot), together, several))
+    combined_nodes = _combined_nodes(marks)
+    together = as_one(judge(snapshot, combined_nodes)) if combined_nodes else None
+    return Looked(
+        snapshot, leaders_away(snapshot.topics), Verdicts(judge(snapshot), together, combined_nodes)
+    )
 
 
 def surest(quick: Verdict, asked: Verdict | None) -> Verdict:

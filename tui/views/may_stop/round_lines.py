@@ -27,49 +27,53 @@ def round_lines(
     `keys` maps command names to their keys. `harm` describes the impact of stopping the next node.
     """
     done = len(turns.at(Stage.DONE))
-    of = len(turns.turns) - len(turns.at(Stage.LEFT_OUT))
-    title = (Run("Rolling restart", Tone.TITLE), Run(f"  {done} of {of} done", Tone.MUTED))
-    points = (said(*point, width) for point in _advice(turns, problems, keys, now, harm))
+    total = len(turns.turns) - len(turns.at(Stage.LEFT_OUT))
+    title = (Run("Rolling restart", Tone.TITLE), Run(f"  {done} of {total} done", Tone.MUTED))
+    points = (said(*point, width) for point in _advice_points(turns, problems, keys, now, harm))
     return [heading(title, width), *chain.from_iterable(points)]
 
 
-def _advice(
-    turns: Round, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float, harm: str
+def _advice_points(
+    restart: Round, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float, harm: str
 ) -> Iterator[tuple[str, Tone, str]]:
     """Yield the symbol, tone and text of each piece of advice for the current state of a rolling restart."""
-    following = turns.next
-    match turns.advice:
+    next_turn = restart.next
+    match restart.advice:
         case Advice.TROUBLE:
             yield (
                 "✕",
                 Tone.BAD,
-                f"Do not stop any node. Not explained by a restart: {_troubles(turns, problems)}.",
+                f"Do not stop any node. Not explained by a restart: {_describe_blocking_problems(restart, problems)}.",
             )
             yield (
                 "",
                 Tone.MUTED,
                 f"To continue anyway, snooze the problem: press {keys['problems']}, then {keys['put-off']}.",
             )
-        case Advice.STOP if following is not None:
-            sign, tone, but = ("▲", Tone.WARN, f", but {harm}") if harm else ("●", Tone.GOOD, "")
-            yield sign, tone, f"Next: {name_of(following)}{but}. Stop it manually. {_then(following, keys)}."
-        case Advice.NOT_YET if following is not None:
-            yield "▲", Tone.WARN, f"Wait: {name_of(following)} is next, but it is not safe to stop yet."
+        case Advice.STOP if next_turn is not None:
+            symbol, tone, caveat = ("▲", Tone.WARN, f", but {harm}") if harm else ("●", Tone.GOOD, "")
+            yield (
+                symbol,
+                tone,
+                f"Next: {name_of(next_turn)}{caveat}. Stop it manually. {_follow_up_hint(next_turn, keys)}.",
+            )
+        case Advice.NOT_YET if next_turn is not None:
+            yield "▲", Tone.WARN, f"Wait: {name_of(next_turn)} is next, but it is not safe to stop yet."
         case Advice.LOOKING:
             yield "○", Tone.MUTED, "Wait: checking every broker twice, which takes a few seconds."
         case Advice.DONE:
             yield "✓", Tone.GOOD, "All nodes have been restarted."
-    for turn in turns.waits_for:
-        yield "○", Tone.WARN, _waiting(turn, keys, now)
-    if len(away := turns.at(Stage.AWAY)) > 1:
+    for turn in restart.waits_for:
+        yield "○", Tone.WARN, _describe_wait(turn, keys, now)
+    if len(down := restart.at(Stage.AWAY)) > 1:
         yield (
             "✕",
             Tone.BAD,
-            f"Nodes {ids(turn.node.id for turn in away)} are down at the same time. Do not stop any other node.",
+            f"Nodes {ids(turn.node.id for turn in down)} are down at the same time. Do not stop any other node.",
         )
 
 
-def _then(turn: Turn, keys: Mapping[str, str]) -> str:
+def _follow_up_hint(turn: Turn, keys: Mapping[str, str]) -> str:
     """Return a sentence that says what to expect after stopping a node.
 
     A controller that restarts within two seconds is not detected, so the user may have to skip it manually.
@@ -79,12 +83,12 @@ def _then(turn: Turn, keys: Mapping[str, str]) -> str:
     return "The next step will appear here"
 
 
-def _troubles(turns: Round, problems: Mapping[str, Problem]) -> str:
+def _describe_blocking_problems(restart: Round, problems: Mapping[str, Problem]) -> str:
     """Name the first problem that the restart does not explain, and count the others."""
-    told = [what(problem) for key, problem in problems.items() if key in turns.troubles]
-    if not told:
+    titles = [what(problem) for key, problem in problems.items() if key in restart.troubles]
+    if not titles:
         return "a new problem"
-    return told[0] + (f" and {counted(len(told) - 1, 'more problem')}" if len(told) > 1 else "")
+    return titles[0] + (f" and {counted(len(titles) - 1, 'more problem')}" if len(titles) > 1 else "")
 
 
 def name_of(turn: Turn) -> str:
@@ -92,24 +96,26 @@ def name_of(turn: Turn) -> str:
     return f"{'controller' if turn.node.is_controller else 'broker'} {turn.node.id}"
 
 
-def _waiting(turn: Turn, keys: Mapping[str, str], now: float) -> str:
+def _describe_wait(turn: Turn, keys: Mapping[str, str], now: float) -> str:
     """Explain why the restart is waiting for a node: it is down, catching up or has not regained leadership."""
-    node, who = turn.node, name_of(turn).capitalize()
+    node, name = turn.node, name_of(turn).capitalize()
     if turn.stage is Stage.AWAY and node.is_only_silent:
-        return f"{who} is not responding. Do not stop another node until it responds."
+        return f"{name} is not responding. Do not stop another node until it responds."
     if turn.stage is Stage.AWAY:
         state = "is down" if turn.since is None else f"has been down for {age(now - turn.since)}"
-        return f"{who} {state}. Do not stop another node until it is back."
+        return f"{name} {state}. Do not stop another node until it is back."
     if turn.stage is Stage.LEADERS_AWAY:
         leaders = "its partitions" if node.leaders_away is None else counted(node.leaders_away, "partition")
         return (
-            f"{who} is in sync, but has not regained leadership of {leaders}. "
+            f"{name} is in sync, but has not regained leadership of {leaders}. "
             f"Press {keys['elect']} to elect preferred leaders, or wait a few minutes for Kafka to do it."
         )
-    back = age(now - (turn.back_at or now))
+    uptime = age(now - (turn.back_at or now))
     if not node.behind:
-        return f"{who} came back {back} ago and appears to be in sync. Wait a few seconds for confirmation."
+        return (
+            f"{name} came back {uptime} ago and appears to be in sync. Wait a few seconds for confirmation."
+        )
     left_s = turn.left_s(now)
-    left = "" if left_s is None else f", about {age(left_s)} left"
-    behind = f"{number(node.behind)} of {counted(node.copies, 'replica')}"
-    return f"{who} came back {back} ago: {behind} still catching up{left}."
+    estimate = "" if left_s is None else f", about {age(left_s)} left"
+    replicas = f"{number(node.behind)} of {counted(node.copies, 'replica')}"
+    return f"{name} came back {uptime} ago: {replicas} still catching up{estimate}."

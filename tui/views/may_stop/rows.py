@@ -37,7 +37,7 @@ ANSWER_TONE: Final = {
     "down": Tone.WARN,
     "checking": Tone.MUTED,
 }
-_SHORT: Final = {
+_SHORT_REASONS: Final = {
     ReasonKind.OFFLINE: "{} would be offline",
     ReasonKind.REFUSES_WRITES: "{} would be under min ISR",
     ReasonKind.MAY_BE_THE_CURE: "it must catch up on {}",
@@ -45,7 +45,7 @@ _SHORT: Final = {
     ReasonKind.NO_MAJORITY: "too few controllers would remain",
 }
 _NO_COUNTS: Final = (Run(""),) * 4
-_SIGN: Final = {
+_VERDICT_SYMBOLS: Final = {
     "yes": "●",
     "yes, but": "▲",
     "no": "✕",
@@ -75,48 +75,48 @@ def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
 
 def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) -> list[Row]:
     """Return a row for each node, in the order of the rolling restart."""
-    places = {turn.node.id: place for place, turn in enumerate(turns.in_order)}
+    order = {turn.node.id: index for index, turn in enumerate(turns.in_order)}
     verdicts = looked.verdicts.each.verdicts
     return [
-        _row(
+        _node_row(
             verdict,
             looked,
             answer(verdict, is_sure=looked.is_sure, is_held=turns.holds({verdict.id})),
             stage_cell(turns, turns.turns.get(verdict.id), now),
             is_marked=verdict.id in marks,
         )
-        for verdict in sorted(verdicts, key=lambda verdict: places.get(verdict.id, len(places)))
+        for verdict in sorted(verdicts, key=lambda verdict: order.get(verdict.id, len(order)))
     ]
 
 
-def _row(verdict: Verdict, looked: Looked, word: str, stage: Run, *, is_marked: bool) -> Row:
+def _node_row(verdict: Verdict, result: Looked, label: str, stage: Run, *, is_marked: bool) -> Row:
     """Return a node's row with its verdict, the impact of stopping it and its restart stage."""
-    broker, tone = looked.snapshot.broker(verdict.id), ANSWER_TONE[word]
+    broker, tone = result.snapshot.broker(verdict.id), ANSWER_TONE[label]
     cells = (
         Run(f"{verdict.id} {CONTROLLER_SIGN if verdict.is_active else ''}".rstrip()),
         Run(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
-        Run(word, tone),
+        Run(label, tone),
         Run(in_short(verdict), tone if verdict.blocks else Tone.NORMAL),
-        *(_NO_COUNTS if verdict.role is Role.CONTROLLER else _counts(verdict)),
+        *(_NO_COUNTS if verdict.role is Role.CONTROLLER else _impact_cells(verdict)),
         Run(f" {stage.text}", stage.tone),
     )
-    return Row(verdict.id, cells, marked=is_marked, sign=Run(_SIGN[word], tone))
+    return Row(verdict.id, cells, marked=is_marked, sign=Run(_VERDICT_SYMBOLS[label], tone))
 
 
-def _counts(verdict: Verdict) -> tuple[Run, ...]:
+def _impact_cells(verdict: Verdict) -> tuple[Run, ...]:
     """Return the OFFLINE, UNDER MIN ISR, AT MIN ISR and LEADERS cells, with `?` for counts that are unknown."""
     if any(reason.unseen in (Unseen.TOPICS, Unseen.REPLICAS) for reason in verdict.blocks):
-        return (*(Run("?", Tone.WARN),) * 3, _count(verdict.leaders, Tone.NORMAL))
+        return (*(Run("?", Tone.WARN),) * 3, _count_cell(verdict.leaders, Tone.NORMAL))
     is_known = all(reason.unseen is not Unseen.MINIMUM for reason in (*verdict.blocks, *verdict.warnings))
     return (
-        _count(hit(verdict, ReasonKind.OFFLINE), Tone.BAD),
-        _count(hit(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD) if is_known else Run("?", Tone.WARN),
-        _count(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
-        _count(verdict.leaders, Tone.NORMAL),
+        _count_cell(hit(verdict, ReasonKind.OFFLINE), Tone.BAD),
+        _count_cell(hit(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD) if is_known else Run("?", Tone.WARN),
+        _count_cell(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
+        _count_cell(verdict.leaders, Tone.NORMAL),
     )
 
 
-def _count(value: int, tone: Tone) -> Run:
+def _count_cell(value: int, tone: Tone) -> Run:
     """Return a number in the given tone, or muted if it is zero."""
     return Run(number(value), tone if value else Tone.MUTED)
 
@@ -132,16 +132,20 @@ def in_short(verdict: Verdict) -> str:
         return "it is already down"
     reason = next(iter((*verdict.blocks, *verdict.warnings)), None)
     if reason is None and verdict.role is Role.CONTROLLER and verdict.controllers_left is not None:
-        left, voters = verdict.controllers_left
-        return f"{left} of {voters} controllers would remain"
+        remaining, voters = verdict.controllers_left
+        return f"{remaining} of {voters} controllers would remain"
     if reason is None:
         return "partitions stay online and writable"
-    short = _SHORT.get(reason.kind)
-    is_short = short is not None and reason.unseen is None and not reason.is_so_now
-    if short is None or not is_short:
+    template = _SHORT_REASONS.get(reason.kind)
+    can_shorten = template is not None and reason.unseen is None and not reason.is_so_now
+    if template is None or not can_shorten:
         return harm(reason)
-    alike = [one.by_topic for one in (*verdict.blocks, *verdict.warnings) if one.kind is reason.kind]
-    return short.format(partitions(replace(reason, total=hit(verdict, reason.kind), by_topic=joined(alike))))
+    topic_counts = [
+        other.by_topic for other in (*verdict.blocks, *verdict.warnings) if other.kind is reason.kind
+    ]
+    return template.format(
+        partitions(replace(reason, total=hit(verdict, reason.kind), by_topic=joined(topic_counts)))
+    )
 
 
 def stage_cell(turns: Round, turn: Turn | None, now: float) -> Run:

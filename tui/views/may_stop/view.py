@@ -72,63 +72,67 @@ class MayStopView(DetailedTableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._round = Round()
-        self._round_of_rows = self._round
+        self._restart = Round()
+        self._displayed_restart = self._restart
         """The restart state that the rows were built from. Rows lag slightly, and the advice must agree with them."""
-        self._round_panel = LinesPanel(classes="round")
-        self._is_told = False
+        self._restart_panel = LinesPanel(classes="round")
+        self._should_ring = False
         """Whether to ring the bell when the next node is safe to stop."""
         self._has_waited = False
-        self._seeks: int | None = None
-        self._looks = Looks(state, self, self._took)
+        self._node_to_select: int | None = None
+        self._poller = Looks(state, self, self._handle_result)
 
     def content(self) -> Sequence[Widget]:
         """Return the table, the restart advice and the details. The advice is high up so that no notification
         covers it.
         """
-        return (self.table, self._round_panel, self.detail_panel)
+        return (self.table, self._restart_panel, self.detail_panel)
 
     def on_mount(self) -> None:
-        self.set_interval(FOLLOW_S, self._follow_unseen)
+        self.set_interval(FOLLOW_S, self._track_in_background)
 
     # Tracking the rolling restart
 
-    def _took(self) -> None:
+    def _handle_result(self) -> None:
         """Advance the rolling restart with the latest verdicts, and refresh the view if it is visible."""
-        looked = self._looks.value
-        if looked is not None:
-            self._follow(looked.snapshot, looked)
+        result = self._poller.value
+        if result is not None:
+            self._advance_restart(result.snapshot, result)
         if self.is_shown:
             super().update_view()
-            self._show_round()
+            self._show_restart_advice()
 
-    def _follow_unseen(self) -> None:
+    def _track_in_background(self) -> None:
         """Keep tracking the rolling restart while another screen is shown.
 
         The snapshot shows which nodes stop and return. The brokers are polled only if the bell is enabled,
         because determining the next safe node requires their confirmation.
         """
-        if self._is_told:
-            self._looks.keep_fresh()
+        if self._should_ring:
+            self._poller.keep_fresh()
         elif not self.is_shown:
-            self._follow(self.state.newest, None)
+            self._advance_restart(self.state.newest, None)
 
-    def _follow(self, snapshot: ClusterSnapshot, looked: Looked | None) -> None:
+    def _advance_restart(self, snapshot: ClusterSnapshot, result: Looked | None) -> None:
         """Update the rolling restart from the nodes' current state, and ring the bell, if enabled, when a wait ends."""
         if not snapshot.is_loaded:
             return
-        sure = looked.verdicts.each if looked is not None and looked.is_sure else None
-        seen = list(nodes_of(snapshot, sure, None if looked is None else looked.leaders_away))
-        restarting = {turn.node.id for turn in self._round.waits_for}
-        restarting |= {node.id for node in seen if not node.is_up}
-        problems = (one for one in self.state.problems.wrong if not _is_older(one, self._round.began_at))
-        wrong = set(unexplained(problems, snapshot, restarting))
-        self._round = self._round.after(seen, wrong, self.state.now())
-        if self._round.advice is Advice.WAIT:
+        confirmed = result.verdicts.each if result is not None and result.is_sure else None
+        nodes = list(nodes_of(snapshot, confirmed, None if result is None else result.leaders_away))
+        restarting = {turn.node.id for turn in self._restart.waits_for}
+        restarting |= {node.id for node in nodes if not node.is_up}
+        problems = (
+            problem
+            for problem in self.state.problems.wrong
+            if not _is_earlier_group_problem(problem, self._restart.began_at)
+        )
+        blocking = set(unexplained(problems, snapshot, restarting))
+        self._restart = self._restart.after(nodes, blocking, self.state.now())
+        if self._restart.advice is Advice.WAIT:
             self._has_waited = True
-        elif self._has_waited and self._round.advice in (Advice.STOP, Advice.DONE):
+        elif self._has_waited and self._restart.advice in (Advice.STOP, Advice.DONE):
             self._has_waited = False
-            if self._is_told:
+            if self._should_ring:
                 self.app.bell()
 
     # Rendering
@@ -142,71 +146,79 @@ class MayStopView(DetailedTableView):
                 self.post_message(Say(f"No broker, controller or rack is named {safe(unknown[0])}."))
                 nodes = set()
             self.marks = frozenset(nodes)
-            self._seeks = min(nodes, default=None)
+            self._node_to_select = min(nodes, default=None)
         else:
-            self._seeks = subject
-        self._round = replace(self._round, asked_about=self._seeks)
-        self._looks.begin()
-        self._looks.mark(self._marked)
+            self._node_to_select = subject
+        self._restart = replace(self._restart, asked_about=self._node_to_select)
+        self._poller.begin()
+        self._poller.mark(self._marked_nodes)
         super().show_place(place)
 
     def update_view(self) -> None:
         """Poll the verdicts if they are due, and refresh the table and the restart advice."""
         if self.is_shown:
-            self._looks.keep_fresh()
+            self._poller.keep_fresh()
         super().update_view()
-        self._show_round()
+        self._show_restart_advice()
 
-    def _show_round(self) -> None:
+    def _show_restart_advice(self) -> None:
         """Display the progress of the rolling restart and the advice on its next step."""
         keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
         problems = self.state.problems.by_key
-        looked, following = self._looks.value, self._round_of_rows.next
-        verdict = None if looked is None or following is None else looked.verdicts.each.of(following.node.id)
-        harm = rows.in_short(verdict) if verdict is not None and verdict.warnings else ""
-        lines = round_lines(self._round_of_rows, problems, keys, self.state.now(), self.size.width, harm)
-        self._round_panel.show(lines if self._round_of_rows.turns else ())
+        result, next_turn = self._poller.value, self._displayed_restart.next
+        verdict = None if result is None or next_turn is None else result.verdicts.each.of(next_turn.node.id)
+        impact = rows.in_short(verdict) if verdict is not None and verdict.warnings else ""
+        lines = round_lines(
+            self._displayed_restart, problems, keys, self.state.now(), self.size.width, impact
+        )
+        self._restart_panel.show(lines if self._displayed_restart.turns else ())
 
     def build(self) -> Steps[RowModel]:
         """Build a row for each node from the latest verdicts."""
         yield from ()
-        looked, self._round_of_rows = self._looks.value, self._round
-        if looked is None:
+        result, self._displayed_restart = self._poller.value, self._restart
+        if result is None:
             return TupleModel(())
-        return TupleModel(rows.rows(looked, self._round, self.state.now(), self.marks))
+        return TupleModel(rows.rows(result, self._restart, self.state.now(), self.marks))
 
     def show_model(self, model: RowModel) -> None:
         """Display new rows and the matching restart advice, and select the requested node once it is listed."""
         super().show_model(model)
-        self._show_round()
-        if self._seeks is not None and model.index_of(self._seeks) is not None:
-            self.table.move_to_key(self._seeks)
-            self._seeks = None
+        self._show_restart_advice()
+        if self._node_to_select is not None and model.index_of(self._node_to_select) is not None:
+            self.table.move_to_key(self._node_to_select)
+            self._node_to_select = None
 
     def details(self) -> Steps[Sequence[Line]]:
         """Build the explanation and the affected partitions for the marked nodes, or else for the selected node."""
         yield from ()
-        looked, here, width = self._looks.value, self._here, self.size.width
-        if looked is None or here is None:
+        result, selected, width = self._poller.value, self._selected_verdict, self.size.width
+        if result is None or selected is None:
             return ()
-        together, turns = looked.verdicts.together, self._round_of_rows
-        if together is not None and looked.verdicts.marks == self._marked:
-            is_held = turns.holds(self._marked)
-            word = rows.answer(together, is_sure=looked.is_sure_together, is_held=is_held)
-            about, told = together, tuple(details.of_several(together, word, looked, width))
+        together, restart = result.verdicts.together, self._displayed_restart
+        if together is not None and result.verdicts.marks == self._marked_nodes:
+            is_held = restart.holds(self._marked_nodes)
+            label = rows.answer(together, is_sure=result.is_sure_together, is_held=is_held)
+            verdict, lines = together, tuple(details.of_several(together, label, result, width))
         else:
-            word = rows.answer(here, is_sure=looked.is_sure, is_held=turns.holds({here.id}))
-            about, told = here, tuple(details.of_one(here, word, looked, self.state.key("move"), width))
-        return (*told, *details.partitions_hit(about, looked.snapshot, width, self.detail_height - len(told)))
+            label = rows.answer(selected, is_sure=result.is_sure, is_held=restart.holds({selected.id}))
+            verdict, lines = (
+                selected,
+                tuple(details.of_one(selected, label, result, self.state.key("move"), width)),
+            )
+        return (
+            *lines,
+            *details.partitions_hit(verdict, result.snapshot, width, self.detail_height - len(lines)),
+        )
 
     @property
-    def _here(self) -> Verdict | None:
+    def _selected_verdict(self) -> Verdict | None:
         """Return the verdict for the node under the cursor, or None if there is none."""
-        key, looked = self.table.cursor_key, self._looks.value
-        return looked.verdicts.each.of(key) if looked is not None and isinstance(key, int) else None
+        key, result = self.table.cursor_key, self._poller.value
+        return result.verdicts.each.of(key) if result is not None and isinstance(key, int) else None
 
     @property
-    def _marked(self) -> frozenset[int]:
+    def _marked_nodes(self) -> frozenset[int]:
         """Return the IDs of the marked nodes."""
         return frozenset(mark for mark in self.marks if isinstance(mark, int))
 
@@ -215,21 +227,23 @@ class MayStopView(DetailedTableView):
 
     def remarks(self) -> Sequence[Line]:
         """Return the title-line notes, including a reminder if the bell is enabled."""
-        told = (Run("bell rings when the next node is safe to stop", Tone.ACCENT),) if self._is_told else ()
-        return tuple(remark for remark in (told, *super().remarks()) if remark)
+        bell_note = (
+            (Run("bell rings when the next node is safe to stop", Tone.ACCENT),) if self._should_ring else ()
+        )
+        return tuple(remark for remark in (bell_note, *super().remarks()) if remark)
 
     def faults(self) -> Sequence[Fault]:
         """Return the cluster's read failures, plus any failure of the safe-to-stop check."""
-        return (*super().faults(), *self._looks.faults())
+        return (*super().faults(), *self._poller.faults())
 
     def empty_text(self, model: RowModel) -> str:
-        error = self._looks.error
+        error = self._poller.error
         return "Checking…" if error is None else f"Cannot query the cluster: {safe(str(error))}."
 
     def _is_there(self, marked: Hashable) -> bool:
         """Return whether a marked node still exists. Marks are kept until the first verdicts arrive."""
-        looked = self._looks.value
-        return looked is None or any(verdict.id == marked for verdict in looked.verdicts.each.verdicts)
+        result = self._poller.value
+        return result is None or any(verdict.id == marked for verdict in result.verdicts.each.verdicts)
 
     def _end_used_marks(self) -> None:
         """Keep the marks after a change, because here they only select the nodes to check together."""
@@ -237,39 +251,47 @@ class MayStopView(DetailedTableView):
     def set_marks(self, marks: frozenset[Hashable]) -> None:
         """Set the marked nodes, and have them checked together."""
         super().set_marks(marks)
-        self._looks.mark(self._marked)
+        self._poller.mark(self._marked_nodes)
 
     # Commands
 
     def offers(self) -> frozenset[str]:
         """Return the table and node commands, plus leader election or reassignment if either would help."""
         offered = super().offers() | {"tell-me"}
-        if self._here is not None:
+        if self._selected_verdict is not None:
             offered |= {"open", "put-off"}
-        if self._leads_elsewhere is not None:
+        if self._broker_awaiting_election is not None:
             offered |= {"elect"}
-        elif self._only_here:
+        elif self._unreplicated_topics:
             offered |= {"move"}
         return offered
 
     @property
-    def _leads_elsewhere(self) -> int | None:
+    def _broker_awaiting_election(self) -> int | None:
         """Return the ID of a restarted broker that has not regained leadership, regardless of the cursor, or None."""
-        return next((turn.node.id for turn in self._round.at(Stage.LEADERS_AWAY)), None)
+        return next((turn.node.id for turn in self._restart.at(Stage.LEADERS_AWAY)), None)
 
     @property
-    def _only_here(self) -> tuple[str, ...]:
+    def _unreplicated_topics(self) -> tuple[str, ...]:
         """Return the topics whose only replica is on the selected broker, if that broker is otherwise safe to stop."""
-        warnings = self._here.warnings if self._here is not None and self._here.may_stop else ()
+        warnings = (
+            self._selected_verdict.warnings
+            if self._selected_verdict is not None and self._selected_verdict.may_stop
+            else ()
+        )
         return tuple(
             topic for reason in warnings if reason.kind is ReasonKind.OFFLINE for topic, _ in reason.by_topic
         )
 
     def chosen_for(self, command: str) -> Selection:
         """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or else the selection."""
-        if command == "elect" and self._leads_elsewhere is not None:
-            return Selection(thing=BrokerHere(self._leads_elsewhere))
-        return Selection(topics=self._only_here) if command == "move" and self._only_here else self.chosen()
+        if command == "elect" and self._broker_awaiting_election is not None:
+            return Selection(thing=BrokerHere(self._broker_awaiting_election))
+        return (
+            Selection(topics=self._unreplicated_topics)
+            if command == "move" and self._unreplicated_topics
+            else self.chosen()
+        )
 
     def chosen(self) -> Selection:
         """Return the broker under the cursor as the selection, which is empty for a dedicated controller."""
@@ -281,10 +303,10 @@ class MayStopView(DetailedTableView):
         """Toggle the bell, skip or requeue the selected node, or delegate any other command."""
         key = self.table.cursor_key
         if name == "tell-me":
-            self._is_told = not self._is_told
+            self._should_ring = not self._should_ring
             self.update_view()
-        elif name == "put-off" and isinstance(key, int) and key in self._round.turns:
-            self._round = self._round.turned(key, self.state.now())
+        elif name == "put-off" and isinstance(key, int) and key in self._restart.turns:
+            self._restart = self._restart.turned(key, self.state.now())
             self.update_view()
         else:
             super().run_command(name)
@@ -295,16 +317,16 @@ class MayStopView(DetailedTableView):
         event.stop()
         if isinstance(event.key, int):
             is_broker = self.state.newest.broker(event.key) is not None
-            place = Place(ScreenName.BROKER, event.key) if is_broker else Place(ScreenName.QUORUM)
-            self.post_message(Go(place))
+            location = Place(ScreenName.BROKER, event.key) if is_broker else Place(ScreenName.QUORUM)
+            self.post_message(Go(location))
 
 
-def _is_older(problem: Problem, than: float) -> bool:
+def _is_earlier_group_problem(problem: Problem, timestamp: float) -> bool:
     """Return whether a problem concerns a consumer group and began before `timestamp`.
 
     A group may be detected as stuck minutes after it stopped, so a later restart must not be blamed for it.
     """
-    return problem.about.group is not None and problem.since is not None and problem.since < than
+    return problem.about.group is not None and problem.since is not None and problem.since < timestamp
 
 
 def named(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:
@@ -316,5 +338,5 @@ def named(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:
             racks.setdefault(broker.rack, set()).add(broker.id)
     names = racks | names
     words = [text] if text in names else text.replace(",", " ").split()
-    found = {node for word in words for node in names.get(word, ())}
-    return found, [word for word in words if word not in names]
+    nodes = {node for word in words for node in names.get(word, ())}
+    return nodes, [word for word in words if word not in names]

@@ -46,67 +46,84 @@ def rows(snapshot: ClusterSnapshot, times: Times | None = None, now: float | Non
     times, now = times or Times(), snapshot.taken_at if now is None else now
     quorum = snapshot.quorum
     if quorum is None:
-        return [*_asked(snapshot, times, now), *_waiting(snapshot)] if snapshot.controllers else []
-    asked = {each.id: each for each in snapshot.controllers if each.answers is False}
+        return (
+            [*_leaderless_voter_rows(snapshot, times, now), *_leaderless_observer_rows(snapshot)]
+            if snapshot.controllers
+            else []
+        )
+    unresponsive = {
+        controller.id: controller for controller in snapshot.controllers if controller.answers is False
+    }
     addresses = {broker.id: f"{broker.host}:{broker.port}" for broker in snapshot.brokers if broker.host}
     return [
-        _silent(asked[replica.id], times, now)
-        if role == "voter" and replica.id in asked and has_log(snapshot, replica) is False
-        else _row(snapshot, replica, role, quorum, addresses.get(replica.id) if role == "observer" else None)
+        _unresponsive_voter_row(unresponsive[replica.id], times, now)
+        if role == "voter" and replica.id in unresponsive and has_log(snapshot, replica) is False
+        else _replica_row(
+            snapshot, replica, role, quorum, addresses.get(replica.id) if role == "observer" else None
+        )
         for role, replicas in (("voter", quorum.voters), ("observer", quorum.observers))
-        for replica in sorted(replicas, key=lambda held: held.id)
+        for replica in sorted(replicas, key=lambda member: member.id)
     ]
 
 
-def _asked(snapshot: ClusterSnapshot, times: Times, now: float) -> Iterator[Row]:
+def _leaderless_voter_rows(snapshot: ClusterSnapshot, times: Times, now: float) -> Iterator[Row]:
     """Yield a row for each controller from its own response, for use while the quorum has no leader."""
-    for each in snapshot.controllers:
-        yield _answering(each) if each.answers else _silent(each, times, now)
+    for controller in snapshot.controllers:
+        yield (
+            _responding_voter_row(controller)
+            if controller.answers
+            else _unresponsive_voter_row(controller, times, now)
+        )
 
 
-def _silent(asked: AskedController, times: Times, now: float) -> Row:
+def _unresponsive_voter_row(controller: AskedController, times: Times, now: float) -> Row:
     """Return the row for a controller that is down or unreachable."""
-    if asked.answers is None:
-        state, heard = Run("unreachable", Tone.WARN), UNKNOWN
-    elif asked.since is None:
-        state, heard = Run("no response", Tone.BAD), UNKNOWN
+    if controller.answers is None:
+        state, last_seen = Run("unreachable", Tone.WARN), UNKNOWN
+    elif controller.since is None:
+        state, last_seen = Run("no response", Tone.BAD), UNKNOWN
     else:
-        state, heard = Run(f"down for {age(now - asked.since)}", Tone.BAD), times.clock(asked.since)
-    sign = Run(GONE_SIGN if asked.answers is False else "", Tone.BAD)
-    return _row_of(asked, state, Run(heard, Tone.MUTED), Run(safe(asked.reason or ""), Tone.MUTED), sign)
+        state, last_seen = (
+            Run(f"down for {age(now - controller.since)}", Tone.BAD),
+            times.clock(controller.since),
+        )
+    symbol = Run(GONE_SIGN if controller.answers is False else "", Tone.BAD)
+    return _voter_row(
+        controller, state, Run(last_seen, Tone.MUTED), Run(safe(controller.reason or ""), Tone.MUTED), symbol
+    )
 
 
-def _answering(asked: AskedController) -> Row:
+def _responding_voter_row(controller: AskedController) -> Row:
     """Return the row for a controller that responded directly, with the leader and epoch that it reports."""
-    epoch = "" if asked.epoch is None else f"epoch {asked.epoch}"
-    if asked.reason is not None:
-        state, said = Run("responding", Tone.GOOD), safe(asked.reason)
-    elif asked.leader_id is None:
-        state, said = Run("no leader", Tone.WARN), f"electing, {epoch}"
+    epoch = "" if controller.epoch is None else f"epoch {controller.epoch}"
+    if controller.reason is not None:
+        state, note = Run("responding", Tone.GOOD), safe(controller.reason)
+    elif controller.leader_id is None:
+        state, note = Run("no leader", Tone.WARN), f"electing, {epoch}"
     else:
-        state, said = Run("responding", Tone.GOOD), f"leader {asked.leader_id}, {epoch}"
-    sign = Run(STATE_SIGN[BrokerState.UP], Tone.GOOD)
-    return _row_of(asked, state, Run("now", Tone.MUTED), Run(said, Tone.MUTED), sign)
+        state, note = Run("responding", Tone.GOOD), f"leader {controller.leader_id}, {epoch}"
+    symbol = Run(STATE_SIGN[BrokerState.UP], Tone.GOOD)
+    return _voter_row(controller, state, Run("now", Tone.MUTED), Run(note, Tone.MUTED), symbol)
 
 
-def _row_of(asked: AskedController, state: Run, heard: Run, said: Run, sign: Run) -> Row:
+def _voter_row(controller: AskedController, state: Run, last_seen: Run, note: Run, symbol: Run) -> Row:
     """Assemble the row for a directly queried controller from the given cells."""
     cells = (
-        Run(UNKNOWN if asked.id is None else str(asked.id)),
+        Run(UNKNOWN if controller.id is None else str(controller.id)),
         Run("voter", Tone.MUTED),
         state,
-        Run(number(asked.log_end)),
+        Run(number(controller.log_end)),
         Run(UNKNOWN, Tone.MUTED),
-        heard,
-        Run(safe(asked.address or UNKNOWN), Tone.MUTED),
-        said,
+        last_seen,
+        Run(safe(controller.address or UNKNOWN), Tone.MUTED),
+        note,
     )
-    return Row(asked.address if asked.id is None else asked.id, cells, sign=sign)
+    return Row(controller.address if controller.id is None else controller.id, cells, sign=symbol)
 
 
-def _waiting(snapshot: ClusterSnapshot) -> Iterator[Row]:
+def _leaderless_observer_rows(snapshot: ClusterSnapshot) -> Iterator[Row]:
     """Yield a row for each broker that is not a voter. Its offset and lag are unknown without a leader."""
-    voters = {each.id for each in snapshot.controllers}
+    voters = {controller.id for controller in snapshot.controllers}
     for broker in snapshot.brokers:
         if broker.id not in voters:
             unknown = Run(UNKNOWN, Tone.MUTED)
@@ -128,7 +145,7 @@ def _waiting(snapshot: ClusterSnapshot) -> Iterator[Row]:
             yield Row(broker.id, cells)
 
 
-def _row(
+def _replica_row(
     snapshot: ClusterSnapshot, replica: QuorumReplica, role: str, quorum: Quorum, address: str | None
 ) -> Row:
     """Return the row for a voter or observer as reported by the quorum leader.
@@ -150,32 +167,32 @@ def _row(
         Run("leader", Tone.ACCENT) if is_leader else state,
         Run(number(replica.log_end_offset)),
         Run(number(replica.lag_records), Tone.NORMAL if caught_up is False else Tone.MUTED),
-        Run(UNKNOWN if seconds is None else _caught_up_age(seconds), Tone.MUTED),
+        Run(UNKNOWN if seconds is None else _format_caught_up_age(seconds), Tone.MUTED),
         Run(safe(replica.endpoint or address or UNKNOWN), Tone.MUTED),
         Run(""),
     )
     return Row(replica.id, cells, sign=CONTROLLER_SIGN if is_leader else "")
 
 
-def _caught_up_age(seconds: float) -> str:
+def _format_caught_up_age(seconds: float) -> str:
     """Format the time since a replica was last caught up, or return "now" if that was very recently."""
     return "now" if seconds <= FRESH_S else f"{age(seconds)} ago"
 
 
 def facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int = 80) -> tuple[Line, ...]:
     """Return the lines above the table, which describe the leader, the quorum's health and the metadata version."""
-    return tuple(_facts(snapshot, times, now, width))
+    return tuple(_iter_summary_lines(snapshot, times, now, width))
 
 
-def _facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> Iterator[Line]:
+def _iter_summary_lines(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> Iterator[Line]:
     """Yield the summary: any migration status, then the outage, the quorum state or the controller."""
     if snapshot.mode is Mode.MIGRATING:
         yield from migration_lines(snapshot, now)
-    stopped = standstill(snapshot, times)
-    if stopped is not None:
-        yield line(Run(f"{GONE_SIGN} {stopped.headline}", Tone.BAD))
+    outage = standstill(snapshot, times)
+    if outage is not None:
+        yield line(Run(f"{GONE_SIGN} {outage.headline}", Tone.BAD))
         yield ()
-        yield from stopped.lines(width)
+        yield from outage.lines(width)
         return
     quorum = snapshot.quorum
     if quorum is not None:
@@ -188,26 +205,26 @@ def _facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> I
         yield line(
             "Committed   ", f"up to offset {number(quorum.high_watermark)} (metadata log high watermark)"
         )
-        yield from _lacking(snapshot, now)
+        yield from _controller_problem_lines(snapshot, now)
     else:
-        yield from _controller_facts(snapshot, times)
+        yield from _controller_summary_lines(snapshot, times)
     if snapshot.metadata_version:
         yield line("Metadata    ", f"version {safe(snapshot.metadata_version)}")
 
 
-def _lacking(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
+def _controller_problem_lines(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
     """Yield a line for each controller problem, with its effect on the quorum and any advice."""
     for problem in controllers(snapshot):
         since = "" if problem.since is None else f" ({age(now - problem.since)})"
         step = next_step(problem)
         advice = f"  Next: {step.words}" if step.command is None else ""
-        tone, sign = SEVERITY_TONE[problem.severity], SEVERITY_SIGN[problem.severity]
+        tone, symbol = SEVERITY_TONE[problem.severity], SEVERITY_SIGN[problem.severity]
         yield line(
-            Run(f"{sign} {what(problem)}{since}", tone), f": {effect_words(problem.effect)}.", Run(advice)
+            Run(f"{symbol} {what(problem)}{since}", tone), f": {effect_words(problem.effect)}.", Run(advice)
         )
 
 
-def _controller_facts(snapshot: ClusterSnapshot, times: Times) -> Iterator[Line]:
+def _controller_summary_lines(snapshot: ClusterSnapshot, times: Times) -> Iterator[Line]:
     """Yield the active controller's ID, epoch, address, start time and data source, or why there is none."""
     controller = snapshot.controller
     if controller is None:

@@ -45,11 +45,11 @@ class QuorumView(TableView):
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
-        self._facts = LinesPanel(wrap=True, focusable=True, classes="facts")
-        self._past = Details(self._tell_past)
+        self._summary_panel = LinesPanel(wrap=True, focusable=True, classes="facts")
+        self._history_panel = Details(self._show_leader_history)
 
     def content(self) -> Sequence[Widget]:
-        return (self._facts, self.table, self._past)
+        return (self._summary_panel, self.table, self._history_panel)
 
     def build(self) -> Steps[RowModel]:
         """Build a row for each voter and observer."""
@@ -59,45 +59,49 @@ class QuorumView(TableView):
     def show_model(self, model: RowModel) -> None:
         """Display new rows and resize the table and the leader history to fit them."""
         super().show_model(model)
-        self._share_room()
+        self._update_layout()
 
     def on_resize(self) -> None:
         super().on_resize()
-        self._share_room()
+        self._update_layout()
 
     def update_view(self) -> None:
         """Refresh the summary and the leader history, and hide the table if there is no quorum to list."""
         snapshot = self.state.snapshot
         lines = quorum.facts(snapshot, self.state.times, self.state.now(), self.room)
         has_table = snapshot.quorum is not None or bool(snapshot.controllers)
-        is_told = snapshot.has_no_controller and snapshot.mode is Mode.KRAFT
-        if not has_table and not is_told:
+        is_outage_explained = snapshot.has_no_controller and snapshot.mode is Mode.KRAFT
+        if not has_table and not is_outage_explained:
             lines = (*lines, (), (Run(quorum.no_rows_sentence(snapshot)),))
         self.table.display = has_table
-        self._facts.show(lines)
-        self._tell_past()
+        self._summary_panel.show(lines)
+        self._show_leader_history()
         super().update_view()
 
-    def _share_room(self) -> None:
+    def _update_layout(self) -> None:
         """Show the leader history below the table if there is space, or else give the table the remaining height."""
         rows = HEADER_HEIGHT + self.table.model.count
-        has_room = not self.table.display or rows + len(self._facts.lines) + LEAST_PAST <= self.size.height
-        wanted = str(rows + 1) if has_room else "1fr"
-        if wanted != str(self.table.styles.height).removesuffix(".0"):
-            self.table.styles.height = wanted
-        self._past.display = has_room
-        self._tell_past()
+        shows_history = (
+            not self.table.display or rows + len(self._summary_panel.lines) + LEAST_PAST <= self.size.height
+        )
+        table_height = str(rows + 1) if shows_history else "1fr"
+        if table_height != str(self.table.styles.height).removesuffix(".0"):
+            self.table.styles.height = table_height
+        self._history_panel.display = shows_history
+        self._show_leader_history()
 
-    def _tell_past(self) -> None:
+    def _show_leader_history(self) -> None:
         """Redraw the leader history to fit its panel, if the panel is visible."""
-        if self._past.display:
-            width, height = self._past.size
-            known = reigns(self.state.timeline, self.state.snapshot)
+        if self._history_panel.display:
+            width, height = self._history_panel.size
+            terms = reigns(self.state.timeline, self.state.snapshot)
             since = self.state.timeline.since
-            self._past.show(reign_lines(known, since, self.state.times, self.state.now(), width, height))
+            self._history_panel.show(
+                reign_lines(terms, since, self.state.times, self.state.now(), width, height)
+            )
 
     def focus_content(self) -> None:
-        (self.table if self.table.display else self._facts).focus()
+        (self.table if self.table.display else self._summary_panel).focus()
 
     def history_here(self) -> Place:
         """Return the location of the cluster events."""

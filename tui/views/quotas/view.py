@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
     from ktui.adapters.live.connect import Cluster
 
-_ON_EACH: Final = frozenset({"edit-config", "edit-quota", "delete", "delete-quota"})
+_ROW_COMMANDS: Final = frozenset({"edit-config", "edit-quota", "delete", "delete-quota"})
 
 
 class QuotasView(AccessView[Quota]):
@@ -47,16 +47,22 @@ class QuotasView(AccessView[Quota]):
     def rows(self, values: tuple[Quota, ...]) -> list[Row]:
         return rows.quota_rows(values, self.name_filter.matches)
 
-    def _here(self) -> QuotaHere | None:
+    def _selected_quota(self) -> QuotaHere | None:
         """Return the quota under the cursor, or None if there is none or ktui cannot edit it."""
         key = self.table.cursor_key
-        quota = next((each for each in self.reader.value or () if rows.key_of(each) == key), None)
+        quota = next(
+            (candidate for candidate in self.reader.value or () if rows.key_of(candidate) == key), None
+        )
         return QuotaHere(quota) if quota is not None and QuotaHere.knows(quota) else None
 
     def offers(self) -> frozenset[str]:
         """Return the table commands, plus those that add a quota and edit or delete the selected quota."""
-        return super().offers() | {"add-rule", "add-quota"} | (_ON_EACH if self._here() else frozenset())
+        return (
+            super().offers()
+            | {"add-rule", "add-quota"}
+            | (_ROW_COMMANDS if self._selected_quota() else frozenset())
+        )
 
     def chosen(self) -> Selection:
         """Return the quota under the cursor as the selection."""
-        return Selection(thing=self._here(), listed=QuotaHere.kind)
+        return Selection(thing=self._selected_quota(), listed=QuotaHere.kind)
