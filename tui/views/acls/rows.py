@@ -51,8 +51,8 @@ _OPERATION_TITLES: Final = {
 TOPIC_COLUMNS: Final = (
     ColumnSpec("principal", "PRINCIPAL", 24, grow=True, min_width=14),
     *(
-        ColumnSpec(which, _OPERATION_TITLES[which], 6, Align.RIGHT)
-        for which in OPERATIONS[ResourceKind.TOPIC]
+        ColumnSpec(operation, _OPERATION_TITLES[operation], 6, Align.RIGHT)
+        for operation in OPERATIONS[ResourceKind.TOPIC]
     ),
 )
 LEGEND: Final = "✓ allowed  ✕ denied  - no ACL  enter: explain"

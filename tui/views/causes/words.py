@@ -174,8 +174,8 @@ def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: flo
     match transaction.verdict.status:
         case TransactionStatus.LIVE:
             return (
-                f"It is live: its producer can still commit it. {_describe_timeout(transaction, now)} Wait, or check the"
-                " producer. Do not abort it manually: that would break its atomicity."
+                f"It is live: its producer can still commit it. {_describe_timeout(transaction, now)}"
+                " Wait, or check the producer. Do not abort it manually: that would break its atomicity."
             )
         case TransactionStatus.COMPLETING:
             return (
@@ -246,7 +246,8 @@ def _explain_lost_records(observed: Lost, now: float) -> str:
     """Explain that retention has deleted, or is about to delete, records that were not consumed."""
     if observed.count:
         older = "" if observed.older_than is None else f" older than {age(now - observed.older_than)}"
-        return f"{counted(observed.count, 'record')}{older} {_was_or_were(observed.count)} deleted before being consumed."
+        records = counted(observed.count, "record")
+        return f"{records}{older} {_was_or_were(observed.count)} deleted before being consumed."
     if observed.deleted_at is None:
         return (
             "No records are lost yet, but the first unconsumed record is among the oldest, and the partition has"
@@ -325,6 +326,7 @@ def doubt(facts: GroupFacts) -> str | None:
     if not uncommitted:
         return None
     return (
-        f"No offsets are committed for {counted(uncommitted, 'non-empty partition')}. The consumers may be waiting for new"
-        " records (auto.offset.reset=latest), stuck on the first record (earliest), or storing offsets elsewhere."
+        f"No offsets are committed for {counted(uncommitted, 'non-empty partition')}. The consumers may be waiting"
+        " for new records (auto.offset.reset=latest), stuck on the first record (earliest), or"
+        " storing offsets elsewhere."
     )

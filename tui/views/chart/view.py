@@ -121,7 +121,7 @@ class ChartView(View):
 
     def _export(self) -> str:
         """Write the chart as text and SVG files to the current directory, and return a message about the result."""
-        # All charts share one timestamp while paused, so the name must tell them apart.
+        # All charts share one timestamp while paused, so the file name needs the measure and range too.
         variant = f"{self._measure.value}-{SPANS[self._span].words.replace(' ', '')}"
         stem = f"{chart.file_stem(self._subject, self.state.now())}-{variant}"
         return write_new(stem, {"txt": [self._chart.export_text()], "svg": [self._chart.export_svg()]})

@@ -74,7 +74,8 @@ def _status_line(history: GroupHistory, times: Times, now: float, since: float |
         text = f"Lagging since {start_text}, for {age(now - began)}"
         return (Run(text, Tone.BAD), lag, overview)
     until = _format_to_second(newest.ended_ms / 1000, times, now)
-    last_period = f"   lagged from {_format_lag_start(newest, times, now)} to {until}, peak lag {number(newest.peak.lag)}"
+    start_text = _format_lag_start(newest, times, now)
+    last_period = f"   lagged from {start_text} to {until}, peak lag {number(newest.peak.lag)}"
     return (_non_lagging_status(history, since), lag, Run(last_period, Tone.WARN), overview)
 
 

@@ -284,7 +284,7 @@ class MayStopView(DetailedTableView):
         )
 
     def chosen_for(self, command: str) -> Selection:
-        """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or else the selection."""
+        """Return the broker awaiting election for `elect`, the unreplicated topics for `move`, or the selection."""
         if command == "elect" and self._broker_awaiting_election is not None:
             return Selection(thing=BrokerHere(self._broker_awaiting_election))
         return (
