@@ -22,7 +22,7 @@ class HelpPage:
 REPLICAS: Final = (
     ("REPLICAS", "assigned brokers: 2✕ is down, 3! is up but out of sync"),
     ("ISR", "in-sync replicas / assigned replicas"),
-    ("MIN", "min.insync.replicas: below it, acks=all writes fail"),
+    ("MIN", "min.insync.replicas: acks=all writes fail with fewer"),
 )
 HEALTH: Final = (
     ("offline", "no leader: reads and writes fail"),

@@ -56,7 +56,7 @@ TOPIC_COLUMNS: Final = (
     ),
 )
 LEGEND: Final = "✓ allowed  ✕ denied  - no ACL  enter: explain"
-SUPER_USERS: Final = "Super users bypass ACLs. Brokers do not report who they are."
+SUPER_USERS: Final = "Super users bypass ACLs. Brokers do not report super users."
 
 
 def acl_rows(entries: Iterable[AclEntry], matches: Callable[[str], bool], column: str) -> list[Row]:

@@ -34,18 +34,18 @@ class BrokersView(DetailedTableView):
     ABOUT = HelpPage(
         "Broker states, the active controller and the balance of load.",
         (
-            ("LEADERS", "partitions it leads; REPLICAS: replicas it hosts"),
+            ("LEADERS", "partitions that the broker leads; REPLICAS: all it hosts"),
             ("OUT OF SYNC", "replicas on this broker that are not in the ISR"),
-            ("SKEW", "how far its leader count is from the average"),
-            ("SIZE", "total size of its replicas"),
-            ("DISK FREE", "disk usage and free space of its log directories"),
+            ("SKEW", "how far the broker's leader count is from the average"),
+            ("SIZE", "total size of the broker's replicas"),
+            ("DISK FREE", "disk usage and free space of the log directories"),
             ("missing", "has replicas or was seen earlier, but is not responding"),
             ("fenced", "running, but not allowed to lead partitions"),
         ),
         (
-            ("open", "show its partitions, largest first"),
-            ("describe", "show its configs and log directories"),
-            ("history", "show its events"),
+            ("open", "show the broker's partitions, largest first"),
+            ("describe", "show the broker's configs and log directories"),
+            ("history", "show the broker's events"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {

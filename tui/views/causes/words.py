@@ -77,8 +77,9 @@ def evidence(finding: Finding, now: float) -> str:
         case Left(subject, times, within_s, is_at_one_record):
             record = " No member got past this record, so it may be the cause." if is_at_one_record else ""
             return (
-                f"{safe(subject)} left {times} times in {age(within_s)}, and each rebalance pauses consumption."
-                f"{record} Check the consumer's log: it either exits or exceeds max.poll.interval.ms."
+                f"{safe(subject)} left {times} times in {age(within_s)}, and each rebalance pauses "
+                f"consumption.{record} Check the consumer's log: the consumer either exits or exceeds "
+                "max.poll.interval.ms."
             )
         case FallsBehind() as observed:
             return _explain_throughput(observed, finding)
@@ -91,9 +92,9 @@ def evidence(finding: Finding, now: float) -> str:
         case GoesOn(state, for_s, members, committed_at):
             last = "" if committed_at is None else f", and the last commit was {age(now - committed_at)} ago"
             return (
-                f"The group has been in {safe(state)} for at least {age(for_s)} with {counted(members, 'member')}"
-                f"{last}. One member has not rejoined. The coordinator waits for it until max.poll.interval.ms"
-                " expires, or until its session times out if it has died."
+                f"The group has been in {safe(state)} for at least {age(for_s)} with "
+                f"{counted(members, 'member')}{last}. One member has not rejoined. The coordinator waits "
+                "until max.poll.interval.ms expires or, if the member has died, until its session times out."
             )
         case Lost() as observed:
             return _explain_lost_records(observed, now)
@@ -126,11 +127,16 @@ def _explain_stuck_record(observed: StandsStill, finding: Finding, now: float) -
             f" It is either stuck or never commits.{offset_caveat}{blocked}"
         )
     commit_caveat = (
-        "" if observed.is_pause_known else " It may just commit rarely: too few commits are known to tell."
+        ""
+        if observed.is_pause_known
+        else " The consumer may just commit rarely: too few commits have been seen to be sure."
     )
     batch = ""
     if observed.at_once > 1:
-        batch = f" It commits about {number(observed.at_once)} records at a time, so a later record may be the cause."
+        batch = (
+            f" The consumer commits about {number(observed.at_once)} records at a time, so a later record may be "
+            "the cause."
+        )
     key = "" if finding.key is None else f" (key {_format_key(finding.key)})"
     has_gap = observed.committed is not None
     gap = (
@@ -230,7 +236,7 @@ def _explain_throughput(observed: FallsBehind, finding: Finding) -> str:
         needed = (
             ""
             if observed.needed is None
-            else f" At this rate, it needs {observed.needed} members to keep up."
+            else f" At this rate, the group needs {observed.needed} members to keep up."
         )
         return f"{rates}, with {size}.{needed}"
     return f"{rates}, with {size}. Adding members would not help."

@@ -72,7 +72,7 @@ class ConnectorView(TabbedView):
         (
             ("tasks", "failed tasks first; enter opens the failing record"),
             ("trace", "the full Java stack trace"),
-            ("topics", "the topics it uses, including its dead-letter topic"),
+            ("topics", "the connector's topics, including its dead-letter topic"),
             ("offsets", "the connector's current position"),
         ),
         (

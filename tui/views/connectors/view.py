@@ -58,12 +58,12 @@ class ConnectorListView(DetailedTableView):
         "Kafka Connect connectors, with failed ones first.",
         (
             ("STATE", "the connector's state, or the number of failed tasks"),
-            ("SINCE", "when it entered that state"),
+            ("SINCE", "when the connector entered its current state"),
             ("TIME LAG, LAG", "a sink's consumer lag, in time and in records"),
-            ("TOPICS", "the topics named in its configuration"),
+            ("TOPICS", "the topics named in the connector's configuration"),
         ),
         (
-            ("open", "show its tasks, trace, topics, offsets and configuration"),
+            ("open", "show the tasks, trace, topics, offsets and configuration"),
             ("restart-connector", "restart the failed connector or tasks"),
             ("connected", "go to the connector's consumer group"),
             ("delete", "delete the connector"),

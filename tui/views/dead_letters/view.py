@@ -50,11 +50,11 @@ class DeadLettersView(DetailedTableView):
     """
 
     ABOUT = HelpPage(
-        "Why these records failed, and which have not been sent back yet.",
+        "Dead letters grouped by cause, and their send-back status.",
         (
             ("CAUSE", "root exception and message; # replaces numbers and IDs"),
             ("PENDING", "dead letters not yet sent back from this machine"),
-            ("SOURCE", "the topic where they failed, and the default target"),
+            ("SOURCE", "the source topic, which is also the default target"),
             ("FIRST LAST", "record timestamps (Kafka Connect keeps the original one)"),
             ("failed again", "was sent back once and failed again"),
             ("failed 3 times", "was sent back twice and will not be sent again"),

@@ -35,8 +35,8 @@ class EventsView(DetailedTableView):
         "Cluster events, newest first, grouped by cause.",
         (
             ("▸", "an event group: one cause and its effects, collapsed"),
-            ("≈", "detected by polling: it happened at or before this time"),
-            ("ongoing", "not resolved yet; resolved shows how long it lasted"),
+            ("≈", "detected by polling, so the event may have been earlier"),
+            ("ongoing", "not resolved yet; resolved events show their duration"),
             ("dropped", "the oldest events, discarded to limit memory use"),
         ),
         (

@@ -23,7 +23,7 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 from ktui.widgets.text.fitting import cell_width, fit, wrap_line
 
 TAIL_FILTERS: Final = (
-    ("word", 'key, value or a header contains it; quote "a = b"'),
+    ("word", 'text in the key, value or a header; quote "a = b"'),
     ("key=K key^=K key*=K", "key equals, starts with or contains K; key~R: regex"),
     ("key:int64=5", "key in another format: hex, int32, int64 or uuid"),
     ("value*=V value~R", "value contains V or matches R; tombstone: null value"),
@@ -46,7 +46,7 @@ SIGNS: Final = (
     ("≈", "an approximate time: it happened between two polls"),
     ("?", "unknown"),
     ("denied", "your principal is not authorized to read this value"),
-    ("live", "data is at most two refresh intervals old; otherwise its age is shown"),
+    ("live", "data is current (at most two refresh intervals old); older data shows its age"),
 )
 WORD: Final = 16
 _GROUP_HELP: Final = (
@@ -54,7 +54,7 @@ _GROUP_HELP: Final = (
     "Records that were deleted before the group consumed them count as lost, not as lag. For a share group, the "
     "coordinator reports the lag. Before Kafka 4.2, it also counts acknowledged records that follow an "
     "unacknowledged record.",
-    "TIME LAG is the age of the first unconsumed record. ktui derives it from the end offsets it has observed, or "
+    "TIME LAG is the age of the first unconsumed record. ktui derives the age from observed end offsets, or "
     "reads the record, which requires Read on the topic. 5m+ means at least five minutes.",
     "TREND is how fast the lag grew (+) or shrank (-) in the last minute. CATCH-UP is the time until the lag reaches "
     "zero at this rate. Visible groups are polled every five seconds, and other groups once a minute.",

@@ -43,7 +43,8 @@ def _advice_points(
             yield (
                 "✕",
                 Tone.BAD,
-                f"Do not stop any node. Not explained by a restart: {_describe_blocking_problems(restart, problems)}.",
+                "Do not stop any node. No restart explains the following: "
+                f"{_describe_blocking_problems(restart, problems)}.",
             )
             yield (
                 "",

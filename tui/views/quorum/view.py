@@ -33,8 +33,8 @@ class QuorumView(TableView):
         "The controller quorum: its leader, voters and replication lag.",
         (
             ("voter", "a controller that votes; observers only follow the log"),
-            ("LAG", "metadata log records that it has not fetched yet"),
-            ("LAST SEEN", "last caught up or, if there is no leader, last responded"),
+            ("LAG", "metadata log records that the node has not fetched yet"),
+            ("LAST SEEN", "when the node last caught up (no leader: last responded)"),
             ("Committed", "records stored by a majority, which cannot be lost"),
         ),
         (("brokers", "show the brokers"), ("events", "show controller changes")),
