@@ -1,10 +1,13 @@
-"""Recordings of a cluster, and their replay through the same screens.
+"""Recording a cluster to disk, and replaying it through the same screens.
 
-A recorder writes a frame a second: events by the types of their fields, tables and rates in columns. A
-chapter begins with everything that is known, so that playing can begin there and the oldest part can be
-dropped. `frames.py` has the format. A replay is another feed. What it plays is a `Tape`: a recording, a
-folder of them (`folders/`), or a folder of the metadata log. Groups, connectors and what is wrong: `shown/`.
+The recorder (`recorder.py`) writes one frame per second. Events are encoded by the types of their fields, and
+partition tables and rates are stored in columns. Each chapter starts with the full cluster state, so playback
+can start at any chapter and the oldest chapters can be dropped. Start reading at `frames.py`, which describes
+the file format.
 
-A file holds names of classes and fields of `cluster/`: whoever renames one of them adds the old name to
-`event_codec.py`. It also holds the names of the fields of groups, connectors and problems.
+A replay is just another feed (`replay_feed.py`). It plays a `Tape`: a recording, a directory of recordings
+(`directories/`) or a metadata log directory. `derived/` stores groups, connectors and problems.
+
+Recordings contain the class and field names of `cluster/`, and the field names of groups, connectors and
+problems. Read `stored_names.py` before renaming any of them.
 """

@@ -1,4 +1,4 @@
-"""The documents of a recording: the state at the beginning of a chapter, and the steps that follow it."""
+"""The documents in a recording: the full state at the start of each chapter, and the steps that follow it."""
 
 from __future__ import annotations
 
@@ -22,35 +22,35 @@ from ktui.frozen import frozen
 
 @frozen
 class SourceHealth:
-    """How the recorder stood with the cluster, told once a second."""
+    """The health of the recorder's connection to the cluster, recorded once per second."""
 
     silent_s: float | None = None
-    """Seconds since the last answer; None: there has been none."""
+    """The seconds since the last response, or None if there has been none."""
     error: str | None = None
-    """Why nothing was heard, in one sentence."""
+    """A one-sentence reason why the cluster did not respond."""
     period_s: float = 1.0
-    """In which the main source asked."""
+    """The polling interval of the main source."""
 
 
 @frozen
 class Opening:
-    """How things stand when a chapter begins."""
+    """The full recorded state at the start of a chapter."""
 
     at: float
     name: str
-    """What the cluster is called."""
+    """The name of the cluster."""
     program: str
-    """Which ktui wrote it."""
+    """The version of ktui that wrote the chapter."""
     memory: Memory
     rates: RatesState
     pulse: SourceHealth
     shown: ShownState = field(default_factory=ShownState)
-    """Empty in recordings from before groups and connectors were in them."""
+    """The groups, connectors and problems. They are empty in recordings that predate their support."""
 
 
 @frozen
 class CaughtUp:
-    """Skimming ends at this chapter: what it left out is taken from here."""
+    """The step that ends skimming. Its chapter state supplies the data that skimming skipped."""
 
     at: float
     opening: Opening
@@ -58,30 +58,30 @@ class CaughtUp:
 
 @frozen
 class Batch:
-    """Events that were reduced together."""
+    """A step with a batch of cluster events that were reduced together."""
 
     at: float
     events: Sequence[ClusterEvent]
     unknown: int = 0
-    """Events of kinds that this program does not know."""
+    """The number of events whose type this version does not know."""
 
 
 @frozen
 class RatesMoment:
-    """New rates, as differences from those before."""
+    """A step with new rates, encoded as a delta from the previous rates."""
 
     at: float
     written: Any
     blobs: Sequence[bytes]
 
     def apply(self, state: RatesState) -> None:
-        """ProtocolError for what cannot be read."""
+        """Apply the delta to `state`. Raises ProtocolError if it cannot be decoded."""
         read_moment(state, self.written, self.blobs)
 
 
 @frozen
 class ShownMoment:
-    """What is new of groups, connectors and the list of what is wrong."""
+    """A step with changes to the groups, connectors and problems."""
 
     at: float
     written: Any
@@ -90,7 +90,7 @@ class ShownMoment:
 
 @frozen
 class HealthRecorded:
-    """A second has passed."""
+    """A step with the connection health, recorded once per second."""
 
     at: float
     pulse: SourceHealth
@@ -98,7 +98,7 @@ class HealthRecorded:
 
 @frozen
 class Broken:
-    """Something that was recorded is lost; what follows is right again."""
+    """A step that marks lost data in a recording. The steps after it are valid again."""
 
     at: float
     sentence: str
@@ -110,7 +110,7 @@ Step = Opening | CaughtUp | Batch | RatesMoment | ShownMoment | HealthRecorded |
 def write_opening(
     name: str, program: str, memory: Memory, rates: RatesView, pulse: SourceHealth, shown: ShownWriter
 ) -> bytes:
-    """The payload of a STATE."""
+    """Encode the full cluster state as the payload of a STATE frame."""
     blobs: Blobs = []
     events = [write_event(event, blobs) for event in memory.events]
     document = {
@@ -126,7 +126,7 @@ def write_opening(
 
 
 def read_opening(at: float, payload: bytes) -> Opening:
-    """ProtocolError for a payload that cannot be read."""
+    """Decode the payload of a STATE frame. Raises ProtocolError if it is malformed."""
     document, blobs = split(payload)
     try:
         events = [read_event(written, blobs) for written in document["events"]]
@@ -142,7 +142,7 @@ def read_opening(at: float, payload: bytes) -> Opening:
 
 
 class StepsWriter:
-    """Collects the steps of one frame."""
+    """A buffer that collects and encodes the steps of one frame."""
 
     def __init__(self) -> None:
         self.steps: list[Any] = []
@@ -152,33 +152,41 @@ class StepsWriter:
         return bool(self.steps)
 
     def add_events(self, at: float, events: Sequence[ClusterEvent]) -> None:
+        """Encode a batch of events and append it as a step."""
         self.steps.append([at, "events", [write_event(event, self.blobs) for event in events]])
 
     def add_rates(self, at: float, written: Any) -> None:
-        """What `write_moment` gave with the blobs of this."""
+        """Append a rates delta that `write_moment` encoded into this writer's blobs."""
         self.steps.append([at, "rates", written])
 
     def add_shown(self, at: float, written: Any) -> None:
-        """What a `ShownWriter` gave with the blobs of this."""
+        """Append a delta that a `ShownWriter` encoded into this writer's blobs."""
         self.steps.append([at, "shown", written])
 
     def add_pulse(self, at: float, pulse: SourceHealth) -> None:
+        """Append a step with the connection health."""
         self.steps.append([at, "pulse", to_plain(pulse)])
 
     def payload(self) -> bytes:
-        """The payload of STEPS."""
+        """Return the collected steps as the payload of a STEPS frame."""
         return join(self.steps, self.blobs)
 
 
 def read_batch(at: float, written: Any, blobs: Sequence[bytes]) -> Batch:
-    """ProtocolError for an event that cannot be read."""
+    """Decode a batch of events, and count those of unknown types.
+
+    Raises ProtocolError if an event is malformed.
+    """
     events = [read_event(each, blobs) for each in written]
     known = tuple(event for event in events if event is not None)
     return Batch(at, known, len(events) - len(known))
 
 
 def read_steps(payload: bytes) -> Iterator[Step]:
-    """ProtocolError for a payload that cannot be read; steps of kinds that this program does not know are left out."""
+    """Yield the steps in the payload of a STEPS frame, skipping those of unknown types.
+
+    Raises ProtocolError if the payload is malformed.
+    """
     document, blobs = split(payload)
     try:
         for at, kind, written in document:

@@ -1,4 +1,7 @@
-"""Events as they stand in a recording: the bulk ones in columns, all others by the types of their fields."""
+"""Encoding and decoding of cluster events for recordings.
+
+Bulk events are stored in columns. All others are encoded by the types of their fields.
+"""
 
 from __future__ import annotations
 
@@ -26,11 +29,11 @@ from ktui.adapters.recordings.tables import Tables, from_little_endian, little_e
 
 ID_BYTES: Final = 16
 _SECRET_WORDS: Final = ("password", "secret", "credential", "jaas", "token", "private.key", "ssl.key")
-"""A setting with such a name is not recorded even if a source should tell its value."""
+"""The value of a config whose name contains one of these is never recorded, even if a source reports it."""
 
 
 def write_event(event: ClusterEvent, blobs: Blobs) -> list[Any]:
-    """[kind, fields]; what is bulk goes to the blobs."""
+    """Encode an event as `[type name, fields]`, appending its bulk data to `blobs`."""
     name = STORED_NAMES[type(event)]
     if isinstance(event, TopicsReplaced):
         return [
@@ -48,7 +51,10 @@ def write_event(event: ClusterEvent, blobs: Blobs) -> list[Any]:
 
 
 def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
-    """None for a kind of event that this program does not know; ProtocolError for one that is damaged."""
+    """Decode an event, or return None if this version does not know its type.
+
+    Raises ProtocolError if the event is malformed.
+    """
     try:
         name, fields = written
         kind = EVENT_CLASSES.get(name)
@@ -68,12 +74,13 @@ def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
 
 
 def _harmless(key: str, value: str | None) -> str | None:
+    """Return the config value, or a placeholder if the key suggests a secret."""
     lowered = key.lower()
     return SENSITIVE if value is not None and any(word in lowered for word in _SECRET_WORDS) else value
 
 
 def write_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
-    """Names and flags as lists, ids and columns as blobs."""
+    """Encode topics, with names and flags as JSON lists, and IDs and partition columns as blobs."""
     counts, sets, columns = portable([topic.table for topic in topics])
     blobs += [b"".join(topic.id or b"\0" * ID_BYTES for topic in topics), columns]
     return {
@@ -92,6 +99,7 @@ def write_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
 
 
 def read_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
+    """Decode the output of `write_topics`. Raises ProtocolError if its parts do not match."""
     tables = native(Tables(written["counts"], written["sets"], blobs[written["columns"]]))
     names, ids = written["names"], blobs[written["ids"]]
     if len(names) != len(tables) or len(ids) != ID_BYTES * len(names):
@@ -112,20 +120,24 @@ def read_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
 
 
 def write_settings(settings: Mapping[str, TopicSettings]) -> Any:
-    """Few topics have settings of their own: those that occur, and which of them each topic has."""
+    """Encode topic settings as a list of distinct values and an index into it for each topic.
+
+    This is compact because few topics have settings of their own.
+    """
     places: dict[TopicSettings, int] = {}
     which = [places.setdefault(each, len(places)) for each in settings.values()]
     return {"names": list(settings), "which": which, "distinct": list(map(to_plain, places))}
 
 
 def read_settings(written: Any) -> dict[str, TopicSettings]:
+    """Decode the output of `write_settings` into settings by topic name."""
     distinct = [from_plain(each, TopicSettings) for each in written["distinct"]]
     pairs = zip(written["names"], written["which"], strict=True)
     return {name: distinct[which] for name, which in pairs}
 
 
 def write_sizes(sizes: Mapping[str, Mapping[int, int]], blobs: Blobs) -> Any:
-    """Topics as a list; partition indexes and bytes as two blobs."""
+    """Encode partition sizes, with the topics as a JSON list, and the indexes and byte counts as two blobs."""
     indexes, values = array("i"), array("q")
     for of_topic in sizes.values():
         indexes.extend(of_topic)
@@ -135,6 +147,10 @@ def write_sizes(sizes: Mapping[str, Mapping[int, int]], blobs: Blobs) -> Any:
 
 
 def read_sizes(written: Any, blobs: Sequence[bytes]) -> dict[str, dict[int, int]]:
+    """Decode the output of `write_sizes` into byte counts by topic and partition.
+
+    Raises ProtocolError if its parts do not match.
+    """
     first = written["blobs"]
     indexes, values = from_little_endian("i", blobs[first]), from_little_endian("q", blobs[first + 1])
     if not len(indexes) == len(values) == sum(written["counts"]):

@@ -39,11 +39,11 @@ _FRAME: Final = struct.Struct("<4sBB2xdQII")
 FILE_HEADER_BYTES: Final = _FILE.size + _CRC.size
 FRAME_HEADER_BYTES: Final = _FRAME.size + _CRC.size
 MOST_PAYLOAD_BYTES: Final = 1 << 30
-"""More is not a payload of ours; of a state of a million partitions it is some ten megabytes."""
+"""The largest valid payload. The state of a million partitions takes about ten megabytes."""
 
 
 class FrameKind(IntEnum):
-    """What a frame holds."""
+    """The type of a frame: the full state, or the steps since the previous frame."""
 
     STATE = 1
     STEPS = 2
@@ -51,27 +51,27 @@ class FrameKind(IntEnum):
 
 @frozen
 class FrameHeader:
-    """Where a frame's payload is, and what it is."""
+    """The decoded header of a frame: its type, timestamp, flags, and payload size and checksum."""
 
     kind: FrameKind
     begins_anew: bool
     at: float
     back: int
-    """Bytes back to the last STATE before; 0: none."""
+    """The distance in bytes back to the previous STATE frame, or 0 if there is none."""
     size: int
-    """Bytes of the payload, which follows the header."""
+    """The size in bytes of the payload, which follows the header."""
     crc: int
     is_routine: bool = False
 
 
 def file_header() -> bytes:
-    """What a recording begins with."""
+    """Return the bytes that every recording starts with."""
     head = _FILE.pack(MAGIC, VERSION, 0)
     return head + _CRC.pack(zlib.crc32(head))
 
 
 def check_file_header(head: bytes, name: str) -> None:
-    """ConfigError, with a sentence, for anything but a recording of this version."""
+    """Raise ConfigError unless `head` is the header of a recording in the supported format version."""
     if not head:
         raise ConfigError(f"{name} is empty: nothing was recorded")
     if not head.startswith(MAGIC[: len(head)]):
@@ -97,7 +97,7 @@ def frame(
     begins_anew: bool = False,
     is_routine: bool = False,
 ) -> bytes:
-    """A frame with its header."""
+    """Return the bytes of a frame: a header with checksums, followed by `payload`."""
     head = _FRAME.pack(
         MARKER, kind, begins_anew | is_routine << 1, at, back, len(payload), zlib.crc32(payload)
     )
@@ -105,7 +105,7 @@ def frame(
 
 
 def frame_header(buffer: Buffer, offset: int = 0) -> FrameHeader | None:
-    """The header that is here; None when there is none, or it is damaged."""
+    """Parse the frame header at `offset`, or return None if it is missing or corrupt."""
     head = buffer[offset : offset + FRAME_HEADER_BYTES]
     if len(head) < FRAME_HEADER_BYTES:
         return None
@@ -118,7 +118,7 @@ def frame_header(buffer: Buffer, offset: int = 0) -> FrameHeader | None:
 
 
 def payload_of(buffer: Buffer, offset: int, header: FrameHeader) -> bytes | None:
-    """What the frame here holds, still compressed; None when it is cut short or damaged."""
+    """Return the compressed payload of the frame at `offset`, or None if it is truncated or corrupt."""
     start = offset + FRAME_HEADER_BYTES
     payload = buffer[start : start + header.size]
     return payload if len(payload) == header.size and zlib.crc32(payload) == header.crc else None

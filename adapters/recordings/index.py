@@ -1,4 +1,4 @@
-"""Where the chapters of a recording begin: found from its end, without reading what lies between."""
+"""The chapter index of a recording, built backwards from the end of the file without reading the steps."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ EMPTY: Final = b""
 
 @frozen
 class Chapter:
-    """A part that can be played without what is before it."""
+    """The location of a part of a recording that can be played without the preceding parts."""
 
     offset: int
     at: float
@@ -36,15 +36,15 @@ class Chapter:
 
 @frozen
 class ChapterIndex:
-    """What is in a file, as far as it can be found."""
+    """The chapters that could be found in a recording file, and the extent of its valid data."""
 
     chapters: tuple[Chapter, ...]
-    """Oldest first; at least one."""
+    """The chapters, oldest first. There is at least one."""
     end: int
-    """Bytes up to the end of the last whole frame."""
+    """The byte offset at which the last complete frame ends."""
     ends_at: float
     size: int
-    """Of the file: more than `end` when it ends in a frame that is cut short, or in something else."""
+    """The file size. It exceeds `end` if the file ends in a truncated frame or in other data."""
 
     @property
     def begins_at(self) -> float:
@@ -52,7 +52,7 @@ class ChapterIndex:
 
 
 def map_file(path: Path) -> Buffer:
-    """The bytes of a file; ConfigError for one that cannot be read."""
+    """Memory-map a file read-only. Raises ConfigError if it cannot be read."""
     try:
         if path.is_dir():
             how = f"ktui replay --metadata-log {shlex.quote(str(path))}"
@@ -67,7 +67,10 @@ def map_file(path: Path) -> Buffer:
 
 
 def find(buffer: Buffer, name: str) -> ChapterIndex:
-    """Look for the last whole frame, then go back from chapter to chapter."""
+    """Index the chapters by finding the last complete frame and walking back from chapter to chapter.
+
+    Raises ConfigError if the buffer is not a recording or has no readable chapter.
+    """
     check_file_header(buffer[:FILE_HEADER_BYTES], name)
     last = _whole_frame_before(buffer, len(buffer))
     if last is None:
@@ -87,7 +90,11 @@ def find(buffer: Buffer, name: str) -> ChapterIndex:
 
 
 def _state_before(buffer: Buffer, offset: int, header: FrameHeader) -> tuple[int, FrameHeader] | None:
-    """By the way back where it leads to a state, else by looking for one."""
+    """Return the offset and header of the previous STATE frame, or None if there is none.
+
+    If the frame's back pointer does not lead to a STATE frame, return the previous valid frame of any type
+    instead.
+    """
     place = offset - header.back
     if header.back and place >= FILE_HEADER_BYTES:
         there = frame_header(buffer, place)
@@ -99,7 +106,10 @@ def _state_before(buffer: Buffer, offset: int, header: FrameHeader) -> tuple[int
 
 
 def _whole_frame_before(buffer: Buffer, end: int) -> tuple[int, FrameHeader] | None:
-    """The last frame whose header and payload are right; what looks like one may be a part of a payload."""
+    """Return the offset and header of the last valid frame that starts before `end`, or None.
+
+    Both checksums are verified, because a payload can contain bytes that look like a frame.
+    """
     place = end
     while (place := buffer.rfind(MARKER, FILE_HEADER_BYTES, place)) >= 0:
         header = frame_header(buffer, place)

@@ -27,12 +27,12 @@ _START: Final = struct.Struct(">qi")
 _REST: Final = struct.Struct(">iqq")
 _REST_AT: Final = 23
 _LEAST: Final = 61
-"""Bytes of a batch without records."""
+"""The size of a record batch without records."""
 
 
 @frozen
 class Segment:
-    """A part of the log."""
+    """A segment file of the metadata log."""
 
     path: Path
     base_offset: int
@@ -40,7 +40,7 @@ class Segment:
 
 @frozen
 class Checkpoint:
-    """A snapshot of everything below its end offset."""
+    """A checkpoint file: a snapshot of all metadata below its end offset."""
 
     path: Path
     end_offset: int
@@ -49,29 +49,32 @@ class Checkpoint:
 
 @frozen
 class MetadataFiles:
-    """Both in the order of their offsets."""
+    """The segments and checkpoints of a metadata log directory, each in offset order."""
 
     folder: Path
     segments: tuple[Segment, ...]
     checkpoints: tuple[Checkpoint, ...]
     cluster_id: str | None
-    """From `meta.properties` beside the folder; None when that is not there."""
+    """The ID in the `meta.properties` file next to the directory, or None if that file is missing."""
 
 
 @frozen
 class SegmentSpan:
-    """What the headers in a segment say."""
+    """The offsets and timestamps that a segment covers, according to its batch headers."""
 
     last_offset: int
-    """-1 for a segment without a batch."""
+    """The last offset, or -1 if the segment has no batches."""
     first_at: float
     last_at: float
     marks: dict[int, float]
-    """By end offset that was asked for: when the last batch below it was appended."""
+    """The append time of the last batch below each requested end offset."""
 
 
 def find_files(folder: Path) -> MetadataFiles:
-    """ConfigError, with a sentence, for a folder without a metadata log."""
+    """List the segments and checkpoints in `folder`, or in its `__cluster_metadata-0` subdirectory.
+
+    Raises ConfigError if the directory is unreadable or contains no metadata log.
+    """
     inner = folder / FOLDER
     place = inner if inner.is_dir() else folder
     try:
@@ -90,7 +93,7 @@ def find_files(folder: Path) -> MetadataFiles:
 
 
 def read_file(path: Path) -> bytes:
-    """ConfigError for one that cannot be read."""
+    """Return the contents of a file. Raises ConfigError if it cannot be read."""
     try:
         return path.read_bytes()
     except OSError as error:
@@ -98,7 +101,10 @@ def read_file(path: Path) -> bytes:
 
 
 def look_through(data: bytes, ends: set[int]) -> SegmentSpan:
-    """From header to header, without checking anything else; up to what is not a header."""
+    """Scan a segment's batch headers for its offsets and timestamps, stopping at the first invalid header.
+
+    Nothing but the headers is validated. `ends` lists the end offsets whose append times are wanted.
+    """
     position, first_at, last_at, last_offset, marks = 0, 0.0, 0.0, -1, dict[int, float]()
     while position + _LEAST <= len(data):
         base, length = _START.unpack_from(data, position)
@@ -116,7 +122,7 @@ def look_through(data: bytes, ends: set[int]) -> SegmentSpan:
 
 
 def batches_from(data: bytes, offset: int) -> Iterator[LogBatch]:
-    """The whole batches that reach beyond an offset; raises Damaged for what is not a batch."""
+    """Yield the complete batches that end at or after `offset`. Raises `Damaged` on invalid or truncated data."""
     position = 0
     while True:
         batch, position = batch_at(data, position)
@@ -129,6 +135,7 @@ def batches_from(data: bytes, offset: int) -> Iterator[LogBatch]:
 
 
 def _cluster_id(path: Path) -> str | None:
+    """Return `cluster.id` from a properties file, or None if it cannot be read."""
     try:
         entry = read_properties(path).get("cluster.id")
     except ConfigError:

@@ -1,7 +1,8 @@
-"""A folder of the metadata log as a tape: what its records say, from the oldest state that can be had.
+"""Replay of a KRaft metadata log directory, starting from the oldest available state.
 
-Only reads. The folder may be in use: what is appended while it is played is not seen. Nothing in it says which records
-are committed: the last ones of a copy may be none that the cluster kept.
+The directory is only read, and it may be in use. Records that are appended during playback are not seen. The
+files do not say which records are committed, so the last records of a replica may be ones that the cluster
+discarded.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ PROGRAM: Final = "kafka"
 
 
 class _Start(NamedTuple):
-    """Where playing can begin: with a checkpoint, or (None) with an empty cluster."""
+    """A point at which playback can start: a checkpoint, or an empty cluster if `checkpoint` is None."""
 
     at: float
     offset: int
@@ -44,12 +45,15 @@ class _Start(NamedTuple):
 
 
 class MetadataFolder:
-    """ConfigError, with a sentence, when there is no metadata log in it or nothing of it can be played."""
+    """A tape that plays the segments and checkpoints in a KRaft metadata log directory.
+
+    Raises ConfigError if the directory has no metadata log, or if no part of the log can be played.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._files = find_files(folder)
         self._lost: dict[int, str] = {}
-        """Sentences by the offset that they belong to."""
+        """The corruption messages, by log offset."""
         self._is_cut_short = False
         self._last_offset = -1
         self._first_at = self._ends_at = 0.0
@@ -75,19 +79,22 @@ class MetadataFolder:
 
     @property
     def damage(self) -> str | None:
+        """Return a description of the corruption found so far, or None if there is none."""
         if not self._lost:
             return None
         return f"{self._files.folder}: " + "; ".join(self._lost[offset] for offset in sorted(self._lost))
 
     @property
     def is_damaged(self) -> bool:
-        """Whether more is lost than a last batch that was being written."""
+        """Return whether more is lost than a final batch that was still being written."""
         return any(offset <= self._last_offset for offset in self._lost)
 
     def chapter_at(self, at: float) -> float:
+        """Return the time of the last start point at or before `at`, or of the first if there is none."""
         return self._moments[max(0, bisect_right(self._moments, at) - 1)]
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
+        """Yield the steps from the start point at `chapter_at`, resuming at the next checkpoint after corruption."""
         number = max(0, bisect_right(self._moments, chapter_at) - 1)
         while number is not None and number < len(self._starts):
             lost_from = yield from self._from(self._starts[number])
@@ -96,10 +103,13 @@ class MetadataFolder:
             beyond = (n for n, start in enumerate(self._starts) if start.offset > lost_from)
             number = next(beyond, len(self._starts))
 
-    # What there is
+    # Indexing
 
     def _found(self, files: MetadataFiles) -> list[_Start]:
-        """Looks through the headers of all segments."""
+        """Scan the batch headers of all segments, and return the points at which playback can start.
+
+        The scan also records the time range and the last offset of the log.
+        """
         ends = {checkpoint.end_offset for checkpoint in files.checkpoints}
         marks: dict[int, float] = {}
         for segment in files.segments:
@@ -120,10 +130,10 @@ class MetadataFolder:
                 )
         return starts
 
-    # Playing
+    # Playback
 
     def _from(self, start: _Start) -> Generator[Step, None, int | None]:
-        """Everything from here; returns the offset at which something is lost."""
+        """Yield all steps from a start point. Return the offset at which data is lost, or None at the end of the log."""
         image = MetadataImage()
         try:
             if start.checkpoint is not None:
@@ -149,12 +159,13 @@ class MetadataFolder:
         return None
 
     def _segments_from(self, offset: int) -> Iterator[Segment]:
-        """From the one in which this offset is."""
+        """Yield the segment that contains `offset`, and all later segments."""
         segments = self._files.segments
         first = max(0, bisect_right([segment.base_offset for segment in segments], offset) - 1)
         yield from segments[first:]
 
     def _opening(self, image: MetadataImage, start: _Start) -> Opening:
+        """Build the initial state for a start point from a metadata image."""
         stamp = Stamp(SourceName.METADATA_LOG, start.at, start.at, start.offset - 1)
         events = at_once(image.whole(stamp))
         identity = ClusterIdentified(stamp, self._files.cluster_id, None)
@@ -168,13 +179,14 @@ class MetadataFolder:
         )
 
     def _broken(self, offset: int, at: float, why: str) -> Lost:
+        """Record corruption at `offset`, and return the step that reports it."""
         when = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
         self._lost[offset] = f"corrupt at offset {offset:,}, after {when}: {why}"
         return Lost(at, f"the metadata log is corrupt at offset {offset:,}; changes after {when} are lost")
 
 
 def _load(image: MetadataImage, checkpoint: Checkpoint) -> None:
-    """Raises Damaged for a checkpoint that is not whole."""
+    """Load a checkpoint into `image`. Raises `Damaged` if the checkpoint is incomplete."""
     last: LogBatch | None = None
     for last in batches_from(read_file(checkpoint.path), 0):
         at_once(image.loading(last))
@@ -183,7 +195,7 @@ def _load(image: MetadataImage, checkpoint: Checkpoint) -> None:
 
 
 def _made_at(checkpoint: Checkpoint) -> float | None:
-    """When it was made; None for one that cannot be read."""
+    """Return the time at which a checkpoint was created, or None if it cannot be read."""
     try:
         return next(
             (batch.timestamp_ms / 1000 for batch in batches_from(read_file(checkpoint.path), 0)), None

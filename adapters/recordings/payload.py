@@ -19,14 +19,14 @@ Blobs = list[bytes]
 
 
 def join(document: Any, blobs: Sequence[bytes]) -> bytes:
-    """The bytes of a payload."""
+    """Serialize a JSON document and its blobs into a frame payload."""
     text = json.dumps(document, separators=(",", ":")).encode()
     sizes = struct.pack(f"<{2 + len(blobs)}I", len(text), len(blobs), *map(len, blobs))
     return b"".join((sizes, text, *blobs))
 
 
 def split(payload: bytes) -> tuple[Any, list[bytes]]:
-    """Document and blobs; ProtocolError for bytes that are not a payload."""
+    """Split a frame payload into its JSON document and blobs. Raises ProtocolError if it is malformed."""
     try:
         text_size, number = struct.unpack_from("<II", payload)
         sizes = struct.unpack_from(f"<{number}I", payload, 8) if number <= len(payload) // 4 else None
@@ -44,9 +44,10 @@ def split(payload: bytes) -> tuple[Any, list[bytes]]:
 
 
 def blob_putter(blobs: Blobs) -> Callable[[bytes], int]:
-    """Puts a blob in the list and gives its number."""
+    """Return a function that appends a blob to `blobs` and returns its index."""
 
     def put(blob: bytes) -> int:
+        """Append the blob and return its index."""
         blobs.append(blob)
         return len(blobs) - 1
 

@@ -1,9 +1,12 @@
-"""Frozen values as JSON and back, by the types of their fields: what a new event needs to be recorded is nothing.
+"""Conversion of frozen values to and from JSON, driven by the types of their fields.
 
-A dataclass is an object of its fields that differ from their defaults, an enum its value, a mapping a list of pairs,
-a tuple a list, bytes base64. A field that a recording has and this program does not know is left out; one that it lacks
-has its default. Bytes are refused where they are not known to mean the same in every process: a table of partitions
-holds numbers of this process (see `tables`).
+A dataclass becomes an object of the fields that differ from their defaults. An enum becomes its value, a
+mapping a list of pairs, a tuple a list, and bytes a base64 string. A new event type therefore needs no encoding
+code of its own.
+
+When decoding, unknown fields are ignored and missing fields get their defaults. A bytes field is rejected
+unless it is known to mean the same in every process, because a partition table holds process-local numbers (see
+`tables`).
 """
 
 from __future__ import annotations
@@ -25,19 +28,19 @@ _SCALARS: Final = (str, int, float, bool)
 
 
 class Codec(NamedTuple):
-    """Both ways of one type."""
+    """The pair of functions that encode and decode values of one type."""
 
     write: Callable[[Any], Plain]
     read: Callable[[Plain], Any]
 
 
 def to_plain(value: object, hint: object | None = None) -> Plain:
-    """TypeError for a type that cannot be recorded."""
+    """Convert a value to JSON-compatible data. Raises TypeError if its type cannot be recorded."""
     return codec(type(value) if hint is None else hint).write(value)
 
 
 def from_plain(plain: Plain, hint: type[T]) -> T:
-    """ProtocolError for a value that is not what the type says."""
+    """Build a value of type `hint` from JSON data. Raises ProtocolError if the data does not match the type."""
     kind: Any = hint
     try:
         value: T = codec(kind).read(plain)
@@ -48,7 +51,7 @@ def from_plain(plain: Plain, hint: type[T]) -> T:
 
 @cache
 def codec(hint: Any) -> Codec:
-    """How values of this type are written and read; TypeError when they cannot be."""
+    """Return the codec for a type hint. Raises TypeError if the type cannot be recorded."""
     if hint in _SCALARS or hint is type(None):
         return Codec(_same, _checked(hint))
     origin = get_origin(hint)
@@ -76,9 +79,11 @@ def _same(value: Any) -> Any:
 
 
 def _checked(kind: type) -> Callable[[Plain], Any]:
+    """Return a decoder that passes values of type `kind` through, and raises TypeError for others."""
     allowed = (int, float) if kind is float else kind
 
     def read(plain: Plain) -> Any:
+        """Return the value unchanged. Raises TypeError if it has the wrong type."""
         if not isinstance(plain, allowed):
             raise TypeError(f"{plain!r} is not a {kind.__name__}")
         return plain
@@ -87,7 +92,11 @@ def _checked(kind: type) -> Callable[[Plain], Any]:
 
 
 def _optional(members: tuple[Any, ...]) -> Codec:
-    """A value or None; several types where JSON itself tells them apart, or their names can be written beside."""
+    """Return the codec for a union type.
+
+    Supported unions are one type or None, scalars that JSON itself distinguishes, and dataclasses, which are
+    tagged with their names. Raises TypeError for any other union.
+    """
     wanted = [member for member in members if member is not type(None)]
     if len(wanted) == 1:
         inner = codec(wanted[0])
@@ -108,12 +117,14 @@ def _optional(members: tuple[Any, ...]) -> Codec:
 
 
 def _tuple(members: tuple[Any, ...]) -> Codec:
+    """Return the codec for a fixed-length or variable-length tuple with these type arguments."""
     if len(members) == 2 and members[1] is ...:
         return _sequence(codec(members[0]))
     return _parts([codec(member) for member in members])
 
 
 def _parts(parts: Sequence[Codec]) -> Codec:
+    """Return the codec for a fixed-length tuple, given the codec of each element."""
     return Codec(
         lambda value: [part.write(each) for part, each in zip(parts, value, strict=True)],
         lambda plain: tuple(part.read(each) for part, each in zip(parts, plain, strict=True)),
@@ -121,6 +132,7 @@ def _parts(parts: Sequence[Codec]) -> Codec:
 
 
 def _sequence(inner: Codec) -> Codec:
+    """Return a codec that encodes a sequence as a list and decodes it as a tuple."""
     write, read = inner
     if write is _same:
         return Codec(list, lambda plain: tuple(map(read, plain)))
@@ -128,6 +140,7 @@ def _sequence(inner: Codec) -> Codec:
 
 
 def _mapping(key: Codec, value: Codec) -> Codec:
+    """Return a codec that encodes a mapping as a list of key-value pairs."""
     return Codec(
         lambda mapping: [[key.write(k), value.write(v)] for k, v in mapping.items()],
         lambda plain: {key.read(k): value.read(v) for k, v in plain},
@@ -138,6 +151,7 @@ _BYTES: Final = Codec(lambda value: base64.b64encode(value).decode(), lambda pla
 
 
 def _field_codec(owner: type, name: str, hint: Any) -> Codec:
+    """Return the codec for a field of `owner`. A bytes field can be encoded only if it is in `PORTABLE_BYTES`."""
     if hint not in (bytes, bytes | None):
         return codec(hint)
     if (owner, name) not in PORTABLE_BYTES:
@@ -152,13 +166,17 @@ def _field_codec(owner: type, name: str, hint: Any) -> Codec:
 
 
 def _refusal(sentence: str) -> Callable[[Any], Plain]:
+    """Return an encoder that always raises TypeError with `message`."""
+
     def write(value: Any) -> Plain:
+        """Raise TypeError, because the value cannot be recorded."""
         raise TypeError(sentence)
 
     return write
 
 
 def _dataclass(kind: Any) -> Codec:
+    """Return the codec for a dataclass. It omits default values and the fields in `NEVER_WRITTEN`."""
     hints = get_type_hints(kind)
     fields = [field for field in dataclasses.fields(kind) if field.init]
     fields = [field for field in fields if (kind, field.name) not in NEVER_WRITTEN]
@@ -166,14 +184,17 @@ def _dataclass(kind: Any) -> Codec:
     defaults = {field.name: field.default for field in fields}
 
     def write(value: Any) -> Plain:
+        """Encode the fields that differ from their defaults as a dict."""
         given = ((name, getattr(value, name), each) for name, each in codecs.items())
         return {name: each.write(part) for name, part, each in given if not _is_default(part, defaults[name])}
 
     def read(plain: Plain) -> Any:
+        """Build the dataclass from a dict, ignoring unknown fields."""
         return kind(**{name: codecs[name].read(part) for name, part in plain.items() if name in codecs})
 
     return Codec(write, read)
 
 
 def _is_default(value: object, default: object) -> bool:
+    """Return whether `value` equals `default` and has the same type."""
     return value is default or (type(value) is type(default) and value == default)

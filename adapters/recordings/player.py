@@ -1,4 +1,7 @@
-"""Plays a tape: where it is, what was known then, and the ways to get elsewhere. No clock and no thread of its own."""
+"""The player, which tracks the position and cluster state in a tape, and seeks and steps through it.
+
+It has no clock or thread of its own.
+"""
 
 from __future__ import annotations
 
@@ -32,93 +35,101 @@ from ktui.adapters.timeline.story import TimelineView
 from ktui.adapters.timeline.timeline import Timeline
 
 WARM_S: Final = 1_800.0
-"""A seek also plays this much before its moment, so that the timeline shows what happened then."""
+"""The time before its target that a seek also plays, so that the timeline shows recent events."""
 NEAR_S: Final = 120.0
-"""This much is played in full rather than skimmed, and is searched first for the previous change."""
+"""The span that is played in full instead of skimmed, and that is searched first for the previous change."""
 HOLE_S: Final = 30.0
-"""Where nothing was recorded for longer, playing goes on behind it."""
+"""The shortest gap in a recording that playback jumps over."""
 
 
 class _Seen(NamedTuple):
-    """What is compared to find a change."""
+    """The parts of the replayed state that are compared to detect a change."""
 
     snapshot: ClusterSnapshot
     wrong: frozenset[str]
     """The keys of the recorded problems."""
 
     def differs(self, before: _Seen) -> bool:
+        """Return whether the problems or the snapshot have changed significantly since `before`."""
         return self.wrong != before.wrong or is_change(before.snapshot, self.snapshot)
 
     def troubles(self) -> frozenset[str]:
+        """Return the keys of the recorded problems and of the problems found in the snapshot."""
         return troubles(self.snapshot) | self.wrong
 
 
 class Player:
-    """Used by one thread."""
+    """A cursor over a tape that rebuilds the cluster state at any recorded time. It is not thread-safe."""
 
     def __init__(self, tape: Tape) -> None:
-        """At the beginning. AdapterError when nothing can be played."""
+        """Start at the beginning of the tape. Raises AdapterError if nothing can be played."""
         self.tape = tape
         self.reducer = Reducer()
         self.pulse = SourceHealth()
         self._pulse_at = tape.begins_at
         self.at = tape.begins_at
-        """The moment that is shown."""
+        """The current playback time."""
         self.shown = ShownState()
-        """Groups, connectors, and the list of what is wrong."""
+        """The groups, connectors and problems at the playback time."""
         self._rates = RatesState()
         self._view: RatesView | None = EMPTY_VIEW
         self._steps: Iterator[Step] = iter(())
         self._next: Step | None = None
         self._last_at = self.at
-        """Of the last step that was played."""
+        """The time of the last step that was played."""
         self._lost: str | None = None
         self._known: frozenset[str] | None = None
-        """What was wrong when a search for problems was interrupted."""
+        """The problems that existed when a search for the next problem was interrupted."""
         self.lacks_past = False
-        """Whether the timeline begins later than it would after `recall`."""
+        """Whether the timeline is missing earlier events that `recall` would load."""
         self.unknown = 0
-        """Events that this program does not know."""
+        """The number of played events whose type this version does not know."""
         self._begin(tape.begins_at)
 
-    # What is shown
+    # Current state
 
     @property
     def snapshot(self) -> ClusterSnapshot:
         return self.reducer.snapshot
 
     def rates(self) -> RatesView:
-        """The same object until there are newer ones."""
+        """Return the current rates. The same object is returned until they change."""
         if self._view is None:
             self._view = self._rates.view() if self._rates.at else EMPTY_VIEW
         return self._view
 
     @property
     def is_at_end(self) -> bool:
-        """Whether nothing follows."""
+        """Return whether all steps have been played."""
         return self._next is None
 
     @property
     def hole_ends_at(self) -> float | None:
-        """When nothing was recorded for a while from here on: the moment at which it goes on."""
+        """Return the time at which the recording resumes if playback is at a long gap, or None otherwise."""
         if self._next is None or self._next.at - max(self.at, self._last_at) < HOLE_S:
             return None
         return self._next.at
 
     @property
     def silent_s(self) -> float | None:
-        """How old the picture is at the moment that is shown, also where nothing was recorded; None: not told."""
+        """Return the seconds from the cluster's last response to the playback time, or None if that was not recorded.
+
+        The value keeps growing during gaps in the recording.
+        """
         told_s = self.pulse.silent_s
         return None if told_s is None else told_s + max(0.0, self.at - self._pulse_at)
 
     def timeline(self) -> TimelineView:
-        """What happened since the chapter that playing began with; the same object until something did."""
+        """Return the events since the chapter at which playback started.
+
+        The same object is returned until there is a new event.
+        """
         return self.reducer.timeline.view
 
-    # Ways to go
+    # Navigation
 
     def play_until(self, at: float) -> None:
-        """Go on to this moment."""
+        """Play all steps up to the time `at`."""
         while self._next is not None and self._next.at <= at:
             self._take()
         self.at = max(self.at, min(at, self.tape.ends_at))
@@ -126,7 +137,7 @@ class Player:
         self._settle()
 
     def step(self) -> bool:
-        """Go on to the next change that a person would call one; whether there was one."""
+        """Advance to the next significant change, and return whether there was one."""
         before = self._seen()
         while self._next is not None:
             self._take()
@@ -137,9 +148,10 @@ class Player:
         return False
 
     def look_for_problem(self, most: int = 1_000) -> bool | None:
-        """Go on to the next moment at which something is wrong that was not. False: there is none; None: not yet found.
+        """Advance to the next time at which a new problem appears, playing at most `most` steps.
 
-        It takes a limited number of steps: call it again to look further.
+        Return True if a problem was found, False at the end of the tape, or None if the step limit was reached.
+        Call the method again to continue the search.
         """
         known = self._seen().troubles() if self._known is None else self._known
         for _ in range(most):
@@ -158,7 +170,10 @@ class Player:
         return None
 
     def go_to_first_broker(self) -> None:
-        """Where no broker is known yet: to the first moment at which one is up. Else stay."""
+        """Advance to the first time at which a broker is up, unless brokers are already known.
+
+        If no broker ever comes up, return to the beginning.
+        """
         if self.snapshot.brokers:
             return
         while self._next is not None:
@@ -169,7 +184,10 @@ class Player:
         self._begin(self.tape.begins_at)
 
     def seek(self, at: float, *, with_past: bool = True) -> None:
-        """Go to any moment, forward or back. Without `with_past` it is quick, and leaves the rest to `recall`."""
+        """Jump forward or back to the time `at`.
+
+        Without `with_past`, the jump is fast, and the earlier timeline events are left for `recall` to load.
+        """
         at = min(max(at, self.tape.begins_at), self.tape.ends_at)
         own = self.tape.chapter_at(at)
         first = self.tape.chapter_at(at - WARM_S)
@@ -179,32 +197,37 @@ class Player:
         self.play_until(at)
 
     def _begins_at(self, chapter_at: float) -> bool:
-        """False where its state is damaged: the chapter before knows how things stood."""
+        """Start at a chapter without loading earlier events, and return whether that succeeded.
+
+        It fails if the chapter's state is corrupt. The state must then be rebuilt from the previous chapter.
+        """
         with suppress(ProtocolError):
             self._begin(chapter_at)
             self.lacks_past = self.at == chapter_at
         return self.lacks_past
 
     def recall(self) -> None:
-        """Stay at this moment, and put on the timeline what happened before its chapter."""
+        """Load the timeline events from before the current chapter, keeping the playback time."""
         at = self.at
         self._begin(self.tape.chapter_at(at - WARM_S), self.tape.chapter_at(at))
         self.play_until(at)
 
     def step_back(self) -> bool:
-        """Go to the last change before this moment; whether there was one."""
+        """Go back to the previous significant change, and return whether there was one."""
         end, looked_back_s = self.at, NEAR_S
         changed_at = self._last_change(end - looked_back_s, end)
         while changed_at is None and end - looked_back_s > self.tape.begins_at:
             looked_back_s *= 2
             changed_at = self._last_change(end - looked_back_s, end)
-        # What was played for this is beyond the moment to show.
+        # The search played past the target, so make the seek start over.
         self.at = end
         self.seek(self.tape.begins_at if changed_at is None else changed_at)
         return changed_at is not None
 
     def _last_change(self, start: float, end: float) -> float | None:
-        """Of those between, and before in the same chapter."""
+        """Replay from the chapter that contains `start`, and return the time of the last change before `end`,
+        or None.
+        """
         self._begin(self.tape.chapter_at(start))
         before, changed_at = self._seen(), None
         while self._next is not None and self._next.at < end:
@@ -214,16 +237,21 @@ class Player:
         return changed_at
 
     def _seen(self) -> _Seen:
+        """Return the current snapshot and problem keys, for detecting a change."""
         problems = self.shown.problems()
         return _Seen(self.snapshot, frozenset(each.key for each in (problems.wrong if problems else ())))
 
     def _stand(self) -> None:
-        """Here, at the last step that was played."""
+        """Set the playback time to the last step that was played, and reset the problem search."""
         self.at, self._known = self._last_at, None
 
     # Steps
 
     def _begin(self, chapter_at: float, in_full_at: float = 0.0) -> None:
+        """Restart playback at a chapter and load its state, skimming until `in_full_at`.
+
+        Raises ProtocolError if no state can be read.
+        """
         self._steps = self.tape.steps(chapter_at, in_full_at)
         self._lost, self._last_at, self.lacks_past = None, chapter_at, False
         self._next = next(self._steps, None)
@@ -235,6 +263,7 @@ class Player:
         self.at, self._known = self._last_at, None
 
     def _take(self, *, is_first: bool = False) -> None:
+        """Apply the next step to the replayed state, and read the step after it."""
         step = self._next
         assert step is not None
         before_at, self._last_at = self._last_at, step.at
@@ -257,15 +286,16 @@ class Player:
         self._settle()
         self._next = next(self._steps, None)
         if isinstance(step, Batch) and isinstance(self._next, ShownMoment) and self._next.at == step.at:
-            self._take()  # what is wrong because of these events: nobody shall stop between them
+            self._take()  # never stop between events and the problems they cause
 
     def _settle(self) -> None:
-        """What the timeline held back is told when its time has come."""
+        """Publish the timeline's delayed events once they are due."""
         due = self.reducer.timeline.due
         if due is not None and due <= max(self.at, self._last_at):
             self.reducer.settle()
 
     def _move(self, step: RatesMoment) -> None:
+        """Apply a rates delta. A decoding error is saved and reported as lost data."""
         try:
             step.apply(self._rates)
         except ProtocolError as error:
@@ -273,6 +303,7 @@ class Player:
         self._view = None
 
     def _show(self, step: ShownMoment) -> None:
+        """Apply changes to groups, connectors and problems. A decoding error is saved and reported as lost data."""
         before = self.shown.connectors().connectors
         try:
             self.shown.take(step.written, step.blobs)
@@ -282,26 +313,28 @@ class Player:
             self._tell_connectors(step.at)
 
     def _tell_connectors(self, at: float) -> None:
-        """The timeline tells what fails and recovers, as it did live."""
+        """Pass the connectors to the timeline, so that it shows failures and recoveries as it did live."""
         connectors = self.shown.connectors().connectors
         if connectors is not None:
             self.reducer.timeline.connectors_changed(Stamp(SourceName.POLL, at), connectors)
             self.reducer.settle()
 
     def _catch_up(self, opening: Opening) -> None:
+        """Restore the data that skimming skipped from a chapter's full state."""
         memory = opening.memory
         snapshot = self.reducer.apply([event for event in memory.events if isinstance(event, SKIPPED)])
         self.reducer.snapshot = replace(snapshot, revision=memory.revision, taken_at=memory.taken_at)
         self._take_views(opening)
 
     def _take_views(self, opening: Opening) -> None:
+        """Load the rates, connection health, groups, connectors and problems from a chapter's state."""
         self._rates, self._view = opening.rates, None
         self.pulse, self._pulse_at = opening.pulse, opening.at
         self.shown = opening.shown
         self._tell_connectors(opening.at)
 
     def _open(self, opening: Opening, last_at: float | None) -> None:
-        """Begin with a state; what was missed before it is told."""
+        """Replace the replayed state with a chapter's state, and report any gap or lost data before it."""
         self.reducer = Reducer.recalling(opening.memory, Timeline(clock=lambda: max(self.at, self._last_at)))
         self._take_views(opening)
         if last_at is None and self._lost is None:
@@ -313,7 +346,7 @@ class Player:
 
 
 def is_change(before: ClusterSnapshot, after: ClusterSnapshot) -> bool:
-    """Whether more is different than the offsets of the quorum and sizes on disk."""
+    """Return whether two snapshots differ in more than quorum offsets and disk usage."""
     return before is not after and (
         before.topics is not after.topics
         or before.brokers is not after.brokers
@@ -325,7 +358,10 @@ def is_change(before: ClusterSnapshot, after: ClusterSnapshot) -> bool:
 
 
 def troubles(snapshot: ClusterSnapshot) -> frozenset[str]:
-    """What is wrong, by words that stay the same while it is."""
+    """Return a key for each partition, broker or controller problem in a snapshot.
+
+    A key stays the same for as long as its problem lasts.
+    """
     health = snapshot.topics.health
     found = {
         name
@@ -343,8 +379,10 @@ def troubles(snapshot: ClusterSnapshot) -> frozenset[str]:
 
 
 def _source(snapshot: ClusterSnapshot) -> SourceName:
+    """Return the snapshot's first source, or polling if it has none."""
     return SourceName(snapshot.sources[0]) if snapshot.sources else SourceName.POLL
 
 
 def _when(at: float) -> str:
+    """Format a timestamp as ISO 8601 in UTC."""
     return datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")

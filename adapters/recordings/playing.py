@@ -1,4 +1,4 @@
-"""Where a replay is and how it goes on."""
+"""The position, speed and state of a replay."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from ktui.frozen import frozen
 
 @frozen
 class Playing:
-    """How it is played. Moments are seconds since the epoch."""
+    """The position, speed and state of a replay. Times are in seconds since the epoch."""
 
     at: float
     begins_at: float

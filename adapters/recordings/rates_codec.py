@@ -1,4 +1,4 @@
-"""Rates in a recording: now and then all of them with their history, in between only what a moment changed."""
+"""Encoding of rates for recordings: the full history at the start of a chapter, and deltas in between."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _BOOKS: Final = ("quiet", "record_sizes")
 
 
 def write_rates(view: RatesView, blobs: Blobs) -> Any:
-    """All of a view."""
+    """Encode a rates snapshot with its full history, appending the arrays to `blobs`."""
     return {
         **_heads(view, EMPTY_VIEW),
         "topics": _picture(view.topics, blobs),
@@ -36,7 +36,7 @@ def write_rates(view: RatesView, blobs: Blobs) -> Any:
 
 
 def read_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
-    """ProtocolError for what cannot be read."""
+    """Decode the output of `write_rates`. Raises ProtocolError if it is malformed."""
     try:
         state = RatesState(
             topics=Moments.of(_read_picture(written["topics"], blobs)),
@@ -53,7 +53,10 @@ def read_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
 def write_moment(
     view: RatesView, before: RatesView, topic_notes: Iterable[Note], total_notes: Iterable[Note], blobs: Blobs
 ) -> Any:
-    """What one view has that the one before had not; the notes say what became of earlier moments meanwhile."""
+    """Encode the difference between the rates snapshots `before` and `view`.
+
+    The notes list the edits that were made to earlier samples in the meantime.
+    """
     return {
         **_heads(view, before),
         "topics": _changes(view.topics, before.topics, topic_notes, blobs),
@@ -66,7 +69,7 @@ def write_moment(
 
 
 def read_moment(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None:
-    """Make the state that of the next view; ProtocolError for what cannot be read."""
+    """Advance `state` by a delta from `write_moment`. Raises ProtocolError if the delta is malformed."""
     try:
         _read_heads(state, written)
         _read_changes(state, state.topics, written["topics"], blobs)
@@ -79,10 +82,11 @@ def read_moment(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None
         raise ProtocolError(f"rates cannot be read: {error}") from error
 
 
-# What there is one of
+# Header fields
 
 
 def _heads(view: RatesView, before: RatesView) -> dict[str, Any]:
+    """Encode the timing fields of `view`, and the cluster-wide fields that differ from `before`."""
     written: dict[str, Any] = {"at": view.at, "clock": view.clock, "period": view.active_period_s}
     written["own"] = None if view.own is None else list(view.own)
     for name in ("shortened", "began", "stopped", "total_record_sizes", "exact"):
@@ -93,10 +97,12 @@ def _heads(view: RatesView, before: RatesView) -> dict[str, Any]:
 
 
 def _totals_book(book: Mapping[int | Whole, float]) -> Any:
+    """Encode values by broker ID or whole cluster as a list of pairs."""
     return [[_key(key), value] for key, value in book.items()]
 
 
 def _shortened(sentence: str | None) -> Any:
+    """Return the message about a shortened history unchanged, since it is already valid JSON."""
     return sentence
 
 
@@ -110,6 +116,7 @@ _HEADS: Final[Mapping[str, Callable[[Any], Any]]] = {
 
 
 def _read_heads(state: RatesState, written: Any) -> None:
+    """Update `state` with the fields that `_encode_header` encoded."""
     state.at, state.clock, state.active_period_s = written["at"], written["clock"], written["period"]
     state.own = None if written["own"] is None else OwnTraffic(*written["own"])
     if "shortened" in written:
@@ -123,10 +130,11 @@ def _read_heads(state: RatesState, written: Any) -> None:
         state.exact = {broker: from_plain(rates, BrokerRates) for broker, rates in written["exact"]}
 
 
-# Numbers by topic
+# Per-topic values
 
 
 def _book(now: Mapping[str, float], before: Mapping[str, float]) -> Any:
+    """Encode the difference between two per-topic maps as `[changed pairs, removed names]`, or `[]` for the same map."""
     if now is before:
         return []
     gone = [name for name in before if name not in now]
@@ -134,6 +142,7 @@ def _book(now: Mapping[str, float], before: Mapping[str, float]) -> Any:
 
 
 def _read_books(state: RatesState, written: Any) -> None:
+    """Apply the deltas of the per-topic maps (idle times and record sizes) to `state`."""
     for name in _BOOKS:
         if not written[name]:
             continue
@@ -144,23 +153,27 @@ def _read_books(state: RatesState, written: Any) -> None:
         setattr(state, name, book)
 
 
-# Moments of things with slots
+# Sample histories, in which each topic or broker has a slot
 
 
 def _key(key: Any) -> str | int:
+    """Return a topic name or broker ID unchanged, and the whole-cluster key as a string."""
     written: str | int = _WHOLE if key is CLUSTER else key
     return written
 
 
 def _read_key(key: str | int) -> int | Whole:
+    """Decode a broker ID or the whole-cluster key."""
     return CLUSTER if key == _WHOLE else int(key)
 
 
 def _read_slots(pairs: Iterable[Any], *, are_totals: bool) -> dict[Any, int]:
+    """Decode pairs of key and slot. The keys are brokers if `are_totals` is set, and topic names otherwise."""
     return {_read_key(key) if are_totals else str(key): int(slot) for key, slot in pairs}
 
 
 def _picture(picture: RatesSnapshot[Any], blobs: Blobs) -> Any:
+    """Encode the slots, sample tiers and displayed values of a rate history."""
     return {
         "slots": [[_key(key), slot] for key, slot in picture.slots.items()],
         "tiers": [_moments(frames, blobs) for frames in picture.tiers],
@@ -170,6 +183,7 @@ def _picture(picture: RatesSnapshot[Any], blobs: Blobs) -> Any:
 
 
 def _read_picture(written: Any, blobs: Sequence[bytes]) -> RatesSnapshot[Any]:
+    """Decode the output of `_encode_history`. Raises ProtocolError if it has the wrong number of tiers."""
     tiers = tuple(_read_moments(each, blobs) for each in written["tiers"])
     if len(tiers) != len(TIERS):
         raise ProtocolError(f"rates have {len(tiers)} resolutions instead of {len(TIERS)}")
@@ -178,6 +192,7 @@ def _read_picture(written: Any, blobs: Sequence[bytes]) -> RatesSnapshot[Any]:
 
 
 def _moments(frames: Sequence[Frame], blobs: Blobs) -> Any:
+    """Encode samples as their sizes, a blob of timestamps and a blob of values."""
     values = array("f")
     for frame in frames:
         values.extend(frame.values)
@@ -186,6 +201,7 @@ def _moments(frames: Sequence[Frame], blobs: Blobs) -> Any:
 
 
 def _read_moments(written: Any, blobs: Sequence[bytes]) -> tuple[Frame, ...]:
+    """Decode the output of `_encode_samples`. Raises ProtocolError if its parts do not match."""
     sizes, moments, values = written[0], _get(written[1], blobs, "d"), _get(written[2], blobs)
     if len(moments) != 2 * len(sizes) or len(values) != sum(sizes):
         raise ProtocolError("the rate timestamps do not match their values")
@@ -197,6 +213,7 @@ def _read_moments(written: Any, blobs: Sequence[bytes]) -> tuple[Frame, ...]:
 
 
 def _changes(now: RatesSnapshot[Any], before: RatesSnapshot[Any], notes: Iterable[Note], blobs: Blobs) -> Any:
+    """Encode the slots and newest values that differ between two rate histories, and the edits to earlier samples."""
     noted = list(notes)
     values = now.tiers[0][-1].values if now.tiers[0] else array("f")
     old = before.tiers[0][-1].values if before.tiers[0] else array("f")
@@ -216,7 +233,7 @@ def _changes(now: RatesSnapshot[Any], before: RatesSnapshot[Any], notes: Iterabl
 
 
 def _differing(now: array[float], before: array[float]) -> set[int]:
-    """Slots whose bits differ: one value that is not known equals another."""
+    """Return the slots that are new or whose bits differ. Comparing bits makes two unknown (NaN) values equal."""
     new, old = memoryview(now).cast("B").cast("I"), memoryview(before).cast("B").cast("I")
     if new == old:
         return set()
@@ -226,6 +243,7 @@ def _differing(now: array[float], before: array[float]) -> set[int]:
 
 
 def _read_changes(state: RatesState, moments: Moments[Any], written: Any, blobs: Sequence[bytes]) -> None:
+    """Apply the output of `_encode_history_delta` to a rate history, adding one sample."""
     if written["slots"] is not None:
         are_totals = moments is state.totals
         gone = set(written["gone"])
@@ -241,8 +259,10 @@ def _read_changes(state: RatesState, moments: Moments[Any], written: Any, blobs:
 
 
 def _put(values: array[Any], blobs: Blobs) -> int:
+    """Append an array to `blobs` in little-endian byte order, and return the blob's index."""
     return blob_putter(blobs)(little_endian(values))
 
 
 def _get(place: int, blobs: Sequence[bytes], typecode: str = "f") -> array[float]:
+    """Decode the blob at `index` as a little-endian array."""
     return from_little_endian(typecode, blobs[place])

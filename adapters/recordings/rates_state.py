@@ -1,4 +1,4 @@
-"""Rates as a replay holds them: moments as they were written, from which the same tiers and the same views are made."""
+"""The mutable rates of a replay. The recorded samples rebuild the same tiers and snapshots as in the live session."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ K = TypeVar("K")
 
 @dataclass
 class Moments(Generic[K]):
-    """The history of things with slots."""
+    """The replayed rate history of a set of topics or brokers, each of which has a slot in the sample arrays."""
 
     slots: Mapping[K, int] = field(default_factory=dict)
     frames: Frames = field(default_factory=Frames)
@@ -32,16 +32,16 @@ class Moments(Generic[K]):
 
     @classmethod
     def of(cls, picture: RatesSnapshot[K]) -> Moments[K]:
-        """Go on from a picture; its moments are this one's own from now on."""
+        """Create a history that continues from a snapshot and takes ownership of its samples."""
         newest = picture.tiers[0][-1].values[:] if picture.tiers[0] else array("f")
         return cls(picture.slots, Frames.of(picture.tiers), newest, picture.shown)
 
     def rename(self, slots: Mapping[K, int]) -> None:
-        """These things have these slots from now on."""
+        """Replace the mapping from keys to slots."""
         self.slots = slots
 
     def correct(self, notes: Iterable[Filled | Wiped]) -> None:
-        """What happened to earlier moments."""
+        """Apply recorded edits to earlier samples, by filling in or clearing slots."""
         for note in notes:
             if isinstance(note, Filled):
                 self.frames.fill(*note)
@@ -53,7 +53,11 @@ class Moments(Generic[K]):
     def push(
         self, at: float, clock: float, size: int, changed: Iterable[tuple[int, float, float]], room: int
     ) -> None:
-        """Begin a new moment: the slots that changed get a value and a number, the others stay as they were."""
+        """Append a sample of `size` slots, keeping the history within `room` bytes.
+
+        Each item of `changed` is a slot, its value and its displayed value. The other slots keep their previous
+        values.
+        """
         for values in (self.now, self.shown):
             values.extend([nan] * (size - len(values)))
         self.shown = self.shown[:]
@@ -64,12 +68,13 @@ class Moments(Generic[K]):
             pass
 
     def picture(self) -> RatesSnapshot[K]:
+        """Return a snapshot of the history."""
         return RatesSnapshot(self.slots, self.frames.picture(), self.shown)
 
 
 @dataclass
 class RatesState:
-    """Everything a view is made of."""
+    """The mutable state from which a replay builds its rates snapshots."""
 
     revision: int = 0
     at: float = 0.0
@@ -89,21 +94,23 @@ class RatesState:
 
     @property
     def room(self) -> int:
-        """Bytes for the history of topics."""
+        """Return the memory in bytes that is left for topic histories after the partition histories."""
         partitions = sum(
             len(frames) * len(frames[-1].values) * 4 for frames in self.partitions.values() if frames
         )
         return MEMORY_BYTES - partitions
 
     def add_partitions(self, at: float, clock: float, values: Mapping[str, array[float]]) -> None:
-        """The newest moment of the partitions that are kept; others are kept no more."""
+        """Append a sample to the partition history of each topic in `values`, and drop the histories of all
+        other topics.
+        """
         self.partitions = {
             name: (*self.partitions.get(name, ())[-MOMENTS + 1 :], Frame(at, clock, of_topic))
             for name, of_topic in values.items()
         }
 
     def view(self) -> RatesView:
-        """For any thread."""
+        """Return a snapshot of the rates with a new revision. The snapshot is safe to use from any thread."""
         self.revision += 1
         return RatesView(
             self.revision, self.at, self.clock, self.own, self.active_period_s, self.shortened,
