@@ -129,9 +129,9 @@ def read_opening(at: float, payload: bytes) -> Opening:
     """Decode the payload of a STATE frame. Raises ProtocolError if it is malformed."""
     document, blobs = split(payload)
     try:
-        events = [read_event(written, blobs) for written in document["events"]]
-        known = tuple(event for event in events if event is not None)
-        memory = replace(from_plain(document["memory"], Memory), events=known)
+        events = [read_event(encoded, blobs) for encoded in document["events"]]
+        known_events = tuple(event for event in events if event is not None)
+        memory = replace(from_plain(document["memory"], Memory), events=known_events)
         rates = RatesState() if document["rates"] is None else read_rates(document["rates"], blobs)
         pulse = from_plain(document["pulse"], SourceHealth)
         shown = ShownState()
@@ -177,7 +177,7 @@ def read_batch(at: float, written: Any, blobs: Sequence[bytes]) -> Batch:
 
     Raises ProtocolError if an event is malformed.
     """
-    events = [read_event(each, blobs) for each in written]
+    events = [read_event(encoded_event, blobs) for encoded_event in written]
     known = tuple(event for event in events if event is not None)
     return Batch(at, known, len(events) - len(known))
 
@@ -189,15 +189,15 @@ def read_steps(payload: bytes) -> Iterator[Step]:
     """
     document, blobs = split(payload)
     try:
-        for at, kind, written in document:
+        for at, kind, encoded in document:
             if kind == "events":
-                yield read_batch(float(at), written, blobs)
+                yield read_batch(float(at), encoded, blobs)
             elif kind == "rates":
-                yield RatesMoment(float(at), written, blobs)
+                yield RatesMoment(float(at), encoded, blobs)
             elif kind == "shown":
-                yield ShownMoment(float(at), written, blobs)
+                yield ShownMoment(float(at), encoded, blobs)
             elif kind == "pulse":
-                yield HealthRecorded(float(at), from_plain(written, SourceHealth))
+                yield HealthRecorded(float(at), from_plain(encoded, SourceHealth))
     except (TypeError, ValueError, AttributeError) as error:
         raise ProtocolError(f"cannot read the recorded updates: {error}") from error
 

@@ -28,7 +28,7 @@ from ktui.adapters.recordings.stored_names import EVENT_CLASSES, STORED_NAMES
 from ktui.adapters.recordings.tables import Tables, from_little_endian, little_endian, native, portable
 
 ID_BYTES: Final = 16
-_SECRET_WORDS: Final = ("password", "secret", "credential", "jaas", "token", "private.key", "ssl.key")
+_SECRET_KEYWORDS: Final = ("password", "secret", "credential", "jaas", "token", "private.key", "ssl.key")
 """The value of a config whose name contains one of these is never recorded, even if a source reports it."""
 
 
@@ -46,7 +46,7 @@ def write_event(event: ClusterEvent, blobs: Blobs) -> list[Any]:
     if isinstance(event, SettingsChanged):
         return [name, {"stamp": to_plain(event.stamp), "settings": write_settings(event.settings)}]
     if isinstance(event, ConfigsChanged):
-        event = replace(event, changes={key: _harmless(key, value) for key, value in event.changes.items()})
+        event = replace(event, changes={key: _redact(key, value) for key, value in event.changes.items()})
     return [name, to_plain(event)]
 
 
@@ -57,26 +57,26 @@ def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
     """
     try:
         name, fields = written
-        kind = EVENT_CLASSES.get(name)
-        if kind is None:
+        event_class = EVENT_CLASSES.get(name)
+        if event_class is None:
             return None
-        if kind is TopicsReplaced:
-            held = from_plain({**fields, "topics": []}, TopicsReplaced)
-            return replace(held, topics=read_topics(fields["topics"], blobs))
-        if kind is LogDirsObserved:
-            told = from_plain({**fields, "replica_bytes": []}, LogDirsObserved)
-            return replace(told, replica_bytes=read_sizes(fields["replica_bytes"], blobs))
-        if kind is SettingsChanged:
+        if event_class is TopicsReplaced:
+            topics_event = from_plain({**fields, "topics": []}, TopicsReplaced)
+            return replace(topics_event, topics=read_topics(fields["topics"], blobs))
+        if event_class is LogDirsObserved:
+            log_dirs_event = from_plain({**fields, "replica_bytes": []}, LogDirsObserved)
+            return replace(log_dirs_event, replica_bytes=read_sizes(fields["replica_bytes"], blobs))
+        if event_class is SettingsChanged:
             return SettingsChanged(from_plain(fields["stamp"], Stamp), read_settings(fields["settings"]))
-        return from_plain(fields, kind)
+        return from_plain(fields, event_class)
     except (TypeError, ValueError, KeyError, IndexError) as error:
         raise ProtocolError(f"an event cannot be read: {error}") from error
 
 
-def _harmless(key: str, value: str | None) -> str | None:
+def _redact(key: str, value: str | None) -> str | None:
     """Return the config value, or a placeholder if the key suggests a secret."""
     lowered = key.lower()
-    return SENSITIVE if value is not None and any(word in lowered for word in _SECRET_WORDS) else value
+    return SENSITIVE if value is not None and any(word in lowered for word in _SECRET_KEYWORDS) else value
 
 
 def write_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
@@ -86,11 +86,11 @@ def write_topics(topics: Sequence[TopicState], blobs: Blobs) -> Any:
     return {
         "names": [topic.name for topic in topics],
         "ids": len(blobs) - 2,
-        "without_id": [place for place, topic in enumerate(topics) if topic.id is None],
-        "internal": [place for place, topic in enumerate(topics) if topic.is_internal],
-        "deleting": [place for place, topic in enumerate(topics) if topic.is_deleting],
+        "without_id": [index for index, topic in enumerate(topics) if topic.id is None],
+        "internal": [index for index, topic in enumerate(topics) if topic.is_internal],
+        "deleting": [index for index, topic in enumerate(topics) if topic.is_deleting],
         "moving": [
-            [place, list(topic.moving)] for place, topic in enumerate(topics) if topic.moving is not None
+            [index, list(topic.moving)] for index, topic in enumerate(topics) if topic.moving is not None
         ],
         "counts": counts,
         "sets": sets,
@@ -105,17 +105,17 @@ def read_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
     if len(names) != len(tables) or len(ids) != ID_BYTES * len(names):
         raise ProtocolError("the topics do not match their partition tables")
     without_id, internal, deleting = (set(written[key]) for key in ("without_id", "internal", "deleting"))
-    moving = {place: tuple(indexes) for place, indexes in written["moving"]}
+    moving = {index: tuple(indexes) for index, indexes in written["moving"]}
     return tuple(
         TopicState(
             name,
-            None if place in without_id else ids[place * ID_BYTES : (place + 1) * ID_BYTES],
-            place in internal,
+            None if index in without_id else ids[index * ID_BYTES : (index + 1) * ID_BYTES],
+            index in internal,
             table,
-            moving.get(place),
-            place in deleting,
+            moving.get(index),
+            index in deleting,
         )
-        for place, (name, table) in enumerate(zip(names, tables, strict=True))
+        for index, (name, table) in enumerate(zip(names, tables, strict=True))
     )
 
 
@@ -124,26 +124,30 @@ def write_settings(settings: Mapping[str, TopicSettings]) -> Any:
 
     This is compact because few topics have settings of their own.
     """
-    places: dict[TopicSettings, int] = {}
-    which = [places.setdefault(each, len(places)) for each in settings.values()]
-    return {"names": list(settings), "which": which, "distinct": list(map(to_plain, places))}
+    positions: dict[TopicSettings, int] = {}
+    indexes = [positions.setdefault(topic_settings, len(positions)) for topic_settings in settings.values()]
+    return {"names": list(settings), "which": indexes, "distinct": list(map(to_plain, positions))}
 
 
 def read_settings(written: Any) -> dict[str, TopicSettings]:
     """Decode the output of `write_settings` into settings by topic name."""
-    distinct = [from_plain(each, TopicSettings) for each in written["distinct"]]
+    distinct = [from_plain(encoded, TopicSettings) for encoded in written["distinct"]]
     pairs = zip(written["names"], written["which"], strict=True)
-    return {name: distinct[which] for name, which in pairs}
+    return {name: distinct[index] for name, index in pairs}
 
 
 def write_sizes(sizes: Mapping[str, Mapping[int, int]], blobs: Blobs) -> Any:
     """Encode partition sizes, with the topics as a JSON list, and the indexes and byte counts as two blobs."""
     indexes, values = array("i"), array("q")
-    for of_topic in sizes.values():
-        indexes.extend(of_topic)
-        values.extend(of_topic.values())
+    for topic_sizes in sizes.values():
+        indexes.extend(topic_sizes)
+        values.extend(topic_sizes.values())
     blobs += [little_endian(indexes), little_endian(values)]
-    return {"names": list(sizes), "counts": [len(each) for each in sizes.values()], "blobs": len(blobs) - 2}
+    return {
+        "names": list(sizes),
+        "counts": [len(partition_sizes) for partition_sizes in sizes.values()],
+        "blobs": len(blobs) - 2,
+    }
 
 
 def read_sizes(written: Any, blobs: Sequence[bytes]) -> dict[str, dict[int, int]]:

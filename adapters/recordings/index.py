@@ -55,8 +55,8 @@ def map_file(path: Path) -> Buffer:
     """Memory-map a file read-only. Raises ConfigError if it cannot be read."""
     try:
         if path.is_dir():
-            how = f"ktui replay --metadata-log {shlex.quote(str(path))}"
-            raise ConfigError(f"{path} is a directory; to replay a metadata log, run {how}")
+            command = f"ktui replay --metadata-log {shlex.quote(str(path))}"
+            raise ConfigError(f"{path} is a directory; to replay a metadata log, run {command}")
         with path.open("rb") as file:
             if not path.is_file():
                 raise ConfigError(f"{path} is not a file")
@@ -72,7 +72,7 @@ def find(buffer: Buffer, name: str) -> ChapterIndex:
     Raises ConfigError if the buffer is not a recording or has no readable chapter.
     """
     check_file_header(buffer[:FILE_HEADER_BYTES], name)
-    last = _whole_frame_before(buffer, len(buffer))
+    last = _find_last_valid_frame(buffer, len(buffer))
     if last is None:
         raise ConfigError(f"{name} is a ktui recording, but contains no readable data")
     offset, header = last
@@ -83,36 +83,36 @@ def find(buffer: Buffer, name: str) -> ChapterIndex:
         offset, header = found
         if header.kind is FrameKind.STATE:
             chapters.append(Chapter(offset, header.at, header.begins_anew))
-        found = _state_before(buffer, offset, header)
+        found = _find_previous_frame(buffer, offset, header)
     if not chapters:
         raise ConfigError(f"{name} is a ktui recording, but contains no readable snapshot to start from")
     return ChapterIndex(tuple(reversed(chapters)), end, ends_at, len(buffer))
 
 
-def _state_before(buffer: Buffer, offset: int, header: FrameHeader) -> tuple[int, FrameHeader] | None:
+def _find_previous_frame(buffer: Buffer, offset: int, header: FrameHeader) -> tuple[int, FrameHeader] | None:
     """Return the offset and header of the previous STATE frame, or None if there is none.
 
     If the frame's back pointer does not lead to a STATE frame, return the previous valid frame of any type
     instead.
     """
-    place = offset - header.back
-    if header.back and place >= FILE_HEADER_BYTES:
-        there = frame_header(buffer, place)
-        if there is not None and there.kind is FrameKind.STATE:
-            return place, there
-    if not header.back or place < FILE_HEADER_BYTES:
+    position = offset - header.back
+    if header.back and position >= FILE_HEADER_BYTES:
+        previous = frame_header(buffer, position)
+        if previous is not None and previous.kind is FrameKind.STATE:
+            return position, previous
+    if not header.back or position < FILE_HEADER_BYTES:
         return None
-    return _whole_frame_before(buffer, offset)
+    return _find_last_valid_frame(buffer, offset)
 
 
-def _whole_frame_before(buffer: Buffer, end: int) -> tuple[int, FrameHeader] | None:
+def _find_last_valid_frame(buffer: Buffer, end: int) -> tuple[int, FrameHeader] | None:
     """Return the offset and header of the last valid frame that starts before `end`, or None.
 
     Both checksums are verified, because a payload can contain bytes that look like a frame.
     """
-    place = end
-    while (place := buffer.rfind(MARKER, FILE_HEADER_BYTES, place)) >= 0:
-        header = frame_header(buffer, place)
-        if header is not None and payload_of(buffer, place, header) is not None:
-            return place, header
+    position = end
+    while (position := buffer.rfind(MARKER, FILE_HEADER_BYTES, position)) >= 0:
+        header = frame_header(buffer, position)
+        if header is not None and payload_of(buffer, position, header) is not None:
+            return position, header
     return None

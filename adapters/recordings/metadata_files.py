@@ -23,10 +23,10 @@ from ktui.frozen import frozen
 FOLDER: Final = "__cluster_metadata-0"
 _SEGMENT: Final = re.compile(r"(\d{20})\.log")
 _CHECKPOINT: Final = re.compile(r"(\d{20})-(\d{10})\.checkpoint")
-_START: Final = struct.Struct(">qi")
-_REST: Final = struct.Struct(">iqq")
-_REST_AT: Final = 23
-_LEAST: Final = 61
+_BATCH_PREFIX: Final = struct.Struct(">qi")
+_DELTA_AND_TIMESTAMPS: Final = struct.Struct(">iqq")
+_DELTA_POSITION: Final = 23
+_MIN_BATCH_BYTES: Final = 61
 """The size of a record batch without records."""
 
 
@@ -75,21 +75,21 @@ def find_files(folder: Path) -> MetadataFiles:
 
     Raises ConfigError if the directory is unreadable or contains no metadata log.
     """
-    inner = folder / FOLDER
-    place = inner if inner.is_dir() else folder
+    subdirectory = folder / FOLDER
+    log_dir = subdirectory if subdirectory.is_dir() else folder
     try:
-        names = sorted(path for path in place.iterdir() if path.is_file())
+        paths = sorted(path for path in log_dir.iterdir() if path.is_file())
     except OSError as error:
         raise ConfigError(f"{folder}: {error.strerror or error}") from error
-    found = ((path, _SEGMENT.fullmatch(path.name)) for path in names)
+    found = ((path, _SEGMENT.fullmatch(path.name)) for path in paths)
     segments = tuple(Segment(path, int(match[1])) for path, match in found if match)
-    found = ((path, _CHECKPOINT.fullmatch(path.name)) for path in names)
+    found = ((path, _CHECKPOINT.fullmatch(path.name)) for path in paths)
     checkpoints = tuple(
         Checkpoint(path, int(match[1]), int(match[2])) for path, match in found if match and int(match[1])
     )
     if not segments and not checkpoints:
         raise ConfigError(f"{folder} contains no metadata log: no segment or checkpoint was found")
-    return MetadataFiles(place, segments, checkpoints, _cluster_id(place.parent / "meta.properties"))
+    return MetadataFiles(log_dir, segments, checkpoints, _read_cluster_id(log_dir.parent / "meta.properties"))
 
 
 def read_file(path: Path) -> bytes:
@@ -106,18 +106,18 @@ def look_through(data: bytes, ends: set[int]) -> SegmentSpan:
     Nothing but the headers is validated. `ends` lists the end offsets whose append times are wanted.
     """
     position, first_at, last_at, last_offset, marks = 0, 0.0, 0.0, -1, dict[int, float]()
-    while position + _LEAST <= len(data):
-        base, length = _START.unpack_from(data, position)
-        after = position + _START.size + length
-        if base < 0 or length < _LEAST - _START.size or after > len(data):
+    while position + _MIN_BATCH_BYTES <= len(data):
+        base, length = _BATCH_PREFIX.unpack_from(data, position)
+        next_position = position + _BATCH_PREFIX.size + length
+        if base < 0 or length < _MIN_BATCH_BYTES - _BATCH_PREFIX.size or next_position > len(data):
             break
-        delta, _, newest = _REST.unpack_from(data, position + _REST_AT)
+        delta, _, max_timestamp = _DELTA_AND_TIMESTAMPS.unpack_from(data, position + _DELTA_POSITION)
         if last_offset < 0:
-            first_at = newest / 1000
-        last_offset, last_at = base + delta, max(last_at, newest / 1000)
+            first_at = max_timestamp / 1000
+        last_offset, last_at = base + delta, max(last_at, max_timestamp / 1000)
         if last_offset + 1 in ends:
             marks[last_offset + 1] = last_at
-        position = after
+        position = next_position
     return SegmentSpan(last_offset, first_at, last_at, marks)
 
 
@@ -134,7 +134,7 @@ def batches_from(data: bytes, offset: int) -> Iterator[LogBatch]:
             yield batch
 
 
-def _cluster_id(path: Path) -> str | None:
+def _read_cluster_id(path: Path) -> str | None:
     """Return `cluster.id` from a properties file, or None if it cannot be read."""
     try:
         entry = read_properties(path).get("cluster.id")

@@ -36,7 +36,7 @@ from ktui.adapters.recordings.rates_state import RatesState
 PROGRAM: Final = "kafka"
 
 
-class _Start(NamedTuple):
+class _StartPoint(NamedTuple):
     """A point at which playback can start: a checkpoint, or an empty cluster if `checkpoint` is None."""
 
     at: float
@@ -52,18 +52,18 @@ class MetadataFolder:
 
     def __init__(self, folder: Path) -> None:
         self._files = find_files(folder)
-        self._lost: dict[int, str] = {}
+        self._corruption: dict[int, str] = {}
         """The corruption messages, by log offset."""
         self._is_cut_short = False
         self._last_offset = -1
         self._first_at = self._ends_at = 0.0
-        self._starts = self._found(self._files)
+        self._starts = self._find_start_points(self._files)
         if not self._starts:
             raise ConfigError(
                 f"{folder}: the log starts at offset {self._files.segments[0].base_offset:,}, and there is no "
                 "checkpoint for the earlier records"
             )
-        self._moments = [start.at for start in self._starts]
+        self._start_times = [start.at for start in self._starts]
 
     @property
     def name(self) -> str:
@@ -71,7 +71,7 @@ class MetadataFolder:
 
     @property
     def begins_at(self) -> float:
-        return self._moments[0]
+        return self._start_times[0]
 
     @property
     def ends_at(self) -> float:
@@ -80,32 +80,34 @@ class MetadataFolder:
     @property
     def damage(self) -> str | None:
         """Return a description of the corruption found so far, or None if there is none."""
-        if not self._lost:
+        if not self._corruption:
             return None
-        return f"{self._files.folder}: " + "; ".join(self._lost[offset] for offset in sorted(self._lost))
+        return f"{self._files.folder}: " + "; ".join(
+            self._corruption[offset] for offset in sorted(self._corruption)
+        )
 
     @property
     def is_damaged(self) -> bool:
         """Return whether more is lost than a final batch that was still being written."""
-        return any(offset <= self._last_offset for offset in self._lost)
+        return any(offset <= self._last_offset for offset in self._corruption)
 
     def chapter_at(self, at: float) -> float:
         """Return the time of the last start point at or before `at`, or of the first if there is none."""
-        return self._moments[max(0, bisect_right(self._moments, at) - 1)]
+        return self._start_times[max(0, bisect_right(self._start_times, at) - 1)]
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
         """Yield the steps from the start point at `chapter_at`, resuming at the next checkpoint after corruption."""
-        number = max(0, bisect_right(self._moments, chapter_at) - 1)
-        while number is not None and number < len(self._starts):
-            lost_from = yield from self._from(self._starts[number])
-            if lost_from is None:
+        index = max(0, bisect_right(self._start_times, chapter_at) - 1)
+        while index is not None and index < len(self._starts):
+            lost_offset = yield from self._steps_from(self._starts[index])
+            if lost_offset is None:
                 return
-            beyond = (n for n, start in enumerate(self._starts) if start.offset > lost_from)
-            number = next(beyond, len(self._starts))
+            later_starts = (n for n, start in enumerate(self._starts) if start.offset > lost_offset)
+            index = next(later_starts, len(self._starts))
 
     # Indexing
 
-    def _found(self, files: MetadataFiles) -> list[_Start]:
+    def _find_start_points(self, files: MetadataFiles) -> list[_StartPoint]:
         """Scan the batch headers of all segments, and return the points at which playback can start.
 
         The scan also records the time range and the last offset of the log.
@@ -119,30 +121,30 @@ class MetadataFolder:
             self._first_at = self._first_at or span.first_at
             marks |= {end: max(at, self._ends_at) for end, at in span.marks.items()}
             self._last_offset, self._ends_at = span.last_offset, max(self._ends_at, span.last_at)
-        starts: list[_Start] = []
+        starts: list[_StartPoint] = []
         if files.segments and files.segments[0].base_offset == 0 and self._first_at:
-            starts.append(_Start(self._first_at, 0, None))
+            starts.append(_StartPoint(self._first_at, 0, None))
         for checkpoint in files.checkpoints:
-            at = marks.get(checkpoint.end_offset) or _made_at(checkpoint)
+            at = marks.get(checkpoint.end_offset) or _read_creation_time(checkpoint)
             if at is not None:
                 starts.append(
-                    _Start(max(at, starts[-1].at) if starts else at, checkpoint.end_offset, checkpoint)
+                    _StartPoint(max(at, starts[-1].at) if starts else at, checkpoint.end_offset, checkpoint)
                 )
         return starts
 
     # Playback
 
-    def _from(self, start: _Start) -> Generator[Step, None, int | None]:
+    def _steps_from(self, start: _StartPoint) -> Generator[Step, None, int | None]:
         """Yield all steps from a start point. Return the offset at which data is lost, or None at the end of the log."""
         image = MetadataImage()
         try:
             if start.checkpoint is not None:
-                _load(image, start.checkpoint)
+                _load_checkpoint(image, start.checkpoint)
         except Damaged as damage:
             assert start.checkpoint is not None
-            yield self._broken(start.offset, start.at, f"{start.checkpoint.path.name}: {damage}")
+            yield self._record_corruption(start.offset, start.at, f"{start.checkpoint.path.name}: {damage}")
             return start.offset
-        yield self._opening(image, start)
+        yield self._build_chapter_state(image, start)
         at, offset = start.at, start.offset
         for segment in self._segments_from(offset):
             try:
@@ -154,7 +156,7 @@ class MetadataFolder:
                     if events:
                         yield Happened(at, events)
             except Damaged as damage:
-                yield self._broken(offset, at, f"{segment.path.name}: {damage}")
+                yield self._record_corruption(offset, at, f"{segment.path.name}: {damage}")
                 return offset
         return None
 
@@ -164,7 +166,7 @@ class MetadataFolder:
         first = max(0, bisect_right([segment.base_offset for segment in segments], offset) - 1)
         yield from segments[first:]
 
-    def _opening(self, image: MetadataImage, start: _Start) -> Opening:
+    def _build_chapter_state(self, image: MetadataImage, start: _StartPoint) -> Opening:
         """Build the initial state for a start point from a metadata image."""
         stamp = Stamp(SourceName.METADATA_LOG, start.at, start.at, start.offset - 1)
         events = at_once(image.whole(stamp))
@@ -178,14 +180,16 @@ class MetadataFolder:
             SourceHealth(),
         )
 
-    def _broken(self, offset: int, at: float, why: str) -> Lost:
+    def _record_corruption(self, offset: int, at: float, reason: str) -> Lost:
         """Record corruption at `offset`, and return the step that reports it."""
-        when = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
-        self._lost[offset] = f"corrupt at offset {offset:,}, after {when}: {why}"
-        return Lost(at, f"the metadata log is corrupt at offset {offset:,}; changes after {when} are lost")
+        timestamp = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
+        self._corruption[offset] = f"corrupt at offset {offset:,}, after {timestamp}: {reason}"
+        return Lost(
+            at, f"the metadata log is corrupt at offset {offset:,}; changes after {timestamp} are lost"
+        )
 
 
-def _load(image: MetadataImage, checkpoint: Checkpoint) -> None:
+def _load_checkpoint(image: MetadataImage, checkpoint: Checkpoint) -> None:
     """Load a checkpoint into `image`. Raises `Damaged` if the checkpoint is incomplete."""
     last: LogBatch | None = None
     for last in batches_from(read_file(checkpoint.path), 0):
@@ -194,7 +198,7 @@ def _load(image: MetadataImage, checkpoint: Checkpoint) -> None:
         raise Damaged(0, "the checkpoint is truncated")
 
 
-def _made_at(checkpoint: Checkpoint) -> float | None:
+def _read_creation_time(checkpoint: Checkpoint) -> float | None:
     """Return the time at which a checkpoint was created, or None if it cannot be read."""
     try:
         return next(

@@ -28,11 +28,11 @@ def join(document: Any, blobs: Sequence[bytes]) -> bytes:
 def split(payload: bytes) -> tuple[Any, list[bytes]]:
     """Split a frame payload into its JSON document and blobs. Raises ProtocolError if it is malformed."""
     try:
-        text_size, number = struct.unpack_from("<II", payload)
-        sizes = struct.unpack_from(f"<{number}I", payload, 8) if number <= len(payload) // 4 else None
-        if sizes is None or 8 + 4 * number + text_size + sum(sizes) != len(payload):
+        text_size, blob_count = struct.unpack_from("<II", payload)
+        sizes = struct.unpack_from(f"<{blob_count}I", payload, 8) if blob_count <= len(payload) // 4 else None
+        if sizes is None or 8 + 4 * blob_count + text_size + sum(sizes) != len(payload):
             raise ProtocolError("the sizes in a frame do not add up")
-        start = 8 + 4 * number
+        start = 8 + 4 * blob_count
         document = json.loads(payload[start : start + text_size])
     except (struct.error, ValueError) as error:
         raise ProtocolError(f"a frame cannot be read: {error}") from error

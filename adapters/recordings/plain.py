@@ -53,32 +53,32 @@ def from_plain(plain: Plain, hint: type[T]) -> T:
 def codec(hint: Any) -> Codec:
     """Return the codec for a type hint. Raises TypeError if the type cannot be recorded."""
     if hint in _SCALARS or hint is type(None):
-        return Codec(_same, _checked(hint))
+        return Codec(_identity, _scalar_decoder(hint))
     origin = get_origin(hint)
     if origin in (Union, types.UnionType):
-        return _optional(get_args(hint))
+        return _union_codec(get_args(hint))
     if origin is tuple:
-        return _tuple(get_args(hint))
+        return _tuple_codec(get_args(hint))
     if isinstance(origin, type) and issubclass(origin, Mapping):
-        return _mapping(*map(codec, get_args(hint)))
+        return _mapping_codec(*map(codec, get_args(hint)))
     if isinstance(origin, type) and issubclass(origin, Sequence | Collection):
-        return _sequence(codec(get_args(hint)[0]))
+        return _sequence_codec(codec(get_args(hint)[0]))
     if isinstance(hint, type) and issubclass(hint, Enum):
         return Codec(lambda value: value.value, cache(hint))
     if dataclasses.is_dataclass(hint):
-        return _dataclass(hint)
+        return _dataclass_codec(hint)
     if isinstance(hint, type) and issubclass(hint, tuple) and hasattr(hint, "_fields"):
         hints = get_type_hints(hint).items()
-        write, read = _parts([_field_codec(hint, name, each) for name, each in hints])
+        write, read = _fixed_tuple_codec([_field_codec(hint, name, field_hint) for name, field_hint in hints])
         return Codec(write, lambda plain: hint(*read(plain)))
     raise TypeError(f"values of {hint} cannot be recorded")
 
 
-def _same(value: Any) -> Any:
+def _identity(value: Any) -> Any:
     return value
 
 
-def _checked(kind: type) -> Callable[[Plain], Any]:
+def _scalar_decoder(kind: type) -> Callable[[Plain], Any]:
     """Return a decoder that passes values of type `kind` through, and raises TypeError for others."""
     allowed = (int, float) if kind is float else kind
 
@@ -91,55 +91,55 @@ def _checked(kind: type) -> Callable[[Plain], Any]:
     return read
 
 
-def _optional(members: tuple[Any, ...]) -> Codec:
+def _union_codec(members: tuple[Any, ...]) -> Codec:
     """Return the codec for a union type.
 
     Supported unions are one type or None, scalars that JSON itself distinguishes, and dataclasses, which are
     tagged with their names. Raises TypeError for any other union.
     """
-    wanted = [member for member in members if member is not type(None)]
-    if len(wanted) == 1:
-        inner = codec(wanted[0])
+    value_types = [member for member in members if member is not type(None)]
+    if len(value_types) == 1:
+        inner = codec(value_types[0])
         return Codec(
             lambda value: None if value is None else inner.write(value),
             lambda plain: None if plain is None else inner.read(plain),
         )
-    if all(member in _SCALARS for member in wanted):
-        return Codec(_same, _same)
-    if len(wanted) < len(members) or not all(map(dataclasses.is_dataclass, wanted)):
+    if all(member in _SCALARS for member in value_types):
+        return Codec(_identity, _identity)
+    if len(value_types) < len(members) or not all(map(dataclasses.is_dataclass, value_types)):
         raise TypeError(f"one of {members} cannot be recorded")
-    names = {member: STORED_NAMES.get(member, member.__name__) for member in wanted}
-    named = {name: codec(member) for member, name in names.items()}
+    names = {member: STORED_NAMES.get(member, member.__name__) for member in value_types}
+    codecs_by_name = {name: codec(member) for member, name in names.items()}
     return Codec(
-        lambda value: [names[type(value)], named[names[type(value)]].write(value)],
-        lambda plain: named[plain[0]].read(plain[1]),
+        lambda value: [names[type(value)], codecs_by_name[names[type(value)]].write(value)],
+        lambda plain: codecs_by_name[plain[0]].read(plain[1]),
     )
 
 
-def _tuple(members: tuple[Any, ...]) -> Codec:
+def _tuple_codec(members: tuple[Any, ...]) -> Codec:
     """Return the codec for a fixed-length or variable-length tuple with these type arguments."""
     if len(members) == 2 and members[1] is ...:
-        return _sequence(codec(members[0]))
-    return _parts([codec(member) for member in members])
+        return _sequence_codec(codec(members[0]))
+    return _fixed_tuple_codec([codec(member) for member in members])
 
 
-def _parts(parts: Sequence[Codec]) -> Codec:
+def _fixed_tuple_codec(parts: Sequence[Codec]) -> Codec:
     """Return the codec for a fixed-length tuple, given the codec of each element."""
     return Codec(
-        lambda value: [part.write(each) for part, each in zip(parts, value, strict=True)],
-        lambda plain: tuple(part.read(each) for part, each in zip(parts, plain, strict=True)),
+        lambda value: [part.write(item) for part, item in zip(parts, value, strict=True)],
+        lambda plain: tuple(part.read(item) for part, item in zip(parts, plain, strict=True)),
     )
 
 
-def _sequence(inner: Codec) -> Codec:
+def _sequence_codec(inner: Codec) -> Codec:
     """Return a codec that encodes a sequence as a list and decodes it as a tuple."""
     write, read = inner
-    if write is _same:
+    if write is _identity:
         return Codec(list, lambda plain: tuple(map(read, plain)))
     return Codec(lambda value: list(map(write, value)), lambda plain: tuple(map(read, plain)))
 
 
-def _mapping(key: Codec, value: Codec) -> Codec:
+def _mapping_codec(key: Codec, value: Codec) -> Codec:
     """Return a codec that encodes a mapping as a list of key-value pairs."""
     return Codec(
         lambda mapping: [[key.write(k), value.write(v)] for k, v in mapping.items()],
@@ -156,8 +156,10 @@ def _field_codec(owner: type, name: str, hint: Any) -> Codec:
         return codec(hint)
     if (owner, name) not in PORTABLE_BYTES:
         return Codec(
-            _refusal(f"{owner.__name__}.{name} is bytes that may mean something else in another process"),
-            _same,
+            _rejecting_encoder(
+                f"{owner.__name__}.{name} is bytes that may mean something else in another process"
+            ),
+            _identity,
         )
     return Codec(
         lambda value: None if value is None else _BYTES.write(value),
@@ -165,17 +167,17 @@ def _field_codec(owner: type, name: str, hint: Any) -> Codec:
     )
 
 
-def _refusal(sentence: str) -> Callable[[Any], Plain]:
+def _rejecting_encoder(message: str) -> Callable[[Any], Plain]:
     """Return an encoder that always raises TypeError with `message`."""
 
     def write(value: Any) -> Plain:
         """Raise TypeError, because the value cannot be recorded."""
-        raise TypeError(sentence)
+        raise TypeError(message)
 
     return write
 
 
-def _dataclass(kind: Any) -> Codec:
+def _dataclass_codec(kind: Any) -> Codec:
     """Return the codec for a dataclass. It omits default values and the fields in `NEVER_WRITTEN`."""
     hints = get_type_hints(kind)
     fields = [field for field in dataclasses.fields(kind) if field.init]
@@ -185,8 +187,12 @@ def _dataclass(kind: Any) -> Codec:
 
     def write(value: Any) -> Plain:
         """Encode the fields that differ from their defaults as a dict."""
-        given = ((name, getattr(value, name), each) for name, each in codecs.items())
-        return {name: each.write(part) for name, part, each in given if not _is_default(part, defaults[name])}
+        entries = ((name, getattr(value, name), field_codec) for name, field_codec in codecs.items())
+        return {
+            name: field_codec.write(part)
+            for name, part, field_codec in entries
+            if not _is_default(part, defaults[name])
+        }
 
     def read(plain: Plain) -> Any:
         """Build the dataclass from a dict, ignoring unknown fields."""

@@ -42,14 +42,14 @@ HOLE_S: Final = 30.0
 """The shortest gap in a recording that playback jumps over."""
 
 
-class _Seen(NamedTuple):
+class _ComparableState(NamedTuple):
     """The parts of the replayed state that are compared to detect a change."""
 
     snapshot: ClusterSnapshot
     wrong: frozenset[str]
     """The keys of the recorded problems."""
 
-    def differs(self, before: _Seen) -> bool:
+    def differs(self, before: _ComparableState) -> bool:
         """Return whether the problems or the snapshot have changed significantly since `before`."""
         return self.wrong != before.wrong or is_change(before.snapshot, self.snapshot)
 
@@ -72,19 +72,19 @@ class Player:
         self.shown = ShownState()
         """The groups, connectors and problems at the playback time."""
         self._rates = RatesState()
-        self._view: RatesView | None = EMPTY_VIEW
+        self._rates_snapshot: RatesView | None = EMPTY_VIEW
         self._steps: Iterator[Step] = iter(())
         self._next: Step | None = None
         self._last_at = self.at
         """The time of the last step that was played."""
-        self._lost: str | None = None
-        self._known: frozenset[str] | None = None
+        self._loss_reason: str | None = None
+        self._known_problems: frozenset[str] | None = None
         """The problems that existed when a search for the next problem was interrupted."""
         self.lacks_past = False
         """Whether the timeline is missing earlier events that `recall` would load."""
         self.unknown = 0
         """The number of played events whose type this version does not know."""
-        self._begin(tape.begins_at)
+        self._start_at(tape.begins_at)
 
     # Current state
 
@@ -94,9 +94,9 @@ class Player:
 
     def rates(self) -> RatesView:
         """Return the current rates. The same object is returned until they change."""
-        if self._view is None:
-            self._view = self._rates.view() if self._rates.at else EMPTY_VIEW
-        return self._view
+        if self._rates_snapshot is None:
+            self._rates_snapshot = self._rates.view() if self._rates.at else EMPTY_VIEW
+        return self._rates_snapshot
 
     @property
     def is_at_end(self) -> bool:
@@ -116,8 +116,8 @@ class Player:
 
         The value keeps growing during gaps in the recording.
         """
-        told_s = self.pulse.silent_s
-        return None if told_s is None else told_s + max(0.0, self.at - self._pulse_at)
+        recorded_s = self.pulse.silent_s
+        return None if recorded_s is None else recorded_s + max(0.0, self.at - self._pulse_at)
 
     def timeline(self) -> TimelineView:
         """Return the events since the chapter at which playback started.
@@ -131,18 +131,18 @@ class Player:
     def play_until(self, at: float) -> None:
         """Play all steps up to the time `at`."""
         while self._next is not None and self._next.at <= at:
-            self._take()
+            self._play_next_step()
         self.at = max(self.at, min(at, self.tape.ends_at))
-        self._known = None
-        self._settle()
+        self._known_problems = None
+        self._flush_timeline()
 
     def step(self) -> bool:
         """Advance to the next significant change, and return whether there was one."""
-        before = self._seen()
+        before = self._comparable_state()
         while self._next is not None:
-            self._take()
-            if self._seen().differs(before):
-                self._stand()
+            self._play_next_step()
+            if self._comparable_state().differs(before):
+                self._stop_at_last_step()
                 return True
         self.at = self.tape.ends_at
         return False
@@ -153,20 +153,20 @@ class Player:
         Return True if a problem was found, False at the end of the tape, or None if the step limit was reached.
         Call the method again to continue the search.
         """
-        known = self._seen().troubles() if self._known is None else self._known
+        known = self._comparable_state().troubles() if self._known_problems is None else self._known_problems
         for _ in range(most):
             if self._next is None:
-                self.at, self._known = self.tape.ends_at, None
+                self.at, self._known_problems = self.tape.ends_at, None
                 return False
             snapshot, problems = self.snapshot, self.shown.problems()
-            self._take()
+            self._play_next_step()
             is_same = self.snapshot is snapshot and self.shown.problems() is problems
-            now = known if is_same else self._seen().troubles()
-            if not now <= known:
-                self._stand()
+            current = known if is_same else self._comparable_state().troubles()
+            if not current <= known:
+                self._stop_at_last_step()
                 return True
-            known = now
-        self.at, self._known = self._last_at, known
+            known = current
+        self.at, self._known_problems = self._last_at, known
         return None
 
     def go_to_first_broker(self) -> None:
@@ -177,11 +177,11 @@ class Player:
         if self.snapshot.brokers:
             return
         while self._next is not None:
-            self._take()
+            self._play_next_step()
             if any(broker.state is BrokerState.UP for broker in self.snapshot.brokers):
-                self._stand()
+                self._stop_at_last_step()
                 return
-        self._begin(self.tape.begins_at)
+        self._start_at(self.tape.begins_at)
 
     def seek(self, at: float, *, with_past: bool = True) -> None:
         """Jump forward or back to the time `at`.
@@ -189,130 +189,134 @@ class Player:
         Without `with_past`, the jump is fast, and the earlier timeline events are left for `recall` to load.
         """
         at = min(max(at, self.tape.begins_at), self.tape.ends_at)
-        own = self.tape.chapter_at(at)
-        first = self.tape.chapter_at(at - WARM_S)
-        is_far = at < self.at or first > self._last_at or own > self._last_at + NEAR_S
-        if is_far and (with_past or first == own or not self._begins_at(own)):
-            self._begin(first, own)
+        target_chapter = self.tape.chapter_at(at)
+        history_chapter = self.tape.chapter_at(at - WARM_S)
+        is_far = at < self.at or history_chapter > self._last_at or target_chapter > self._last_at + NEAR_S
+        if is_far and (
+            with_past or history_chapter == target_chapter or not self._try_start_at(target_chapter)
+        ):
+            self._start_at(history_chapter, target_chapter)
         self.play_until(at)
 
-    def _begins_at(self, chapter_at: float) -> bool:
+    def _try_start_at(self, chapter_at: float) -> bool:
         """Start at a chapter without loading earlier events, and return whether that succeeded.
 
         It fails if the chapter's state is corrupt. The state must then be rebuilt from the previous chapter.
         """
         with suppress(ProtocolError):
-            self._begin(chapter_at)
+            self._start_at(chapter_at)
             self.lacks_past = self.at == chapter_at
         return self.lacks_past
 
     def recall(self) -> None:
         """Load the timeline events from before the current chapter, keeping the playback time."""
         at = self.at
-        self._begin(self.tape.chapter_at(at - WARM_S), self.tape.chapter_at(at))
+        self._start_at(self.tape.chapter_at(at - WARM_S), self.tape.chapter_at(at))
         self.play_until(at)
 
     def step_back(self) -> bool:
         """Go back to the previous significant change, and return whether there was one."""
-        end, looked_back_s = self.at, NEAR_S
-        changed_at = self._last_change(end - looked_back_s, end)
-        while changed_at is None and end - looked_back_s > self.tape.begins_at:
-            looked_back_s *= 2
-            changed_at = self._last_change(end - looked_back_s, end)
+        end, window_s = self.at, NEAR_S
+        changed_at = self._find_last_change(end - window_s, end)
+        while changed_at is None and end - window_s > self.tape.begins_at:
+            window_s *= 2
+            changed_at = self._find_last_change(end - window_s, end)
         # The search played past the target, so make the seek start over.
         self.at = end
         self.seek(self.tape.begins_at if changed_at is None else changed_at)
         return changed_at is not None
 
-    def _last_change(self, start: float, end: float) -> float | None:
+    def _find_last_change(self, start: float, end: float) -> float | None:
         """Replay from the chapter that contains `start`, and return the time of the last change before `end`,
         or None.
         """
-        self._begin(self.tape.chapter_at(start))
-        before, changed_at = self._seen(), None
+        self._start_at(self.tape.chapter_at(start))
+        before, changed_at = self._comparable_state(), None
         while self._next is not None and self._next.at < end:
-            self._take()
-            if (now := self._seen()).differs(before):
-                before, changed_at = now, self._last_at
+            self._play_next_step()
+            if (current := self._comparable_state()).differs(before):
+                before, changed_at = current, self._last_at
         return changed_at
 
-    def _seen(self) -> _Seen:
+    def _comparable_state(self) -> _ComparableState:
         """Return the current snapshot and problem keys, for detecting a change."""
         problems = self.shown.problems()
-        return _Seen(self.snapshot, frozenset(each.key for each in (problems.wrong if problems else ())))
+        return _ComparableState(
+            self.snapshot, frozenset(problem.key for problem in (problems.wrong if problems else ()))
+        )
 
-    def _stand(self) -> None:
+    def _stop_at_last_step(self) -> None:
         """Set the playback time to the last step that was played, and reset the problem search."""
-        self.at, self._known = self._last_at, None
+        self.at, self._known_problems = self._last_at, None
 
     # Steps
 
-    def _begin(self, chapter_at: float, in_full_at: float = 0.0) -> None:
+    def _start_at(self, chapter_at: float, in_full_at: float = 0.0) -> None:
         """Restart playback at a chapter and load its state, skimming until `in_full_at`.
 
         Raises ProtocolError if no state can be read.
         """
         self._steps = self.tape.steps(chapter_at, in_full_at)
-        self._lost, self._last_at, self.lacks_past = None, chapter_at, False
+        self._loss_reason, self._last_at, self.lacks_past = None, chapter_at, False
         self._next = next(self._steps, None)
         while self._next is not None and not isinstance(self._next, Opening):
-            self._take()
+            self._play_next_step()
         if self._next is None:
             raise ProtocolError(self.tape.damage or f"{self.tape.name} contains no readable data")
-        self._take(is_first=True)
-        self.at, self._known = self._last_at, None
+        self._play_next_step(is_first=True)
+        self.at, self._known_problems = self._last_at, None
 
-    def _take(self, *, is_first: bool = False) -> None:
+    def _play_next_step(self, *, is_first: bool = False) -> None:
         """Apply the next step to the replayed state, and read the step after it."""
         step = self._next
         assert step is not None
         before_at, self._last_at = self._last_at, step.at
         match step:
             case Opening():
-                self._open(step, None if is_first else before_at)
+                self._load_chapter_state(step, None if is_first else before_at)
             case CaughtUp(opening=opening):
                 self._catch_up(opening)
             case Batch(events=events):
                 self.unknown += step.unknown
                 self.reducer.apply(events)
             case RatesMoment():
-                self._move(step)
+                self._apply_rates(step)
             case ShownMoment():
-                self._show(step)
+                self._apply_derived(step)
             case HealthRecorded(pulse=pulse):
                 self.pulse, self._pulse_at = pulse, step.at
             case Broken(sentence=sentence):
-                self._lost = sentence
-        self._settle()
+                self._loss_reason = sentence
+        self._flush_timeline()
         self._next = next(self._steps, None)
         if isinstance(step, Batch) and isinstance(self._next, ShownMoment) and self._next.at == step.at:
-            self._take()  # never stop between events and the problems they cause
+            self._play_next_step()  # never stop between events and the problems they cause
 
-    def _settle(self) -> None:
+    def _flush_timeline(self) -> None:
         """Publish the timeline's delayed events once they are due."""
         due = self.reducer.timeline.due
         if due is not None and due <= max(self.at, self._last_at):
             self.reducer.settle()
 
-    def _move(self, step: RatesMoment) -> None:
+    def _apply_rates(self, step: RatesMoment) -> None:
         """Apply a rates delta. A decoding error is saved and reported as lost data."""
         try:
             step.apply(self._rates)
         except ProtocolError as error:
-            self._lost = str(error)
-        self._view = None
+            self._loss_reason = str(error)
+        self._rates_snapshot = None
 
-    def _show(self, step: ShownMoment) -> None:
+    def _apply_derived(self, step: ShownMoment) -> None:
         """Apply changes to groups, connectors and problems. A decoding error is saved and reported as lost data."""
         before = self.shown.connectors().connectors
         try:
             self.shown.take(step.written, step.blobs)
         except ProtocolError as error:
-            self._lost = str(error)
+            self._loss_reason = str(error)
         if self.shown.connectors().connectors is not before:
-            self._tell_connectors(step.at)
+            self._report_connectors(step.at)
 
-    def _tell_connectors(self, at: float) -> None:
+    def _report_connectors(self, at: float) -> None:
         """Pass the connectors to the timeline, so that it shows failures and recoveries as it did live."""
         connectors = self.shown.connectors().connectors
         if connectors is not None:
@@ -324,25 +328,28 @@ class Player:
         memory = opening.memory
         snapshot = self.reducer.apply([event for event in memory.events if isinstance(event, SKIPPED)])
         self.reducer.snapshot = replace(snapshot, revision=memory.revision, taken_at=memory.taken_at)
-        self._take_views(opening)
+        self._load_side_state(opening)
 
-    def _take_views(self, opening: Opening) -> None:
+    def _load_side_state(self, opening: Opening) -> None:
         """Load the rates, connection health, groups, connectors and problems from a chapter's state."""
-        self._rates, self._view = opening.rates, None
+        self._rates, self._rates_snapshot = opening.rates, None
         self.pulse, self._pulse_at = opening.pulse, opening.at
         self.shown = opening.shown
-        self._tell_connectors(opening.at)
+        self._report_connectors(opening.at)
 
-    def _open(self, opening: Opening, last_at: float | None) -> None:
+    def _load_chapter_state(self, opening: Opening, last_at: float | None) -> None:
         """Replace the replayed state with a chapter's state, and report any gap or lost data before it."""
         self.reducer = Reducer.recalling(opening.memory, Timeline(clock=lambda: max(self.at, self._last_at)))
-        self._take_views(opening)
-        if last_at is None and self._lost is None:
+        self._load_side_state(opening)
+        if last_at is None and self._loss_reason is None:
             return
         since = self.tape.begins_at if last_at is None else last_at
-        reason = self._lost or f"nothing was recorded between {_when(since)} and {_when(opening.at)}"
-        self._lost = None
-        self.reducer.apply([Gap(Stamp(_source(self.snapshot), opening.at), reason)])
+        reason = (
+            self._loss_reason
+            or f"nothing was recorded between {_format_utc(since)} and {_format_utc(opening.at)}"
+        )
+        self._loss_reason = None
+        self.reducer.apply([Gap(Stamp(_primary_source(self.snapshot), opening.at), reason)])
 
 
 def is_change(before: ClusterSnapshot, after: ClusterSnapshot) -> bool:
@@ -378,11 +385,11 @@ def troubles(snapshot: ClusterSnapshot) -> frozenset[str]:
     return frozenset(found)
 
 
-def _source(snapshot: ClusterSnapshot) -> SourceName:
+def _primary_source(snapshot: ClusterSnapshot) -> SourceName:
     """Return the snapshot's first source, or polling if it has none."""
     return SourceName(snapshot.sources[0]) if snapshot.sources else SourceName.POLL
 
 
-def _when(at: float) -> str:
+def _format_utc(at: float) -> str:
     """Format a timestamp as ISO 8601 in UTC."""
     return datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")

@@ -61,8 +61,8 @@ class Moments(Generic[K]):
         for values in (self.now, self.shown):
             values.extend([nan] * (size - len(values)))
         self.shown = self.shown[:]
-        for slot, value, number in changed:
-            self.now[slot], self.shown[slot] = value, number
+        for slot, value, displayed in changed:
+            self.now[slot], self.shown[slot] = value, displayed
         limits = limits_for(TIERS, size, room)
         for _ in self.frames.push(Frame(at, clock, self.now[:]), limits):
             pass
@@ -105,8 +105,8 @@ class RatesState:
         other topics.
         """
         self.partitions = {
-            name: (*self.partitions.get(name, ())[-MOMENTS + 1 :], Frame(at, clock, of_topic))
-            for name, of_topic in values.items()
+            name: (*self.partitions.get(name, ())[-MOMENTS + 1 :], Frame(at, clock, partition_values))
+            for name, partition_values in values.items()
         }
 
     def view(self) -> RatesView:

@@ -157,7 +157,7 @@ def test_checkpoints_are_chapters_and_tell_the_same(folder: Folder) -> None:
     assert isinstance(from_there, Opening)
     whole, part = Player(tape), Player(tape)
     whole.seek(BEGAN + 45)
-    part._begin(BEGAN + 40)
+    part._start_at(BEGAN + 40)
     assert isr(whole.snapshot) == isr(part.snapshot)
     assert states(whole.snapshot) == states(part.snapshot)
 
@@ -217,7 +217,7 @@ def test_a_checkpoint_that_is_not_whole_is_passed_over(folder: Folder) -> None:
     assert len(player.snapshot.topics) == 2
     assert [type(step) for step in tape.steps(folder.at)] == [Broken]
     with pytest.raises(AdapterError, match="checkpoint is truncated"):
-        player._begin(folder.at)
+        player._start_at(folder.at)
 
 
 @pytest.mark.parametrize("names", [[], ["orders-0.log", "x"], [f"{0:020}-{0:010}.checkpoint"]])
