@@ -1,4 +1,4 @@
-"""Takes what the feed takes, and writes it: once a second a frame, now and then a chapter."""
+"""The recorder, which writes a cluster's updates as one frame per second, and periodically starts a new chapter."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ from ktui.frozen import frozen
 log = logging.getLogger(__name__)
 
 FRAME_S: Final = 1.0
-"""What was recorded reaches the file within this time."""
+"""The longest time before a recorded update reaches the file."""
 CHAPTER_LEAST_S: Final = 60.0
 CHAPTER_MOST_S: Final = 900.0
 SMALL_CHAPTER_S: Final = 240.0
 SMALL_STATE_BYTES: Final = 400_000
-"""Where states cost little, chapters are short: a jump plays its chapter from the beginning."""
+"""The state size up to which chapters are kept short, because a seek replays its chapter from the start."""
 CHAPTER_STATES: Final = 2
 """The length of a chapter as a multiple of its state's, so that states make up at most a third of a recording."""
 SYNC_S: Final = 15.0
@@ -37,23 +37,27 @@ SYNC_S: Final = 15.0
 
 @frozen
 class Progress:
-    """How far a recorder is."""
+    """The size, chapter count and write status of a recording in progress."""
 
     bytes: int
     chapters: int
     dropped_bytes: int
     failed: str | None
-    """Why nothing can be written now; None: it can."""
+    """The reason why writing currently fails, or None if it works."""
 
 
 class _Onward:
-    """A clock that goes on where it is set back: moments in a recording are found by their order."""
+    """A wall clock that keeps advancing when the system clock is set back.
+
+    Timestamps in a recording must be in order, because seeking relies on that.
+    """
 
     def __init__(self, clock: Callable[[], float], steady: Callable[[], float], at: float) -> None:
         self._clock, self._steady = clock, steady
         self._at, self._steady_at = at, steady()
 
     def __call__(self) -> float:
+        """Return the wall-clock time, or advance by the monotonic clock while the wall clock is behind."""
         now, steady_at = self._clock(), self._steady()
         self._at = now if now >= self._at else self._at + steady_at - self._steady_at
         self._steady_at = steady_at
@@ -61,7 +65,10 @@ class _Onward:
 
 
 class Recorder:
-    """Used on one thread. `events`, `rates` and `picture` are called with what comes, `beat` once a second."""
+    """A writer that encodes cluster updates as frames and chapters. It is not thread-safe.
+
+    Call `events`, `rates` and `picture` as updates arrive, and `beat` once per second.
+    """
 
     def __init__(
         self,
@@ -83,7 +90,7 @@ class Recorder:
         self._shown = ShownWriter()
         self._skimmer = Skimmer()
         self._batch_at: float | None = None
-        """Of events whose picture has not come yet."""
+        """The time of the last event batch, until the cluster state for that batch arrives."""
         self._chapter_at: float | None = None
         self._needs_chapter = True
         self._begins_anew = True
@@ -93,20 +100,23 @@ class Recorder:
         self._chapters = 0
 
     def events(self, events: Sequence[ClusterEvent]) -> None:
-        """A batch that has just been reduced."""
+        """Buffer a batch of events that has just been reduced."""
         if not self._needs_chapter:
             self._batch_at = self._clock()
             self._waiting.add_events(self._batch_at, events)
 
     def picture(self, picture: ClusterPicture) -> None:
-        """Its groups, connectors and problems; of the same moment as the events that it was made of."""
+        """Buffer the changes to groups, connectors and problems in a new cluster state.
+
+        They get the same timestamp as the events that produced the state.
+        """
         at, self._batch_at = self._batch_at or self._clock(), None
         written = self._shown.take(picture, [] if self._needs_chapter else self._waiting.blobs, at)
         if written and not self._needs_chapter:
             self._waiting.add_shown(at, written)
 
     def rates(self, view: RatesView) -> None:
-        """A new view of the rates."""
+        """Buffer the difference between a new rates snapshot and the previous one."""
         notes = [frames.changes() for frames in self._frames]
         if not self._needs_chapter:
             written = write_moment(view, self._rates, notes[0], notes[1], self._waiting.blobs)
@@ -114,7 +124,11 @@ class Recorder:
         self._rates = view
 
     def beat(self, pulse: SourceHealth) -> None:
-        """A second is over: write. WrongCluster when the file is about another cluster."""
+        """Write the buffered steps as a frame, and start a new chapter if one is due.
+
+        Call this once per second. Write errors are reported in `progress`. Raises `WrongCluster` if the file is
+        a recording of another cluster.
+        """
         now = self._clock()
         try:
             if not self._needs_chapter:
@@ -124,12 +138,13 @@ class Recorder:
                 self._begin_chapter(now, pulse)
             self._failed = None
         except OSError as error:
-            # What was not written is missing in the stream of this chapter: another one has to begin.
+            # The chapter's zlib stream now has a gap, so a new chapter must start.
             self._failed = error.strerror or str(error)
             self._needs_chapter = self._begins_anew = True
             self._waiting = StepsWriter()
 
     def _is_chapter_due(self, now: float) -> bool:
+        """Return whether a new chapter is required, or the current one is old or large enough to end."""
         if self._needs_chapter or self._chapter_at is None or self._file.needs_chapter(now):
             return True
         file, age_s = self._file, now - self._chapter_at
@@ -139,6 +154,7 @@ class Recorder:
         return age_s >= most_s or (age_s >= CHAPTER_LEAST_S and is_long)
 
     def _begin_chapter(self, now: float, pulse: SourceHealth) -> None:
+        """Free space and write the full state as a new chapter. Do nothing until the cluster has loaded."""
         reducer = self._reducer
         if not (reducer.snapshot.brokers_loaded or reducer.snapshot.is_loaded):
             return
@@ -151,6 +167,7 @@ class Recorder:
         self._skimmer = Skimmer()
 
     def _refuse_other_cluster(self, cluster_id: str | None) -> None:
+        """Raise `WrongCluster` if the file already holds a recording of another cluster."""
         earlier = self._file.cluster_id
         if earlier is not None and cluster_id is not None and cluster_id != earlier:
             raise WrongCluster(
@@ -158,6 +175,7 @@ class Recorder:
             )
 
     def _write(self, now: float) -> None:
+        """Write the buffered steps as one frame, and sync the file if that is due."""
         waiting, self._waiting = self._waiting, StepsWriter()
         self._file.add(now, waiting.payload(), is_routine=self._skimmer.is_routine(waiting.steps))
         if now - self._synced_at >= SYNC_S:
@@ -169,11 +187,11 @@ class Recorder:
         return Progress(self._file.size, self._chapters, self._dropped, self._failed)
 
     def close(self) -> None:
-        """Write what waits; the file is whole without."""
+        """Write the buffered steps and close the file. The file is valid even if this is never called."""
         try:
             if self._waiting and not self._needs_chapter:
                 self._write(self._clock())
                 self._file.sync()
         finally:
-            self._needs_chapter = True  # pictures may still come
+            self._needs_chapter = True  # updates may still arrive
             self._file.close()

@@ -1,4 +1,4 @@
-"""A recording that is read: what of it is whole is played, and where it breaks is told."""
+"""The reader for a recording file. It plays the intact parts and reports any corruption."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ MOST_RAW_BYTES: Final = 1 << 31
 
 
 class Recording:
-    """ConfigError, with a sentence, when the file is not a recording or nothing of it can be read."""
+    """A recording file that is open for playback.
+
+    Raises ConfigError if the file is not a recording or has no readable data.
+    """
 
     def __init__(self, path: Path) -> None:
         self._buffer = map_file(path)
@@ -28,7 +31,7 @@ class Recording:
         self.index = find(self._buffer, str(path))
         self._moments = [chapter.at for chapter in self.index.chapters]
         self._lost: dict[int, str] = {}
-        """Sentences by where in the file they belong to."""
+        """The corruption messages, by byte offset in the file."""
         if self.index.end < self.index.size:
             cut = self.index.size - self.index.end
             self._lost[self.index.end] = f"the last {cut} bytes are truncated or invalid"
@@ -36,7 +39,7 @@ class Recording:
 
     @property
     def name(self) -> str:
-        """ConfigError when no state can be read."""
+        """Return the name of the recorded cluster. Raises ConfigError if no state can be read."""
         if self._name is None:
             opening = next((s for s in self.steps(self.begins_at) if isinstance(s, Opening)), None)
             if opening is None:
@@ -45,7 +48,7 @@ class Recording:
         return self._name
 
     def cluster_id(self) -> str | None:
-        """Of the last chapter whose state can be read."""
+        """Return the cluster ID in the last chapter whose state can be read, or None if it is unknown."""
         for chapter in reversed(self.index.chapters):
             try:
                 events = self._opening(chapter, MOST_RAW_BYTES).memory.events
@@ -65,31 +68,36 @@ class Recording:
 
     @property
     def is_cut_short(self) -> bool:
-        """Whether the last frame is not whole: so the file of a recorder ends that was killed."""
+        """Return whether the last frame is incomplete, as happens when the recorder is killed."""
         return self.index.end < self.index.size
 
     @property
     def damage(self) -> str | None:
-        """As far as it has been read."""
+        """Return a description of the corruption found so far, or None if there is none."""
         if not self._lost:
             return None
         return f"{self._path}: " + "; ".join(self._lost[place] for place in sorted(self._lost))
 
     @property
     def is_damaged(self) -> bool:
-        """Whether something within is lost, as far as it has been read."""
+        """Return whether corruption other than a truncated end has been found so far."""
         return any(place != self.index.end for place in self._lost)
 
     def chapter_at(self, at: float) -> float:
+        """Return the start time of the chapter that contains `at`, or of the first chapter if `at` is earlier."""
         return self._moments[max(0, bisect_right(self._moments, at) - 1)]
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
+        """Yield the state of the chapter at `chapter_at` and all later steps, skimming until `in_full_at`."""
         yield from self.going_on(chapter_at, in_full_at, needs_opening=True)
 
     def going_on(
         self, chapter_at: float, in_full_at: float, *, needs_opening: bool
     ) -> Generator[Step, None, bool]:
-        """Like `steps`, also when the file before was just played; returns whether something is lost at the end."""
+        """Yield steps like `steps`, but omit the initial state unless it is needed.
+
+        This lets playback continue from the previous file. Return whether data is lost at the end.
+        """
         first = max(0, bisect_right(self._moments, chapter_at) - 1)
         chapters = self.index.chapters
         for number in range(first, len(chapters)):
@@ -103,7 +111,9 @@ class Recording:
     def _chapter(
         self, chapter: Chapter, end: int, in_full_at: float, *, needs_opening: bool
     ) -> Generator[Step, None, bool]:
-        """Its steps; returns whether what follows needs to begin with a state, because something is lost."""
+        """Yield the steps of one chapter. Return True if data was lost, so that the next chapter must load its
+        full state.
+        """
         header = frame_header(self._buffer, chapter.offset)
         if header is None:
             return True
@@ -124,7 +134,7 @@ class Recording:
     def _frames(
         self, place: int, end: int, at: float, skimmer: Skimmer | None
     ) -> Generator[Step, None, bool]:
-        """Their steps; returns whether something is lost."""
+        """Yield the steps in the frames between two byte offsets, and return whether data was lost."""
         stream = zlib.decompressobj()
         while place < end:
             header = frame_header(self._buffer, place)
@@ -143,6 +153,7 @@ class Recording:
         return False
 
     def _opening(self, chapter: Chapter, most: int) -> Opening:
+        """Decompress and decode a chapter's state. Raises ProtocolError or zlib.error if it is corrupt."""
         header = frame_header(self._buffer, chapter.offset)
         payload = None if header is None else payload_of(self._buffer, chapter.offset, header)
         if payload is None:
@@ -150,6 +161,7 @@ class Recording:
         return read_opening(chapter.at, zlib.decompressobj().decompress(payload, most))
 
     def _broken(self, place: int, at: float, why: str) -> Broken:
+        """Record corruption at a byte offset, and return the step that reports it."""
         when = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
         self._lost[place] = f"corrupt at byte {place}, after {when}: {why}"
         return Broken(at, f"the recording is corrupt at byte {place}; changes after {when} are lost")

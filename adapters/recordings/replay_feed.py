@@ -1,4 +1,4 @@
-"""A recording in the place of a cluster: what the console needs of a feed, and the buttons of a player."""
+"""A feed that supplies the console from a recording instead of a cluster, and adds playback controls."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ TICK_S: Final = 0.05
 LEAST_SPEED: Final = 0.25
 MOST_SPEED: Final = 1_024.0
 LATE_S: Final = 0.25
-"""More time than this between two ticks is not played: the machine slept, or a step took long."""
+"""The most time that is played per tick. A longer delay means that the machine slept or a step was slow."""
 
 
 class ReplayFeed:
-    """Made and used by the thread of the terminal; plays on its own."""
+    """A console feed that plays a tape on a background thread. The UI thread creates and controls it."""
 
     def __init__(
         self,
@@ -49,7 +49,7 @@ class ReplayFeed:
         self._loops = loops
         self._starts_at = player.at
         self._greeting = greeting
-        """What is said at the beginning."""
+        """The message that is shown when the replay starts."""
         self._orders: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._thread: threading.Thread | None = None
         self.screen = ScreenPriority()
@@ -59,78 +59,85 @@ class ReplayFeed:
         self._problems = ProblemWatch()
         self._readers_topic: str | None = None
         self._groups: tuple[GroupsView, str | None, GroupsView] = (EMPTY_GROUPS, None, EMPTY_GROUPS)
-        """As recorded, a topic, and the same with its readers."""
+        """A cache of the recorded groups, a topic, and the same groups with that topic's consumers added."""
         self._header: tuple[object, ...] = ()
-        """What was told of the replay itself."""
+        """The playback status that was last published."""
         self._silent_s = player.silent_s
         tape = player.tape
         self._playing = Playing(player.at, tape.begins_at, tape.ends_at, speed, is_running)
         self._told_at = time.monotonic()
 
-    # The feed
+    # Feed interface
 
     def start(self, on_picture: OnPicture, say: Callable[[str], None] = lambda sentence: None) -> None:
-        """Begin; both are called on the player's thread: with pictures, and with what came of a button."""
+        """Start the playback thread.
+
+        That thread calls `on_picture` with each new cluster state, and `say` with messages about playback
+        commands.
+        """
         self._on_picture, self._say = on_picture, say
         self._thread = threading.Thread(target=self._run, name="ktui-replay", daemon=True)
         self._thread.start()
 
     def stop(self, limit_s: float = 1.0) -> None:
+        """Stop the playback thread, waiting up to `limit_s` seconds for it to exit."""
         self._orders.put(None)
         if self._thread is not None:
             self._thread.join(limit_s)
 
     def look_at(self, topics: Collection[str]) -> None:
-        """Everything has been recorded already."""
+        """Do nothing, because all topics have already been recorded."""
 
     def pin(self, topics: Sequence[str]) -> None:
-        """Which partitions have a history was settled when it was recorded."""
+        """Do nothing, because the partitions with a history were chosen at recording time."""
 
     def refresh(self) -> None:
-        """There is nobody to ask."""
+        """Do nothing, because a replay has no cluster to query."""
 
     def wish(self) -> None:
-        """Nor to log in to."""
+        """Do nothing, because a replay has no authentication to retry."""
 
     def login_wait_s(self) -> float:
+        """Return 0, because a replay never waits to authenticate."""
         return 0.0
 
     def pace(self, factor: float) -> None:
-        """See `play_at`."""
+        """Do nothing. Use `play_at` to change the playback speed."""
 
     def heard_at(self) -> float | None:
-        """By this machine's `time.monotonic()`, as if the cluster had been heard then."""
+        """Return the time of the cluster's last recorded response, mapped to `time.monotonic()`, or None if unknown."""
         silent_s = self._silent_s
         return None if silent_s is None else time.monotonic() - silent_s
 
     def last_error(self) -> str | None:
-        """What the recorder could not reach then."""
+        """Return the connection error that was recorded at the playback time, if any."""
         return self._player.pulse.error
 
     def period_s(self) -> float:
+        """Return the polling interval that was recorded at the playback time."""
         return self._player.pulse.period_s
 
     def look_at_groups(self, wanted: Wanted) -> None:
-        """All that was recorded of them is there; only who reads a topic has to be looked up."""
+        """Select the topic whose consumer groups are looked up. All recorded group data is already loaded."""
         if wanted.topic != self._readers_topic:
             self._readers_topic = wanted.topic
             self._orders.put(lambda: None)
 
     def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
-        """Nothing can be asked of a recording."""
+        """Return a future that has failed with NoResponseError, because a recording cannot serve requests."""
         failed: Future[T] = Future()
         failed.set_exception(NoResponseError("not available in a replay, because this data was not recorded"))
         return failed
 
-    # The player
+    # Playback controls
 
     @property
     def playing(self) -> Playing:
-        """As of the last tick."""
+        """Return the playback status as of the last tick."""
         return self._playing
 
     def clock(self) -> float:
-        """The time in the recording, which passes with the speed; seconds since the epoch."""
+        """Return the current time in the recording, in seconds since the epoch. It advances at the playback speed."""
         now = self._playing
         if not now.is_running:
             return now.at
@@ -138,38 +145,39 @@ class ReplayFeed:
         return min(now.at + passed * now.speed, now.ends_at)
 
     def toggle(self) -> None:
-        """Play or pause; from the end it begins anew."""
+        """Pause or resume playback. At the end of the tape, restart from the beginning."""
         self._orders.put(self._toggle)
 
     def play_at(self, factor: float) -> float:
-        """Multiply the speed; gives the new one."""
+        """Multiply the playback speed by `factor`, within the limits, and return the new speed."""
         speed = min(MOST_SPEED, max(LEAST_SPEED, self._playing.speed * factor))
         self._orders.put(lambda: self._tell(speed=speed))
         return speed
 
     def step(self) -> None:
-        """To the next change, and pause there."""
+        """Jump to the next change and pause."""
         self._orders.put(lambda: self._find(self._player.step, "There are no later changes."))
 
     def step_back(self) -> None:
-        """To the change before, and pause there."""
+        """Jump to the previous change and pause."""
         self._orders.put(lambda: self._find(self._player.step_back, "There are no earlier changes."))
 
     def next_problem(self) -> None:
-        """To the next moment at which something is wrong that was not, and pause there."""
+        """Jump to the next time at which a new problem appears, and pause."""
         self._orders.put(lambda: self._tell(is_searching=True, is_running=False))
 
     def seek(self, at: float) -> None:
-        """To this moment, and go on as before."""
+        """Jump to the time `at` without pausing or resuming playback."""
         self._orders.put(lambda: self._seek(at))
 
     def leap(self, seconds: float) -> None:
-        """Jump forward or back; two jumps at once go twice as far."""
+        """Jump forward or back by `seconds`. Jumps in quick succession add up."""
         self._orders.put(lambda: self._seek(self._player.at + seconds))
 
-    # On its own thread
+    # Playback thread
 
     def _run(self) -> None:
+        """Run commands, advance playback and publish the state until the feed is stopped."""
         try:
             self._publish()
             if self._greeting:
@@ -182,7 +190,10 @@ class ReplayFeed:
             self._say("The replay failed; see the log for details.")
 
     def _obey(self) -> bool:
-        """Do what was asked for; without anything to play, wait for it. False: leave."""
+        """Run the queued commands, and return False if the thread should exit.
+
+        Wait up to one tick for a command while playing, and indefinitely while idle.
+        """
         is_busy = self._playing.is_searching or self._player.lacks_past
         wait_s: float | None = TICK_S if self._playing.is_running else 0.0 if is_busy else None
         while True:
@@ -202,13 +213,14 @@ class ReplayFeed:
             wait_s = 0.0
 
     def _advance(self) -> None:
+        """Do one tick of work: continue a problem search, load the timeline's history, or play the elapsed time."""
         now = self._playing
         if now.is_searching:
             found = self._player.look_for_problem()
             if found is not None:
                 self._stand(found, "There are no more problems.")
             return
-        if self._player.lacks_past:  # the moment is on the screen already, and no other jump waits
+        if self._player.lacks_past:  # the seek target is on screen and no other seek is queued
             self._player.recall()
             return
         if not now.is_running:
@@ -220,6 +232,7 @@ class ReplayFeed:
             self._end()
 
     def _end(self) -> None:
+        """Restart the replay if it loops, and pause it otherwise."""
         if self._loops:
             self._player.seek(self._starts_at)
             self._say("The replay has restarted.")
@@ -227,6 +240,7 @@ class ReplayFeed:
             self._tell(is_running=False)
 
     def _toggle(self) -> None:
+        """Pause or resume on the playback thread, restarting if the tape has ended."""
         if self._playing.is_at_end and not self._playing.is_running:
             self._player.seek(self._player.tape.begins_at)
             self._tell(is_running=True)
@@ -234,20 +248,24 @@ class ReplayFeed:
             self._tell(is_running=not self._playing.is_running)
 
     def _seek(self, at: float) -> None:
+        """Jump to `at` on the playback thread, leaving the timeline's history to be loaded later."""
         self._tell(is_searching=True)
         self._player.seek(at, with_past=False)
         self._tell(is_searching=False)
 
     def _find(self, look: Callable[[], bool], otherwise: str) -> None:
+        """Run a search and pause. Show `not_found_message` if it finds nothing."""
         self._tell(is_searching=True)
         self._stand(look(), otherwise)
 
     def _stand(self, is_found: bool, otherwise: str) -> None:
+        """Pause after a search, and show `not_found_message` if it found nothing."""
         self._tell(is_running=False, is_searching=False)
         if not is_found:
             self._say(otherwise)
 
     def _tell(self, **changed: bool | float) -> None:
+        """Rebuild the playback status from the player's position and the given field values."""
         now = self._playing
         self._playing = Playing(
             self._player.at,
@@ -261,6 +279,7 @@ class ReplayFeed:
         self._told_at = time.monotonic()
 
     def _with_readers(self) -> GroupsView:
+        """Return the recorded groups, with the consumer groups of the selected topic added."""
         groups, topic = self._player.shown.groups(), self._readers_topic
         if topic is None or groups is EMPTY_GROUPS:
             return groups
@@ -269,7 +288,7 @@ class ReplayFeed:
         return self._groups[2]
 
     def _publish(self) -> None:
-        """The picture, where a part of it or of what the header says of the replay is new."""
+        """Publish the cluster state if it or the playback status has changed."""
         self._tell()
         player, playing = self._player, self._playing
         self._silent_s = player.silent_s

@@ -1,4 +1,4 @@
-"""A cluster that is recorded: the sources and the reducer of the console, and a file in place of the screen."""
+"""Recording sessions, which run the console's sources and reducer but write to a file instead of the screen."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ from ktui.adapters.recordings.shown.in_sight import chosen
 from ktui.adapters.recordings.writer import Store
 
 PINNED_PARTITIONS: Final = 500
-"""How many single partitions have their rates recorded. All topics have."""
+"""The maximum number of partitions whose individual rates are recorded. Topic rates are always recorded."""
 LOOK_S: Final = 0.1
 
 
 class Session:
-    """Records as long as it is open; used on the loop on which the cluster is asked."""
+    """A session that records a running cluster until it is finished. Use it on the cluster's event loop."""
 
     def __init__(self, cluster: Cluster, file: Store, name: str, *, chooses_groups: bool = True) -> None:
-        """`chooses_groups`: whether nobody else says which groups are in sight."""
+        """Start listening to the cluster. Clear `chooses_groups` if the caller selects the visible groups itself."""
         self._cluster = cluster
         self._recorder = Recorder(file, name, cluster.pictures.reducer, cluster.poll.rates.store)
         cluster.pictures.listen(self._recorder)
@@ -42,7 +42,7 @@ class Session:
 
     @property
     def snapshot(self) -> ClusterSnapshot:
-        """The newest picture."""
+        """Return the latest metadata snapshot."""
         return self._cluster.pictures.snapshot()
 
     @property
@@ -51,16 +51,19 @@ class Session:
 
     @property
     def error(self) -> str | None:
-        """Why nothing is heard from the cluster now."""
+        """Return the reason why the cluster is not responding, or None."""
         return self._cluster.last_error()
 
     @property
     def has_given_up_login(self) -> bool:
-        """Whether it was refused as often as it is tried: many accounts are locked after a few."""
+        """Return whether all authentication attempts have been rejected.
+
+        The attempts are limited because many accounts are locked after a few failures.
+        """
         return isinf(self._cluster.login_wait_s())
 
     async def connect(self) -> None:
-        """Until the cluster has told who its brokers are. AdapterError when it cannot be reached in time."""
+        """Wait until the cluster has reported its brokers. Raises AdapterError if it cannot be reached in time."""
         try:
             async with asyncio.timeout(self._cluster.target.timeout_s):
                 while not self.snapshot.brokers_loaded:
@@ -72,9 +75,9 @@ class Session:
             raise self._cluster.poll.last_error() or silence from None
 
     async def record(self, on_second: Callable[[], None], *, until: float | None = None) -> None:
-        """A frame a second, until a moment of `time.monotonic()` or for ever.
+        """Write one frame per second until the `time.monotonic()` value `until`, or forever if it is None.
 
-        WrongCluster when the file is about another cluster.
+        Raises `WrongCluster` if the file is a recording of another cluster.
         """
         due = time.monotonic()
         while until is None or time.monotonic() < until:
@@ -87,12 +90,13 @@ class Session:
             await asyncio.sleep(due - time.monotonic())
 
     async def _between_pictures(self) -> None:
-        """Where they are made beside the loop: until the reducer is free, and what it took has been told."""
+        """Wait until the reducer is idle and its updates have been published, in case it runs on another thread."""
         is_free = asyncio.Event()
         self._cluster.pictures.between_pictures(is_free.set)
         await is_free.wait()
 
     def _choose_groups(self) -> None:
+        """Update the set of groups that are polled in detail, unless the caller selects them."""
         picture = self._cluster.pictures.picture
         if not self._chooses_groups or picture.groups is self._groups:
             return
@@ -102,11 +106,13 @@ class Session:
             self._cluster.groups.look_at(wanted)
 
     def _pulse(self) -> SourceHealth:
+        """Return the current health of the connection to the cluster."""
         heard_at = self._cluster.heard_at()
         silent_s = None if heard_at is None else round(time.monotonic() - heard_at, 2)
         return SourceHealth(silent_s, self._cluster.last_error(), self._cluster.period_s())
 
     def _pin(self) -> None:
+        """Track per-partition rates for the first topics, up to `PINNED_PARTITIONS` partitions in total."""
         topics = self.snapshot.topics
         if topics is self._pinned:
             return
@@ -119,7 +125,7 @@ class Session:
         self._cluster.poll.rates.pin(pinned)
 
     def finish(self) -> None:
-        """Write what waits, and close. OSError."""
+        """Stop recording, write the buffered steps and close the store. Raises OSError if writing fails."""
         self._cluster.pictures.stop_telling(self._recorder)
         self._recorder.close()
 
@@ -127,7 +133,10 @@ class Session:
 async def record_into(
     cluster: Cluster, store: Store, name: str, on_second: Callable[[Progress], None] = lambda progress: None
 ) -> None:
-    """Until cancelled, beside somebody who runs the cluster and says which groups are in sight; closes the store."""
+    """Record a cluster to `store` until cancelled, then close the store.
+
+    The caller runs the cluster and selects the visible groups.
+    """
     session = Session(cluster, store, name, chooses_groups=False)
     try:
         await session.record(lambda: on_second(session.progress))
@@ -138,7 +147,7 @@ async def record_into(
 
 @asynccontextmanager
 async def recording_session(target: ConnectionConfig, file: Store, name: str) -> AsyncIterator[Session]:
-    """Connect, and write and close again whatever happens."""
+    """Start a cluster's sources and yield a session that records them. Always flush and close on exit."""
     cluster = make_cluster(target, follows_replacement=True)
     session = Session(cluster, file, name)
     sources = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))

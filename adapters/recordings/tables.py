@@ -1,4 +1,7 @@
-"""Tables of partitions that mean the same in every process: replica sets as values, columns of many topics at once."""
+"""Conversion of partition tables to and from a form that is valid in any process.
+
+The portable form stores replica sets by value, and joins the columns of many topics.
+"""
 
 from __future__ import annotations
 
@@ -16,18 +19,18 @@ _INT: Final = array("i").itemsize
 
 
 class Tables(NamedTuple):
-    """Tables in their order."""
+    """A sequence of partition tables in process-independent form."""
 
     counts: list[int]
-    """Partitions of each."""
+    """The number of partitions in each table."""
     sets: list[list[int]]
-    """The replica sets that occur; the columns of sets hold places in this list."""
+    """The distinct replica sets. The replica set columns hold indexes into this list."""
     columns: bytes
-    """Column after column, each over all tables, of little-endian int32."""
+    """The columns in order, each spanning all tables, as little-endian int32 values."""
 
 
 def portable(tables: Sequence[bytes]) -> Tables:
-    """From tables of this process."""
+    """Convert this process's partition tables to the portable form."""
     places: dict[int, int] = {}
     columns: list[bytes] = []
     for which in Column:
@@ -42,7 +45,7 @@ def portable(tables: Sequence[bytes]) -> Tables:
 
 
 def native(tables: Tables) -> list[bytes]:
-    """Tables of this process; ProtocolError when the parts do not fit."""
+    """Convert portable tables to this process's partition tables. Raises ProtocolError if they are inconsistent."""
     total = sum(tables.counts)
     if len(tables.columns) != total * _INT * len(Column) or min(tables.counts, default=0) < 0:
         raise ProtocolError("a table has columns of the wrong length")
@@ -58,12 +61,14 @@ def native(tables: Tables) -> list[bytes]:
 
 
 def _numbered(places: array[int], numbers: Sequence[int]) -> array[int]:
+    """Map replica set indexes to this process's set numbers. Raises ProtocolError if an index is out of range."""
     if places and not (min(places) >= 0 and max(places) < len(numbers)):
         raise ProtocolError("a table refers to a missing replica set")
     return array("i", map(numbers.__getitem__, places))
 
 
 def _cut(columns: Sequence[array[int]], counts: Sequence[int]) -> Iterable[bytes]:
+    """Split the joined columns into one packed table per topic."""
     start = 0
     for rows in counts:
         yield pack([values[start : start + rows] for values in columns])
@@ -71,7 +76,7 @@ def _cut(columns: Sequence[array[int]], counts: Sequence[int]) -> Iterable[bytes
 
 
 def little_endian(values: array[Any]) -> bytes:
-    """The bytes of an array as every machine writes them."""
+    """Return the bytes of an array in little-endian order."""
     if sys.byteorder == "big":
         values = values[:]
         values.byteswap()
@@ -79,7 +84,7 @@ def little_endian(values: array[Any]) -> bytes:
 
 
 def from_little_endian(typecode: str, data: bytes) -> array[Any]:
-    """The array again; ProtocolError when it is cut."""
+    """Decode an array from little-endian bytes. Raises ProtocolError if the data is truncated."""
     values: array[Any] = array(typecode)
     try:
         values.frombytes(data)

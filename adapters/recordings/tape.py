@@ -1,4 +1,4 @@
-"""What can be played: steps in the order of their time, from the beginning of any chapter."""
+"""The interface for anything that can be replayed."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from ktui.adapters.recordings.documents import Step
 
 
 class Tape(Protocol):
-    """Something recorded. Moments are seconds since the epoch."""
+    """A playable source of steps in time order, which can start at any chapter. Times are in seconds since the epoch."""
 
     @property
     def name(self) -> str:
-        """What the cluster is called."""
+        """Return the name of the recorded cluster."""
 
     @property
     def begins_at(self) -> float: ...
@@ -23,18 +23,19 @@ class Tape(Protocol):
 
     @property
     def damage(self) -> str | None:
-        """What of it is known to be unreadable, in one sentence; None: nothing so far."""
+        """Return a one-sentence description of the corruption found so far, or None if there is none."""
 
     @property
     def is_damaged(self) -> bool:
-        """Whether something within it is lost, so far as it has been read; an end that is cut short is not."""
+        """Return whether corruption has been found so far. A truncated end does not count."""
 
     def chapter_at(self, at: float) -> float:
-        """The beginning of the last chapter that begins at this moment or before; of the first, when none does."""
+        """Return the start time of the last chapter that starts at or before `at`, or of the first if there is none."""
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
-        """From a chapter that begins at this moment, an `Opening` first, to the end of everything.
+        """Yield all steps from the chapter that starts at `chapter_at`, beginning with an `Opening`.
 
-        `in_full_at`: a later chapter; before it a tape may give only what the timeline needs, and then `CaughtUp`.
-        AdapterError when not even an opening can be read.
+        `in_full_at` is the start of a later chapter. Before that chapter, a tape may yield only the steps that
+        the timeline needs, followed by a `CaughtUp`. Raises AdapterError if not even an initial state can be
+        read.
         """

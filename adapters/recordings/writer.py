@@ -1,4 +1,4 @@
-"""The file that a recorder writes: chapters of frames, bounded in size, whole whenever the writer is killed."""
+"""The writer for a recording file. The file is bounded in size, and stays valid if the process is killed."""
 
 from __future__ import annotations
 
@@ -17,71 +17,81 @@ from ktui.adapters.recordings.recording import Recording
 
 LEVEL: Final = 6
 KEPT_PART: Final = 0.75
-"""Of the limit, when the oldest chapters are dropped."""
+"""The fraction of the size limit that is retained when the oldest chapters are dropped."""
 
 
 class Store(Protocol):
-    """What a recorder writes to: a file, or a folder of them. What cannot be written is an OSError."""
+    """The destination of a recorder: a file or a directory of files. Failed writes raise OSError."""
 
     path: Path
     limit_bytes: int
     cluster_id: str | None
-    """The only cluster that may be recorded there; None: any."""
+    """The ID of the only cluster that may be recorded in this store, or None to allow any."""
 
     @property
     def earlier_ends_at(self) -> float | None:
-        """Of what was there before; None: nothing was."""
+        """Return the end time of the data that the store held when it was opened, or None if it was empty."""
 
     @property
-    def size(self) -> int: ...
+    def size(self) -> int:
+        """Return the total size in bytes."""
 
     @property
-    def chapter_bytes(self) -> int: ...
+    def chapter_bytes(self) -> int:
+        """Return the size of the current chapter, including its state."""
 
     @property
-    def state_bytes(self) -> int: ...
+    def state_bytes(self) -> int:
+        """Return the size of the current chapter's STATE frame."""
 
     def announce(self, name: str) -> None:
-        """Let consoles find the recording by the name of its cluster."""
+        """Register the recording so that consoles can find it by the cluster's name."""
 
     def needs_chapter(self, at: float) -> bool:
-        """Whether one has to begin now, however short the last one is."""
+        """Return whether a new chapter must start now, however short the current one is."""
 
     def make_room(self, at: float) -> int:
-        """Before a chapter begins; returns how many bytes went."""
+        """Delete old data before a new chapter starts, and return the number of bytes freed."""
 
-    def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None: ...
+    def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
+        """Start a chapter by writing a STATE frame. `begins_anew` means that it does not continue the previous one."""
 
-    def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None: ...
+    def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
+        """Append a STEPS frame to the current chapter."""
 
-    def sync(self) -> None: ...
+    def sync(self) -> None:
+        """Flush the written frames to disk."""
 
     def close(self) -> None: ...
 
 
 class RecordingFile:
-    """Appends frames. One writer at a time: the file is locked while it is open."""
+    """A store that appends frames to a single file. The file is locked against other writers while it is open."""
 
     def __init__(self, path: Path, *, limit_bytes: int, mode: int = 0o600) -> None:
-        """A new file, or one to go on with. ConfigError, with a sentence, for any other; nothing of it is lost."""
+        """Create the file, or open an existing recording to append to it.
+
+        Raises ConfigError for any other file, and leaves that file unchanged.
+        """
         self.path = path
         self.limit_bytes = limit_bytes
         self._mode = mode
         self.earlier: ChapterIndex | None = None
-        """What was there before."""
+        """The index of the data that the file held when it was opened."""
         self.cluster_id: str | None = None
-        """Which cluster that was about; None: not known."""
+        """The ID of the cluster in the existing data, or None if it is unknown."""
         self._file = self._opened()
         self._chapters: list[int] = []
-        """Where they begin."""
+        """The byte offsets at which the chapters start."""
         self._stream = zlib.compressobj(LEVEL)
         self.chapter_bytes = 0
         self.state_bytes = 0
-        """Of the last chapter, and of its state."""
+        """The size of the last chapter's state. `chapter_bytes` is the size of that whole chapter."""
         self._closed_size = 0
         self._begin_or_go_on()
 
     def _opened(self) -> BinaryIO:
+        """Open or create the file and lock it. Raises ConfigError if that fails."""
         is_there = self.path.exists()
         if is_there and not self.path.is_file():
             raise ConfigError(f"{self.path} is not a file")
@@ -92,6 +102,7 @@ class RecordingFile:
         return _locked(file, self.path)
 
     def _begin_or_go_on(self) -> None:
+        """Write the header to an empty file, or index an existing recording and seek to the end of its valid data."""
         size = self._file.seek(0, os.SEEK_END)
         if not size:
             try:
@@ -107,34 +118,39 @@ class RecordingFile:
         except ConfigError as error:
             self._file.close()
             raise ConfigError(f"{error}; the file was not modified, so use another one") from error
-        # Of the recording no more is kept: it would hold the bytes of the file when they have been dropped.
+        # Keep only the index. The recording's memory map would hold on to the file's data after it is dropped.
         self.earlier = recording.index
         self._chapters = [chapter.offset for chapter in self.earlier.chapters]
-        # A frame that was cut short by a kill is taken off, so that what is appended follows what is whole.
+        # Remove a frame that a kill left incomplete, so that new frames directly follow valid data.
         self._file.truncate(self.earlier.end)
         self._file.seek(0, os.SEEK_END)
 
     @property
     def size(self) -> int:
-        """Bytes; when it is closed, those that stay."""
+        """Return the file size in bytes, or its final size once the file is closed."""
         return self._closed_size if self._file.closed else self._file.tell()
 
     @property
     def earlier_ends_at(self) -> float | None:
+        """Return the end time of the data that the file held when it was opened, or None if it was empty."""
         return None if self.earlier is None else self.earlier.ends_at
 
     def announce(self, name: str) -> None:
-        """A single file is played by its path, so no note is needed."""
+        """Do nothing, because a single file is replayed by its path."""
 
     def needs_chapter(self, at: float) -> bool:
+        """Return False, because a single file never forces a new chapter."""
         return False
 
     def make_room(self, at: float) -> int:
-        """It fails where the disk has no room for that."""
+        """Drop the oldest chapters if the file is over its limit, and return the number of bytes freed.
+
+        Raises OSError if the disk has too little space for the rewrite.
+        """
         return self.drop_oldest() if self.is_full else 0
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
-        """Write a state; the steps that follow build on it. OSError leaves the file as it was."""
+        """Write the STATE frame on which the following steps build. On OSError, the file is left unchanged."""
         self._stream = zlib.compressobj(LEVEL)
         start = self.size
         back = start - self._chapters[-1] if self._chapters else 0
@@ -145,13 +161,14 @@ class RecordingFile:
         os.fsync(self._file.fileno())
 
     def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
-        """Write steps. OSError leaves the file as it was, but needs a new chapter next."""
+        """Append a STEPS frame. On OSError, the file is left unchanged, but a new chapter must start next."""
         data = self._stream.compress(payload) + self._stream.flush(zlib.Z_SYNC_FLUSH)
         written = frame(FrameKind.STEPS, at, data, back=self.size - self._chapters[-1], is_routine=is_routine)
         self._append(written)
         self.chapter_bytes += len(written)
 
     def _append(self, data: bytes) -> None:
+        """Append bytes to the file, and roll back a partial write on OSError."""
         start = self.size
         try:
             _write_all(self._file, data)
@@ -162,14 +179,15 @@ class RecordingFile:
 
     @property
     def is_full(self) -> bool:
-        """Whether there are chapters to drop."""
+        """Return whether the file is over its size limit and has an older chapter to drop."""
         return self.size > self.limit_bytes and len(self._chapters) > 1
 
     def drop_oldest(self) -> int:
-        """Leave out the oldest chapters; returns how many bytes went. The file is whole at every moment.
+        """Drop the oldest chapters and return the number of bytes freed. The file stays valid throughout.
 
-        Needs as much room again for a moment, as the rest is copied and takes the place of the whole. OSError, and the
-        file as it was, where there is less: others may need what is left of the disk.
+        The retained chapters are copied to a new file that replaces the old one, which briefly needs extra disk
+        space. If there is too little, raise OSError and leave the file unchanged, because other programs may
+        need the remaining space.
         """
         keep_from = self._first_to_keep()
         before = self.size
@@ -197,16 +215,19 @@ class RecordingFile:
         return before - self.size
 
     def _first_to_keep(self) -> int:
+        """Return the offset of the oldest chapter to retain when the file is trimmed. The last chapter is
+        always retained.
+        """
         room = self.limit_bytes * KEPT_PART
         fits = (offset for offset in self._chapters[1:] if self.size - offset <= room)
         return next(fits, self._chapters[-1])
 
     def sync(self) -> None:
-        """What was written survives a crash of the machine."""
+        """Flush the file to disk, so that it survives a machine crash."""
         os.fsync(self._file.fileno())
 
     def close(self) -> None:
-        """A file in which nothing was recorded is taken away again."""
+        """Close the file, and delete it if nothing was recorded."""
         if self._file.closed:
             return
         if self._chapters:
@@ -217,13 +238,18 @@ class RecordingFile:
 
 
 def _write_all(file: BinaryIO, data: bytes) -> None:
-    """Without a buffer: one would keep what a full disk refused, and write it when that has been given up."""
+    """Write all of `data` to an unbuffered file.
+
+    A buffer would retain the bytes that a full disk rejected, and write them after the frame has been
+    abandoned.
+    """
     rest = memoryview(data)
     while rest:
         rest = rest[file.write(rest) :]
 
 
 def _locked(file: BinaryIO, path: Path) -> BinaryIO:
+    """Lock `file` exclusively and return it. If it is already locked, close it and raise ConfigError."""
     try:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:

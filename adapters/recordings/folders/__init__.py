@@ -1,5 +1,5 @@
-"""Weeks of one cluster: a folder with a recording for each hour, named after the moment at which it begins.
+"""Long-term recording of one cluster as a directory of hourly files, each named after its start time.
 
-Each file is a whole recording that can be copied and played alone. Old ones are deleted, so that nothing is ever copied
-to make room. Played together they are one tape.
+Each file is a complete recording that can be copied and played on its own. Old files are deleted, so freeing
+space never requires a copy. `writer.py` writes the directory, and `tape.py` plays its files as one tape.
 """

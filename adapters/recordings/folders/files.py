@@ -1,4 +1,4 @@
-"""Which files of a folder are its recordings. Anything with another name is neither played nor deleted."""
+"""The naming and listing of recordings in a directory. Files with other names are neither played nor deleted."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ _MOMENT: Final = "%Y%m%dT%H%M%SZ"
 
 
 class Named(NamedTuple):
-    """A file, and the second that its name tells."""
+    """The path of a recording, and the start time in its file name in seconds since the epoch."""
 
     at: int
     path: Path
 
 
 def name_for(at: int) -> str:
-    """Names sort as their moments do."""
+    """Return the file name for a recording that starts at `at`. The names sort chronologically."""
     return f"{datetime.fromtimestamp(at, UTC):{_MOMENT}}.ktui"
 
 
 def files_in(folder: Path) -> list[Named]:
-    """Oldest first. OSError."""
+    """List the recordings in a directory, oldest first. Raises OSError if it cannot be read."""
     found = []
     for path in folder.iterdir():
         if _NAME.fullmatch(path.name) and not path.is_dir():
@@ -37,7 +37,10 @@ def files_in(folder: Path) -> list[Named]:
 
 
 def is_own(path: Path) -> bool:
-    """Whether a recorder wrote this file; the name alone does not prove it. A kill may have cut it short."""
+    """Return whether a recorder wrote this file, which the name alone does not prove.
+
+    A file whose header was truncated by a kill also counts.
+    """
     try:
         if path.is_symlink() or not path.is_file():
             return False

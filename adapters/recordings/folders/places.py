@@ -1,4 +1,4 @@
-"""Where the recordings of a cluster are, so that a console finds what a recorder writes."""
+"""The locations of each cluster's recordings, so that a console can find the files that a recorder writes."""
 
 from __future__ import annotations
 
@@ -13,15 +13,16 @@ from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.recordings.folders.files import files_in
 
 _LONGEST_NAME: Final = 255
-"""Bytes that file systems take; a list of servers may have more."""
+"""The file name limit of common file systems. A list of bootstrap servers can exceed it."""
 
 
 def folder_in(parent: Path, name: str) -> Path:
-    """That of one cluster among several; `name` is its profile's, or its address."""
+    """Return the subdirectory of `parent` for one cluster. `name` is its profile name or address."""
     return parent / _as_file_name(name)
 
 
 def _as_file_name(name: str) -> str:
+    """Escape a cluster name for use as a file name, and shorten it with a hash if it is too long."""
     quoted = quote(name, safe=":@+,[]")
     quoted = f"%2E{quoted[1:]}" if quoted.startswith(".") else quoted
     if len(quoted) <= _LONGEST_NAME:
@@ -30,11 +31,15 @@ def _as_file_name(name: str) -> str:
 
 
 def _note_of(name: str) -> Path:
+    """Return the path of the state file that points to a cluster's recording directory."""
     return default_state_folder() / "recorded" / _as_file_name(name)
 
 
 def leave_note(name: str, folder: Path) -> None:
-    """For consoles of the same user. A service may have no state folder: it records all the same."""
+    """Save the location of a cluster's recordings, so that the same user's consoles can find them.
+
+    Errors are ignored, because a service without a state directory must still be able to record.
+    """
     note = _note_of(name)
     with suppress(OSError):
         note.parent.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -43,9 +48,10 @@ def leave_note(name: str, folder: Path) -> None:
 
 
 def recorded_folder(name: str, parent: Path | None = None) -> Path | None:
-    """In the parent that the user has set, or where a note says: the one with the newest file. None: there is none.
+    """Return the directory with the cluster's newest recording, or None if there is none.
 
-    One that may not be read is given too, so that opening it says why.
+    The candidates are the cluster's subdirectory of `parent` and the directory that a recorder registered. An
+    unreadable directory can be returned too, so that opening it reports the error.
     """
     places = [] if parent is None else [folder_in(parent, name)]
     with suppress(OSError):

@@ -1,4 +1,4 @@
-"""The recordings of a folder, played as one. A file is opened only when it is played."""
+"""Playback of all recordings in a directory as one tape. Each file is opened only when it is played."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ _MOST_NAMED: Final = 5
 
 
 class FolderTape:
-    """As far as it was written when this is made. ConfigError, with a sentence, when nothing in it can be played."""
+    """A tape that plays the recordings in a directory, as far as they were written when it was created.
+
+    Raises ConfigError if none of them can be played.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -34,7 +37,11 @@ class FolderTape:
         self._last = self._newest()
 
     def _newest(self) -> Recording:
-        """A recorder may have been killed before the first state of a file was whole."""
+        """Open the newest readable recording, and discard the unreadable files after it.
+
+        A recorder may have been killed before it finished a file's first state. Raises ConfigError if no file
+        is readable.
+        """
         while self._paths:
             recording = self._recording(len(self._paths) - 1)
             if recording is not None:
@@ -57,7 +64,10 @@ class FolderTape:
 
     @property
     def damage(self) -> str | None:
-        """An end that is cut short is not damage: a file that is being written ends that way."""
+        """Return a description of the corrupt files found so far, or None if there are none.
+
+        A truncated end does not count, because a file that is still being written ends that way.
+        """
         for path, recording in self._open.items():
             self._note(path, recording)
         told = [self._lost[path] for path in sorted(self._lost)]
@@ -69,12 +79,14 @@ class FolderTape:
         return self.damage is not None
 
     def chapter_at(self, at: float) -> float:
+        """Return the start time of the chapter at `at`, falling back to earlier files if its file is unreadable."""
         for number in range(self._number_at(at), -1, -1):
             if (recording := self._recording(number)) is not None:
                 return recording.chapter_at(at)
         return self.begins_at
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
+        """Yield the steps of all files from the chapter at `chapter_at`, skimming until `in_full_at`."""
         goes_on_at: float | None = None
         """Where the file before ended whole: the next one begins at that very moment, unless something is missing."""
         for number in range(self._number_at(chapter_at), len(self._paths)):
@@ -89,10 +101,11 @@ class FolderTape:
             goes_on_at = None if is_lost else recording.ends_at
 
     def _number_at(self, at: float) -> int:
+        """Return the index of the last file that starts at or before `at`, or 0 if there is none."""
         return max(0, bisect_right(self._moments, at) - 1)
 
     def _recording(self, number: int) -> Recording | None:
-        """None: it cannot be read, or has been deleted meanwhile."""
+        """Open the file at `index` through an LRU cache, or return None if it is unreadable or has been deleted."""
         path = self._paths[number]
         try:
             recording = self._open.pop(path, None) or Recording(path)
@@ -106,12 +119,16 @@ class FolderTape:
         return recording
 
     def _note(self, path: Path, recording: Recording) -> None:
+        """Save a recording's corruption message, if it has one."""
         if recording.is_damaged and recording.damage is not None:
             self._lost[path] = recording.damage
 
 
 def _beginning(path: Path, named_at: float) -> float | None:
-    """None: nothing is in it yet. Where its first frame does not tell, its name does."""
+    """Return the start time of a recording, or None if its first frame is not complete yet.
+
+    Fall back to `named_at`, the time in the file name, if the first frame's header is unreadable.
+    """
     try:
         with path.open("rb") as file:
             head = file.read(FILE_HEADER_BYTES + FRAME_HEADER_BYTES)
@@ -125,7 +142,10 @@ def _beginning(path: Path, named_at: float) -> float | None:
 
 
 def tape_of(folder: Path) -> FolderTape:
-    """Of this folder, or of the only cluster that is recorded in a folder within it."""
+    """Open the recordings in `folder`, or in its only subdirectory that has any.
+
+    Raises ConfigError if there are no recordings, or if several clusters are recorded there.
+    """
     try:
         within = [] if files_in(folder) else sorted(filter(_has_recordings, folder.iterdir()))
         is_empty = not within and not files_in(folder)

@@ -1,4 +1,4 @@
-"""The folder that a recorder writes for weeks: a new file each hour, and old ones go."""
+"""The writer for a recording directory. It starts a new file every hour and deletes old files."""
 
 from __future__ import annotations
 
@@ -18,35 +18,35 @@ from ktui.frozen import frozen
 
 FILE_S: Final = 3_600
 LEAST_FILES: Final = 10
-"""A file takes at most a tenth of the limit, so that deleting one loses little."""
+"""The minimum number of files that share the size limit, so that deleting one loses little."""
 _LEAST_STATES: Final = 3
-"""A file may grow to this many times its first state, however small the limit is."""
+"""A file may grow to this multiple of its state's size, however small the limit is."""
 _FILE_MODE: Final = 0o640
 _FOLDER_MODE: Final = 0o750
-"""A watcher runs as its own user, and the members of its group may read."""
+"""The directory is group-readable, because `ktui watch` runs as its own user."""
 
 
 @frozen
 class Keeping:
-    """What is kept of one cluster; the limit that is reached first holds."""
+    """The age and size limits for one cluster's recordings. The limit that is reached first applies."""
 
     seconds: float = 14 * 86_400.0
     bytes: int = 5_000_000_000
 
 
 class RecordingFolder:
-    """Appends frames to its newest file. One writer at a time: the folder is locked while it is open."""
+    """A store that appends frames to hourly files in a directory, which is locked against other writers while open."""
 
     cluster_id: str | None = None
-    """Any: when a cluster is made anew under the same name, recording goes on."""
+    """Always None, so that recording continues when a cluster is recreated under the same name."""
 
     def __init__(self, path: Path, keeping: Keeping) -> None:
-        """It is made where there is none. ConfigError, with a sentence, when it cannot be written."""
+        """Create the directory if necessary, and lock it. Raises ConfigError if it cannot be written."""
         self.path, self.keeping = path, keeping
         self.limit_bytes = keeping.bytes
         self._file: RecordingFile | None = None
         self._name_at = 0
-        """Of the newest file."""
+        """The timestamp in the name of the newest file."""
         self._hour = 0
         self._others_bytes = 0
         try:
@@ -64,7 +64,7 @@ class RecordingFolder:
 
     @property
     def size(self) -> int:
-        """Bytes of all its recordings."""
+        """Return the total size of all recordings in bytes."""
         return self._others_bytes + (0 if self._file is None else self._file.size)
 
     @property
@@ -76,18 +76,18 @@ class RecordingFolder:
         return 0 if self._file is None else self._file.state_bytes
 
     def announce(self, name: str) -> None:
-        """Consoles of this user find it by this name from now on."""
+        """Register the directory so that this user's consoles can find it by the cluster's name."""
         leave_note(name, self.path)
 
     def needs_chapter(self, at: float) -> bool:
-        """Whether another file has to begin: also where somebody has deleted this one."""
+        """Return whether a new file must start, because the hour has ended or the current file is full or missing."""
         file = self._file
         if file is None or at // FILE_S != self._hour or not file.path.exists():
             return True
         return file.size > max(self.limit_bytes / LEAST_FILES, _LEAST_STATES * file.state_bytes)
 
     def make_room(self, at: float) -> int:
-        """Delete what is too old, and what leaves no room for one more file; returns how many bytes went."""
+        """Delete expired files, and enough old files to fit one more. Return the number of bytes freed."""
         if not self.needs_chapter(at) or not self.path.exists():
             return 0
         files = [each for each in files_in(self.path) if is_own(each.path)]
@@ -101,7 +101,10 @@ class RecordingFolder:
         return sum(sizes) - total
 
     def _ages_s(self, files: list[Named], at: float) -> list[float]:
-        """Since the hour of each ended. A hole counts for a tenth of the limit at most: the clock may have jumped."""
+        """Return the seconds since the end of each file's hour.
+
+        A gap between files counts for at most a tenth of the retention time, because the clock may have jumped.
+        """
         ages, skipped_s, next_at = [], 0.0, at
         for each in reversed(files):
             ends_at = (each.at // FILE_S + 1) * FILE_S
@@ -111,7 +114,7 @@ class RecordingFolder:
         return ages[::-1]
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
-        """Write a state, in a new file where it is time for one. OSError leaves the folder as it was."""
+        """Write a STATE frame, in a new file if one is due. On OSError, the directory is left unchanged."""
         if self._file is not None and not self.needs_chapter(at):
             self._file.begin_chapter(at, payload, begins_anew=begins_anew)
             return
@@ -130,11 +133,11 @@ class RecordingFolder:
             file.close()
             raise
         self._file, self._name_at, self._hour = file, name_at, int(at // FILE_S)
-        with suppress(OSError):  # not every file system does this for a folder
+        with suppress(OSError):  # not every file system can sync a directory
             os.fsync(lock)
 
     def _held_lock(self) -> int:
-        """Somebody may have deleted the folder to make room."""
+        """Return the descriptor of the locked directory, recreating the directory if it was deleted to free space."""
         held = self._lock
         if held is not None and self.path.exists() and os.path.samestat(os.fstat(held), self.path.stat()):
             return held
@@ -143,7 +146,7 @@ class RecordingFolder:
         return self._lock
 
     def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
-        """Write steps; a chapter has begun."""
+        """Append a STEPS frame to the current file. A chapter must have been started."""
         assert self._file is not None
         self._file.add(at, payload, is_routine=is_routine)
 
@@ -152,6 +155,7 @@ class RecordingFolder:
             self._file.sync()
 
     def _end_file(self) -> None:
+        """Sync and close the current file, if there is one."""
         file, self._file = self._file, None
         if file is not None:
             self._others_bytes += file.size
@@ -173,7 +177,9 @@ class RecordingFolder:
 
 
 def _locked(folder: Path) -> int:
-    """BlockingIOError while another recorder holds the lock."""
+    """Create and lock a directory, and return its descriptor. Raises BlockingIOError if another recorder holds
+    the lock.
+    """
     folder.parent.mkdir(mode=_FOLDER_MODE, parents=True, exist_ok=True)
     folder.mkdir(mode=_FOLDER_MODE, exist_ok=True)
     if not os.access(folder, os.W_OK | os.X_OK):
@@ -188,6 +194,7 @@ def _locked(folder: Path) -> int:
 
 
 def _size(path: Path) -> int:
+    """Return the size of a file, or 0 if it no longer exists."""
     try:
         return path.stat().st_size
     except FileNotFoundError:
@@ -195,7 +202,7 @@ def _size(path: Path) -> int:
 
 
 def _end_of(files: list[Named]) -> float | None:
-    """When the newest readable file ends."""
+    """Return the end time of the newest readable recording, or None if there is none."""
     for each in reversed(files):
         with suppress(ConfigError):
             return Recording(each.path).ends_at

@@ -1,5 +1,6 @@
-"""What a picture has besides brokers, topics and rates: groups, connectors, and the list of what is wrong.
+"""Recording of the derived parts of the cluster state: consumer groups, connectors and problems.
 
-They are recorded as they were shown, and not judged again: a verdict depends on the limits of the profile and on hours
-that a replay skips. All are lists of which little changes at a time (`lists.py`).
+They are recorded as they were displayed and are not evaluated again, because their status depends on the
+profile's thresholds and on hours of history that a replay skips. All three are lists that change little at a
+time, so they are stored as deltas (`lists.py`). Start reading at `codec.py`.
 """

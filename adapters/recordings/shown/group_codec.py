@@ -1,4 +1,6 @@
-"""One group with its partitions, which come by the thousand: field after field, and each member once."""
+"""Encoding of a consumer group. Its partitions can number thousands, so they are stored in columns, and each
+member is stored once.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +21,11 @@ _AS_IN_JSON: Final = {
     for name, hint in _HINTS.items()
     if (kinds := set(get_args(hint) or (hint,))) <= {str, int, float, bool, type(None)}
 }
-"""Fields that need no decoding, with the types that they may have."""
+"""The fields that need no decoding, with the types that each may have."""
 
 
 def write_group(detail: GroupDetail) -> Plain:
-    """A field that has its default in all partitions is left out."""
+    """Encode a group with its partitions in columns, omitting columns that hold only the default value."""
     written = {"group": to_plain(replace(detail, parts=None))}
     if detail.parts is None:
         return written
@@ -40,7 +42,7 @@ def write_group(detail: GroupDetail) -> Plain:
 
 
 def _places(owners: list[Member | None], members: list[Member]) -> list[int | None]:
-    """Who is not among the members is added to them."""
+    """Return the index in `members` of each partition's owner, appending owners that are not yet in the list."""
     places = {id(member): place for place, member in enumerate(members)}
     for owner in owners:
         if owner is not None and id(owner) not in places:
@@ -50,7 +52,7 @@ def _places(owners: list[Member | None], members: list[Member]) -> list[int | No
 
 
 def read_group(written: Plain) -> GroupDetail:
-    """ProtocolError, TypeError and the like for what is not a group."""
+    """Decode the output of `write_group`. Raises ProtocolError, TypeError or a similar error if it is malformed."""
     detail = from_plain(written["group"], GroupDetail)
     if "parts" not in written:
         return detail
@@ -59,6 +61,7 @@ def read_group(written: Plain) -> GroupDetail:
     given, count = written["parts"], len(written["parts"]["index"])
 
     def column(name: str) -> Any:
+        """Return the decoded values of one field for all partitions."""
         if name == _MEMBER:
             return [None if place is None else members[place] for place in given[name]]
         if name == _PACE and _are_paces(given.get(name)):
@@ -73,7 +76,10 @@ def read_group(written: Plain) -> GroupDetail:
 
 
 def _are_paces(column: Plain) -> bool:
-    """Nearly every partition has one: they are checked together."""
+    """Return whether all values in a column are well-formed `Pace` tuples or None.
+
+    Nearly every partition has one, so they are validated in bulk.
+    """
     known = [one for one in column or () if one is not None]
     sizes, kinds = set(map(len, known)), set(map(type, chain.from_iterable(known)))
     return sizes == {len(Pace._fields)} and kinds <= {int, float}

@@ -1,4 +1,7 @@
-"""Members are asked for only of groups that are in sight, and a recorder has no screen: it chooses some."""
+"""The selection of consumer groups to record in detail.
+
+Members are queried only for visible groups. A recorder has no screen, so it chooses groups to treat as visible.
+"""
 
 from __future__ import annotations
 
@@ -10,14 +13,18 @@ from ktui.adapters.problems.book import ProblemsView
 
 MOST_GROUPS: Final = 50
 MOST_PARTITIONS: Final = 500
-"""Of these groups together: about what a full screen of groups costs the brokers. The others are read in turn."""
+"""The partition limit for all selected groups, which loads the brokers about as much as a full screen of groups.
+
+The other groups are polled in rotation.
+"""
 
 
 def chosen(groups: GroupsView, problems: ProblemsView) -> Wanted:
-    """Groups in trouble first, then groups that have members."""
+    """Select the groups to poll in detail, within the limits: first those with problems, then those with members."""
     unwell = {problem.about.group for problem in problems.problems if problem.colours}
 
     def place(group: GroupListed) -> tuple[bool, bool]:
+        """Return a sort key that puts unhealthy groups first and empty groups last."""
         return group.name not in unwell, group.state in EMPTY_STATES
 
     names: list[str] = []
@@ -34,7 +41,7 @@ def chosen(groups: GroupsView, problems: ProblemsView) -> Wanted:
 
 
 def readers_of(topic: str, groups: GroupsView) -> TopicReaders:
-    """By what was recorded of each group; live the coordinators are asked."""
+    """Find the groups that consume a topic, using the recorded group details instead of querying coordinators."""
     read = [detail for detail in groups.details.values() if detail.parts is not None]
     names = frozenset(detail.name for detail in read if _reads(detail, topic))
     total = len(groups.listed)
@@ -42,4 +49,5 @@ def readers_of(topic: str, groups: GroupsView) -> TopicReaders:
 
 
 def _reads(detail: GroupDetail, topic: str) -> bool:
+    """Return whether the group has a partition of `topic`."""
     return any(part.topic == topic for part in detail.parts or ())

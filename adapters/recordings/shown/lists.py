@@ -21,13 +21,15 @@ Pieces = list[Any]
 
 
 class _Written(NamedTuple):
+    """An item of the previous list, with its index and encoded form."""
+
     place: int
     item: object
     blob: bytes
 
 
 class ListWriter(Generic[T]):
-    """Remembers the list that it took last."""
+    """An encoder that writes each version of a list as a delta from the previous version."""
 
     def __init__(self, key: Callable[[T], str], write: Callable[[T], Plain]) -> None:
         self._key, self._write = key, write
@@ -35,7 +37,10 @@ class ListWriter(Generic[T]):
         self._by_key: dict[str, _Written] = {}
 
     def take(self, items: Iterable[T], blobs: Blobs) -> Pieces | None:
-        """How this list is made of the one before; None: it is the same."""
+        """Encode `items` as a delta from the previous list, or return None if nothing has changed.
+
+        New and changed items are appended to `blobs`.
+        """
         pieces: Pieces = []
         held, by_key, put = list[_Written](), dict[str, _Written](), blob_putter(blobs)
         for place, item in enumerate(items):
@@ -54,12 +59,13 @@ class ListWriter(Generic[T]):
         return None if is_same else pieces
 
     def whole(self, blobs: Blobs) -> Pieces:
-        """The last list, in full, for a reader that begins here."""
+        """Encode the latest list in full, for a reader that starts at this point."""
         put = blob_putter(blobs)
         return [put(written.blob) for written in self._held]
 
 
 def _keep(pieces: Pieces, place: int) -> None:
+    """Append a reference to the previous list's item at `index`, extending the last range if it is adjacent."""
     last = pieces[-1] if pieces else None
     if isinstance(last, list) and last[0] + last[1] == place:
         last[1] += 1
@@ -68,16 +74,16 @@ def _keep(pieces: Pieces, place: int) -> None:
 
 
 class ListReader(Generic[T]):
-    """Follows a list from step to step."""
+    """A decoder that rebuilds a list from deltas and decodes its items lazily."""
 
     def __init__(self, read: Callable[[Plain], T]) -> None:
         self._read = read
         self._slots: list[bytes | T | None] = []
-        """Not decoded yet, decoded, or not to be decoded."""
+        """Each item as undecoded bytes, as a decoded value, or as None if it cannot be decoded."""
         self._items: tuple[T, ...] | None = ()
 
     def take(self, pieces: Pieces, blobs: Sequence[bytes]) -> None:
-        """TypeError, ValueError or IndexError for what is not a list."""
+        """Apply a delta from `ListWriter`. Raises TypeError, ValueError or IndexError if it is malformed."""
         slots: list[bytes | T | None] = []
         for piece in pieces:
             if isinstance(piece, int):
@@ -90,7 +96,7 @@ class ListReader(Generic[T]):
         self._slots, self._items = slots, None
 
     def items(self) -> tuple[T, ...]:
-        """The same object until the list is another one."""
+        """Return the decodable items. The same tuple is returned until the next delta."""
         if self._items is None:
             with kept(least=WORTH_KEEPING):
                 self._slots = [
@@ -101,10 +107,13 @@ class ListReader(Generic[T]):
 
     @property
     def is_whole(self) -> bool:
-        """False where an item is left out: a later ktui may write a kind of problem that this one does not know."""
+        """Return whether every item could be decoded. A newer ktui may write problem types that this version
+        does not know.
+        """
         return len(self.items()) == len(self._slots)
 
     def _decoded(self, blob: bytes) -> T | None:
+        """Decode one item, or return None if that fails."""
         try:
             return self._read(json.loads(blob))
         except (ProtocolError, TypeError, ValueError, LookupError, AttributeError, RecursionError):
