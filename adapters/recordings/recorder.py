@@ -46,7 +46,7 @@ class Progress:
     """The reason why writing currently fails, or None if it works."""
 
 
-class _Onward:
+class _ForwardClock:
     """A wall clock that keeps advancing when the system clock is set back.
 
     Timestamps in a recording must be in order, because seeking relies on that.
@@ -81,11 +81,11 @@ class Recorder:
         steady: Callable[[], float] = time.monotonic,
     ) -> None:
         self._file, self._name, self._reducer = file, name, reducer
-        self._clock = _Onward(clock, steady, file.earlier_ends_at or 0.0)
+        self._clock = _ForwardClock(clock, steady, file.earlier_ends_at or 0.0)
         self._frames = (store.topics.frames, store.totals.slots.frames)
         for frames in self._frames:
             frames.changes()
-        self._waiting = StepsWriter()
+        self._pending = StepsWriter()
         self._rates: RatesView = EMPTY_VIEW
         self._shown = ShownWriter()
         self._skimmer = Skimmer()
@@ -103,7 +103,7 @@ class Recorder:
         """Buffer a batch of events that has just been reduced."""
         if not self._needs_chapter:
             self._batch_at = self._clock()
-            self._waiting.add_events(self._batch_at, events)
+            self._pending.add_events(self._batch_at, events)
 
     def picture(self, picture: ClusterPicture) -> None:
         """Buffer the changes to groups, connectors and problems in a new cluster state.
@@ -111,16 +111,16 @@ class Recorder:
         They get the same timestamp as the events that produced the state.
         """
         at, self._batch_at = self._batch_at or self._clock(), None
-        written = self._shown.take(picture, [] if self._needs_chapter else self._waiting.blobs, at)
-        if written and not self._needs_chapter:
-            self._waiting.add_shown(at, written)
+        delta = self._shown.take(picture, [] if self._needs_chapter else self._pending.blobs, at)
+        if delta and not self._needs_chapter:
+            self._pending.add_shown(at, delta)
 
     def rates(self, view: RatesView) -> None:
         """Buffer the difference between a new rates snapshot and the previous one."""
-        notes = [frames.changes() for frames in self._frames]
+        edits = [frames.changes() for frames in self._frames]
         if not self._needs_chapter:
-            written = write_moment(view, self._rates, notes[0], notes[1], self._waiting.blobs)
-            self._waiting.add_rates(self._clock(), written)
+            delta = write_moment(view, self._rates, edits[0], edits[1], self._pending.blobs)
+            self._pending.add_rates(self._clock(), delta)
         self._rates = view
 
     def beat(self, pulse: SourceHealth) -> None:
@@ -132,8 +132,8 @@ class Recorder:
         now = self._clock()
         try:
             if not self._needs_chapter:
-                self._waiting.add_pulse(now, pulse)
-                self._write(now)
+                self._pending.add_pulse(now, pulse)
+                self._write_frame(now)
             if self._is_chapter_due(now):
                 self._begin_chapter(now, pulse)
             self._failed = None
@@ -141,24 +141,24 @@ class Recorder:
             # The chapter's zlib stream now has a gap, so a new chapter must start.
             self._failed = error.strerror or str(error)
             self._needs_chapter = self._begins_anew = True
-            self._waiting = StepsWriter()
+            self._pending = StepsWriter()
 
     def _is_chapter_due(self, now: float) -> bool:
         """Return whether a new chapter is required, or the current one is old or large enough to end."""
         if self._needs_chapter or self._chapter_at is None or self._file.needs_chapter(now):
             return True
         file, age_s = self._file, now - self._chapter_at
-        grown = file.chapter_bytes - file.state_bytes
-        is_long = grown > CHAPTER_STATES * file.state_bytes or grown > file.limit_bytes / 8
-        most_s = SMALL_CHAPTER_S if file.state_bytes <= SMALL_STATE_BYTES else CHAPTER_MOST_S
-        return age_s >= most_s or (age_s >= CHAPTER_LEAST_S and is_long)
+        steps_bytes = file.chapter_bytes - file.state_bytes
+        is_long = steps_bytes > CHAPTER_STATES * file.state_bytes or steps_bytes > file.limit_bytes / 8
+        max_age_s = SMALL_CHAPTER_S if file.state_bytes <= SMALL_STATE_BYTES else CHAPTER_MOST_S
+        return age_s >= max_age_s or (age_s >= CHAPTER_LEAST_S and is_long)
 
     def _begin_chapter(self, now: float, pulse: SourceHealth) -> None:
         """Free space and write the full state as a new chapter. Do nothing until the cluster has loaded."""
         reducer = self._reducer
         if not (reducer.snapshot.brokers_loaded or reducer.snapshot.is_loaded):
             return
-        self._refuse_other_cluster(reducer.snapshot.cluster_id)
+        self._check_cluster_id(reducer.snapshot.cluster_id)
         self._dropped += self._file.make_room(now)
         payload = write_opening(self._name, __version__, reducer.memory(), self._rates, pulse, self._shown)
         self._file.begin_chapter(now, payload, begins_anew=self._begins_anew)
@@ -166,18 +166,18 @@ class Recorder:
         self._needs_chapter = self._begins_anew = False
         self._skimmer = Skimmer()
 
-    def _refuse_other_cluster(self, cluster_id: str | None) -> None:
+    def _check_cluster_id(self, cluster_id: str | None) -> None:
         """Raise `WrongCluster` if the file already holds a recording of another cluster."""
-        earlier = self._file.cluster_id
-        if earlier is not None and cluster_id is not None and cluster_id != earlier:
+        recorded_id = self._file.cluster_id
+        if recorded_id is not None and cluster_id is not None and cluster_id != recorded_id:
             raise WrongCluster(
-                f"{self._file.path} is a recording of cluster {earlier}, not {cluster_id}; use another file"
+                f"{self._file.path} is a recording of cluster {recorded_id}, not {cluster_id}; use another file"
             )
 
-    def _write(self, now: float) -> None:
+    def _write_frame(self, now: float) -> None:
         """Write the buffered steps as one frame, and sync the file if that is due."""
-        waiting, self._waiting = self._waiting, StepsWriter()
-        self._file.add(now, waiting.payload(), is_routine=self._skimmer.is_routine(waiting.steps))
+        pending, self._pending = self._pending, StepsWriter()
+        self._file.add(now, pending.payload(), is_routine=self._skimmer.is_routine(pending.steps))
         if now - self._synced_at >= SYNC_S:
             self._synced_at = now
             self._file.sync()
@@ -189,8 +189,8 @@ class Recorder:
     def close(self) -> None:
         """Write the buffered steps and close the file. The file is valid even if this is never called."""
         try:
-            if self._waiting and not self._needs_chapter:
-                self._write(self._clock())
+            if self._pending and not self._needs_chapter:
+                self._write_frame(self._clock())
                 self._file.sync()
         finally:
             self._needs_chapter = True  # updates may still arrive

@@ -50,38 +50,38 @@ class ReplayFeed:
         self._starts_at = player.at
         self._greeting = greeting
         """The message that is shown when the replay starts."""
-        self._orders: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._commands: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
         self._thread: threading.Thread | None = None
         self.screen = ScreenPriority()
-        self._on_picture: OnPicture = lambda picture: None
-        self._say: Callable[[str], None] = lambda sentence: None
-        self._shown = ClusterPicture()
+        self._on_state: OnPicture = lambda picture: None
+        self._notify: Callable[[str], None] = lambda message: None
+        self._published_state = ClusterPicture()
         self._problems = ProblemWatch()
-        self._readers_topic: str | None = None
+        self._selected_topic: str | None = None
         self._groups: tuple[GroupsView, str | None, GroupsView] = (EMPTY_GROUPS, None, EMPTY_GROUPS)
         """A cache of the recorded groups, a topic, and the same groups with that topic's consumers added."""
-        self._header: tuple[object, ...] = ()
+        self._published_status: tuple[object, ...] = ()
         """The playback status that was last published."""
         self._silent_s = player.silent_s
         tape = player.tape
         self._playing = Playing(player.at, tape.begins_at, tape.ends_at, speed, is_running)
-        self._told_at = time.monotonic()
+        self._status_updated_at = time.monotonic()
 
     # Feed interface
 
-    def start(self, on_picture: OnPicture, say: Callable[[str], None] = lambda sentence: None) -> None:
+    def start(self, on_picture: OnPicture, say: Callable[[str], None] = lambda message: None) -> None:
         """Start the playback thread.
 
         That thread calls `on_picture` with each new cluster state, and `say` with messages about playback
         commands.
         """
-        self._on_picture, self._say = on_picture, say
+        self._on_state, self._notify = on_picture, say
         self._thread = threading.Thread(target=self._run, name="ktui-replay", daemon=True)
         self._thread.start()
 
     def stop(self, limit_s: float = 1.0) -> None:
         """Stop the playback thread, waiting up to `limit_s` seconds for it to exit."""
-        self._orders.put(None)
+        self._commands.put(None)
         if self._thread is not None:
             self._thread.join(limit_s)
 
@@ -119,9 +119,9 @@ class ReplayFeed:
 
     def look_at_groups(self, wanted: Wanted) -> None:
         """Select the topic whose consumer groups are looked up. All recorded group data is already loaded."""
-        if wanted.topic != self._readers_topic:
-            self._readers_topic = wanted.topic
-            self._orders.put(lambda: None)
+        if wanted.topic != self._selected_topic:
+            self._selected_topic = wanted.topic
+            self._commands.put(lambda: None)
 
     def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
         """Return a future that has failed with NoResponseError, because a recording cannot serve requests."""
@@ -138,41 +138,41 @@ class ReplayFeed:
 
     def clock(self) -> float:
         """Return the current time in the recording, in seconds since the epoch. It advances at the playback speed."""
-        now = self._playing
-        if not now.is_running:
-            return now.at
-        passed = min(time.monotonic() - self._told_at, LATE_S)
-        return min(now.at + passed * now.speed, now.ends_at)
+        status = self._playing
+        if not status.is_running:
+            return status.at
+        elapsed_s = min(time.monotonic() - self._status_updated_at, LATE_S)
+        return min(status.at + elapsed_s * status.speed, status.ends_at)
 
     def toggle(self) -> None:
         """Pause or resume playback. At the end of the tape, restart from the beginning."""
-        self._orders.put(self._toggle)
+        self._commands.put(self._toggle)
 
     def play_at(self, factor: float) -> float:
         """Multiply the playback speed by `factor`, within the limits, and return the new speed."""
         speed = min(MOST_SPEED, max(LEAST_SPEED, self._playing.speed * factor))
-        self._orders.put(lambda: self._tell(speed=speed))
+        self._commands.put(lambda: self._update_status(speed=speed))
         return speed
 
     def step(self) -> None:
         """Jump to the next change and pause."""
-        self._orders.put(lambda: self._find(self._player.step, "There are no later changes."))
+        self._commands.put(lambda: self._run_search(self._player.step, "There are no later changes."))
 
     def step_back(self) -> None:
         """Jump to the previous change and pause."""
-        self._orders.put(lambda: self._find(self._player.step_back, "There are no earlier changes."))
+        self._commands.put(lambda: self._run_search(self._player.step_back, "There are no earlier changes."))
 
     def next_problem(self) -> None:
         """Jump to the next time at which a new problem appears, and pause."""
-        self._orders.put(lambda: self._tell(is_searching=True, is_running=False))
+        self._commands.put(lambda: self._update_status(is_searching=True, is_running=False))
 
     def seek(self, at: float) -> None:
         """Jump to the time `at` without pausing or resuming playback."""
-        self._orders.put(lambda: self._seek(at))
+        self._commands.put(lambda: self._seek(at))
 
     def leap(self, seconds: float) -> None:
         """Jump forward or back by `seconds`. Jumps in quick succession add up."""
-        self._orders.put(lambda: self._seek(self._player.at + seconds))
+        self._commands.put(lambda: self._seek(self._player.at + seconds))
 
     # Playback thread
 
@@ -181,15 +181,15 @@ class ReplayFeed:
         try:
             self._publish()
             if self._greeting:
-                self._say(self._greeting)
-            while self._obey():
+                self._notify(self._greeting)
+            while self._run_commands():
                 self._advance()
                 self._publish()
         except Exception:
             log.exception("the replay ended")
-            self._say("The replay failed; see the log for details.")
+            self._notify("The replay failed; see the log for details.")
 
-    def _obey(self) -> bool:
+    def _run_commands(self) -> bool:
         """Run the queued commands, and return False if the thread should exit.
 
         Wait up to one tick for a command while playing, and indefinitely while idle.
@@ -198,89 +198,89 @@ class ReplayFeed:
         wait_s: float | None = TICK_S if self._playing.is_running else 0.0 if is_busy else None
         while True:
             try:
-                order = self._orders.get(timeout=wait_s) if wait_s != 0.0 else self._orders.get_nowait()
+                command = self._commands.get(timeout=wait_s) if wait_s != 0.0 else self._commands.get_nowait()
             except queue.Empty:
                 return True
-            if order is None:
+            if command is None:
                 return False
-            self._tell(is_searching=False)
+            self._update_status(is_searching=False)
             try:
-                order()
+                command()
             except AdapterError as error:
-                self._tell(is_searching=False)
-                self._say(str(error))
+                self._update_status(is_searching=False)
+                self._notify(str(error))
             self._publish()
             wait_s = 0.0
 
     def _advance(self) -> None:
         """Do one tick of work: continue a problem search, load the timeline's history, or play the elapsed time."""
-        now = self._playing
-        if now.is_searching:
+        status = self._playing
+        if status.is_searching:
             found = self._player.look_for_problem()
             if found is not None:
-                self._stand(found, "There are no more problems.")
+                self._finish_search(found, "There are no more problems.")
             return
         if self._player.lacks_past:  # the seek target is on screen and no other seek is queued
             self._player.recall()
             return
-        if not now.is_running:
+        if not status.is_running:
             return
-        passed = min(time.monotonic() - self._told_at, LATE_S)
-        hole_ends_at = self._player.hole_ends_at
-        self._player.play_until(hole_ends_at or now.at + passed * now.speed)
-        if self._player.is_at_end and self._player.at >= now.ends_at:
-            self._end()
+        elapsed_s = min(time.monotonic() - self._status_updated_at, LATE_S)
+        gap_ends_at = self._player.hole_ends_at
+        self._player.play_until(gap_ends_at or status.at + elapsed_s * status.speed)
+        if self._player.is_at_end and self._player.at >= status.ends_at:
+            self._handle_end()
 
-    def _end(self) -> None:
+    def _handle_end(self) -> None:
         """Restart the replay if it loops, and pause it otherwise."""
         if self._loops:
             self._player.seek(self._starts_at)
-            self._say("The replay has restarted.")
+            self._notify("The replay has restarted.")
         else:
-            self._tell(is_running=False)
+            self._update_status(is_running=False)
 
     def _toggle(self) -> None:
         """Pause or resume on the playback thread, restarting if the tape has ended."""
         if self._playing.is_at_end and not self._playing.is_running:
             self._player.seek(self._player.tape.begins_at)
-            self._tell(is_running=True)
+            self._update_status(is_running=True)
         else:
-            self._tell(is_running=not self._playing.is_running)
+            self._update_status(is_running=not self._playing.is_running)
 
     def _seek(self, at: float) -> None:
         """Jump to `at` on the playback thread, leaving the timeline's history to be loaded later."""
-        self._tell(is_searching=True)
+        self._update_status(is_searching=True)
         self._player.seek(at, with_past=False)
-        self._tell(is_searching=False)
+        self._update_status(is_searching=False)
 
-    def _find(self, look: Callable[[], bool], otherwise: str) -> None:
+    def _run_search(self, search: Callable[[], bool], not_found_message: str) -> None:
         """Run a search and pause. Show `not_found_message` if it finds nothing."""
-        self._tell(is_searching=True)
-        self._stand(look(), otherwise)
+        self._update_status(is_searching=True)
+        self._finish_search(search(), not_found_message)
 
-    def _stand(self, is_found: bool, otherwise: str) -> None:
+    def _finish_search(self, is_found: bool, not_found_message: str) -> None:
         """Pause after a search, and show `not_found_message` if it found nothing."""
-        self._tell(is_running=False, is_searching=False)
+        self._update_status(is_running=False, is_searching=False)
         if not is_found:
-            self._say(otherwise)
+            self._notify(not_found_message)
 
-    def _tell(self, **changed: bool | float) -> None:
+    def _update_status(self, **changed: bool | float) -> None:
         """Rebuild the playback status from the player's position and the given field values."""
-        now = self._playing
+        status = self._playing
         self._playing = Playing(
             self._player.at,
-            now.begins_at,
-            now.ends_at,
-            float(changed.get("speed", now.speed)),
-            bool(changed.get("is_running", now.is_running)),
-            bool(changed.get("is_searching", now.is_searching)),
-            self._player.is_at_end and self._player.at >= now.ends_at,
+            status.begins_at,
+            status.ends_at,
+            float(changed.get("speed", status.speed)),
+            bool(changed.get("is_running", status.is_running)),
+            bool(changed.get("is_searching", status.is_searching)),
+            self._player.is_at_end and self._player.at >= status.ends_at,
         )
-        self._told_at = time.monotonic()
+        self._status_updated_at = time.monotonic()
 
-    def _with_readers(self) -> GroupsView:
+    def _groups_with_consumers(self) -> GroupsView:
         """Return the recorded groups, with the consumer groups of the selected topic added."""
-        groups, topic = self._player.shown.groups(), self._readers_topic
+        groups, topic = self._player.shown.groups(), self._selected_topic
         if topic is None or groups is EMPTY_GROUPS:
             return groups
         if (groups, topic) != self._groups[:2]:
@@ -289,15 +289,15 @@ class ReplayFeed:
 
     def _publish(self) -> None:
         """Publish the cluster state if it or the playback status has changed."""
-        self._tell()
+        self._update_status()
         player, playing = self._player, self._playing
         self._silent_s = player.silent_s
         snapshot, connectors = player.snapshot, player.shown.connectors()
         problems = player.shown.problems() or self._problems.look(snapshot, now=snapshot.taken_at)
-        picture = ClusterPicture(
-            snapshot, player.rates(), self._with_readers(), player.timeline(), connectors, problems
+        state = ClusterPicture(
+            snapshot, player.rates(), self._groups_with_consumers(), player.timeline(), connectors, problems
         )
         header = (int(playing.at), replace(playing, at=0.0))
-        if header != self._header or not picture.is_same(self._shown):
-            self._header, self._shown = header, picture
-            self._on_picture(prepared(picture))
+        if header != self._published_status or not state.is_same(self._published_state):
+            self._published_status, self._published_state = header, state
+            self._on_state(prepared(state))

@@ -71,8 +71,8 @@ class Session:
                         raise error
                     await asyncio.sleep(LOOK_S)
         except TimeoutError:
-            silence = NoResponseError(f"no response within {self._cluster.target.timeout_s:g} s")
-            raise self._cluster.poll.last_error() or silence from None
+            timeout_error = NoResponseError(f"no response within {self._cluster.target.timeout_s:g} s")
+            raise self._cluster.poll.last_error() or timeout_error from None
 
     async def record(self, on_second: Callable[[], None], *, until: float | None = None) -> None:
         """Write one frame per second until the `time.monotonic()` value `until`, or forever if it is None.
@@ -81,15 +81,15 @@ class Session:
         """
         due = time.monotonic()
         while until is None or time.monotonic() < until:
-            await self._between_pictures()
-            self._pin()
+            await self._wait_for_reducer()
+            self._pin_topics()
             self._choose_groups()
-            self._recorder.beat(self._pulse())
+            self._recorder.beat(self._source_health())
             on_second()
             due = max(due + FRAME_S, time.monotonic())
             await asyncio.sleep(due - time.monotonic())
 
-    async def _between_pictures(self) -> None:
+    async def _wait_for_reducer(self) -> None:
         """Wait until the reducer is idle and its updates have been published, in case it runs on another thread."""
         is_free = asyncio.Event()
         self._cluster.pictures.between_pictures(is_free.set)
@@ -105,21 +105,21 @@ class Session:
             self._wanted = wanted
             self._cluster.groups.look_at(wanted)
 
-    def _pulse(self) -> SourceHealth:
+    def _source_health(self) -> SourceHealth:
         """Return the current health of the connection to the cluster."""
-        heard_at = self._cluster.heard_at()
-        silent_s = None if heard_at is None else round(time.monotonic() - heard_at, 2)
+        last_response_at = self._cluster.heard_at()
+        silent_s = None if last_response_at is None else round(time.monotonic() - last_response_at, 2)
         return SourceHealth(silent_s, self._cluster.last_error(), self._cluster.period_s())
 
-    def _pin(self) -> None:
+    def _pin_topics(self) -> None:
         """Track per-partition rates for the first topics, up to `PINNED_PARTITIONS` partitions in total."""
         topics = self.snapshot.topics
         if topics is self._pinned:
             return
-        self._pinned, pinned, left = topics, list[str](), PINNED_PARTITIONS
+        self._pinned, pinned, remaining = topics, list[str](), PINNED_PARTITIONS
         for topic in topics:
-            left -= topic.partition_count
-            if left < 0:
+            remaining -= topic.partition_count
+            if remaining < 0:
                 break
             pinned.append(topic.name)
         self._cluster.poll.rates.pin(pinned)

@@ -15,7 +15,7 @@ from ktui.adapters.cluster.replica_sets import number_of, replicas_of
 from ktui.adapters.common.errors import ProtocolError
 
 SETS: Final = frozenset({Column.REPLICAS, Column.ISR, Column.OFFLINE})
-_INT: Final = array("i").itemsize
+_INT_BYTES: Final = array("i").itemsize
 
 
 class Tables(NamedTuple):
@@ -31,43 +31,43 @@ class Tables(NamedTuple):
 
 def portable(tables: Sequence[bytes]) -> Tables:
     """Convert this process's partition tables to the portable form."""
-    places: dict[int, int] = {}
+    indexes: dict[int, int] = {}
     columns: list[bytes] = []
-    for which in Column:
+    for column_id in Column:
         values = array("i")
         for table in tables:
-            values.frombytes(column(table, which).cast("B"))
-        if which in SETS:
-            values = array("i", [places.setdefault(number, len(places)) for number in values])
+            values.frombytes(column(table, column_id).cast("B"))
+        if column_id in SETS:
+            values = array("i", [indexes.setdefault(number, len(indexes)) for number in values])
         columns.append(little_endian(values))
-    sets = [list(replicas_of(number)) for number in places]
+    sets = [list(replicas_of(number)) for number in indexes]
     return Tables([count(table) for table in tables], sets, b"".join(columns))
 
 
 def native(tables: Tables) -> list[bytes]:
     """Convert portable tables to this process's partition tables. Raises ProtocolError if they are inconsistent."""
     total = sum(tables.counts)
-    if len(tables.columns) != total * _INT * len(Column) or min(tables.counts, default=0) < 0:
+    if len(tables.columns) != total * _INT_BYTES * len(Column) or min(tables.counts, default=0) < 0:
         raise ProtocolError("a table has columns of the wrong length")
     numbers = [number_of(members) for members in tables.sets]
     columns: list[array[int]] = []
-    for which in Column:
-        size = total * _INT
-        values = from_little_endian("i", tables.columns[which * size : (which + 1) * size])
-        if which in SETS:
-            values = _numbered(values, numbers)
+    for column_id in Column:
+        size = total * _INT_BYTES
+        values = from_little_endian("i", tables.columns[column_id * size : (column_id + 1) * size])
+        if column_id in SETS:
+            values = _resolve_replica_sets(values, numbers)
         columns.append(values)
-    return list(_cut(columns, tables.counts))
+    return list(_split_tables(columns, tables.counts))
 
 
-def _numbered(places: array[int], numbers: Sequence[int]) -> array[int]:
+def _resolve_replica_sets(indexes: array[int], numbers: Sequence[int]) -> array[int]:
     """Map replica set indexes to this process's set numbers. Raises ProtocolError if an index is out of range."""
-    if places and not (min(places) >= 0 and max(places) < len(numbers)):
+    if indexes and not (min(indexes) >= 0 and max(indexes) < len(numbers)):
         raise ProtocolError("a table refers to a missing replica set")
-    return array("i", map(numbers.__getitem__, places))
+    return array("i", map(numbers.__getitem__, indexes))
 
 
-def _cut(columns: Sequence[array[int]], counts: Sequence[int]) -> Iterable[bytes]:
+def _split_tables(columns: Sequence[array[int]], counts: Sequence[int]) -> Iterable[bytes]:
     """Split the joined columns into one packed table per topic."""
     start = 0
     for rows in counts:

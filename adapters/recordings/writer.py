@@ -80,7 +80,7 @@ class RecordingFile:
         """The index of the data that the file held when it was opened."""
         self.cluster_id: str | None = None
         """The ID of the cluster in the existing data, or None if it is unknown."""
-        self._file = self._opened()
+        self._file = self._open_and_lock()
         self._chapters: list[int] = []
         """The byte offsets at which the chapters start."""
         self._stream = zlib.compressobj(LEVEL)
@@ -88,20 +88,20 @@ class RecordingFile:
         self.state_bytes = 0
         """The size of the last chapter's state. `chapter_bytes` is the size of that whole chapter."""
         self._closed_size = 0
-        self._begin_or_go_on()
+        self._prepare_for_append()
 
-    def _opened(self) -> BinaryIO:
+    def _open_and_lock(self) -> BinaryIO:
         """Open or create the file and lock it. Raises ConfigError if that fails."""
-        is_there = self.path.exists()
-        if is_there and not self.path.is_file():
+        exists = self.path.exists()
+        if exists and not self.path.is_file():
             raise ConfigError(f"{self.path} is not a file")
         try:
-            file = self.path.open("r+b" if is_there else "x+b", buffering=0)
+            file = self.path.open("r+b" if exists else "x+b", buffering=0)
         except OSError as error:
             raise ConfigError(f"{self.path}: {error.strerror or error}") from error
-        return _locked(file, self.path)
+        return _lock_file(file, self.path)
 
-    def _begin_or_go_on(self) -> None:
+    def _prepare_for_append(self) -> None:
         """Write the header to an empty file, or index an existing recording and seek to the end of its valid data."""
         size = self._file.seek(0, os.SEEK_END)
         if not size:
@@ -163,9 +163,11 @@ class RecordingFile:
     def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
         """Append a STEPS frame. On OSError, the file is left unchanged, but a new chapter must start next."""
         data = self._stream.compress(payload) + self._stream.flush(zlib.Z_SYNC_FLUSH)
-        written = frame(FrameKind.STEPS, at, data, back=self.size - self._chapters[-1], is_routine=is_routine)
-        self._append(written)
-        self.chapter_bytes += len(written)
+        frame_bytes = frame(
+            FrameKind.STEPS, at, data, back=self.size - self._chapters[-1], is_routine=is_routine
+        )
+        self._append(frame_bytes)
+        self.chapter_bytes += len(frame_bytes)
 
     def _append(self, data: bytes) -> None:
         """Append bytes to the file, and roll back a partial write on OSError."""
@@ -189,17 +191,17 @@ class RecordingFile:
         space. If there is too little, raise OSError and leave the file unchanged, because other programs may
         need the remaining space.
         """
-        keep_from = self._first_to_keep()
+        keep_from = self._first_retained_offset()
         before = self.size
         if shutil.disk_usage(self.path.parent).free < before - keep_from:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         part = self.path.with_name(self.path.name + ".part")
-        target = _locked(part.open("w+b", buffering=0), part)
+        target = _lock_file(part.open("w+b", buffering=0), part)
         try:
             _write_all(target, file_header())
             self._file.seek(keep_from)
-            while piece := self._file.read(1 << 20):
-                _write_all(target, piece)
+            while chunk := self._file.read(1 << 20):
+                _write_all(target, chunk)
             os.fsync(target.fileno())
             part.chmod(self._mode)
             part.replace(self.path)
@@ -214,13 +216,13 @@ class RecordingFile:
         self._chapters = [offset - moved for offset in self._chapters if offset >= keep_from]
         return before - self.size
 
-    def _first_to_keep(self) -> int:
+    def _first_retained_offset(self) -> int:
         """Return the offset of the oldest chapter to retain when the file is trimmed. The last chapter is
         always retained.
         """
-        room = self.limit_bytes * KEPT_PART
-        fits = (offset for offset in self._chapters[1:] if self.size - offset <= room)
-        return next(fits, self._chapters[-1])
+        budget_bytes = self.limit_bytes * KEPT_PART
+        candidates = (offset for offset in self._chapters[1:] if self.size - offset <= budget_bytes)
+        return next(candidates, self._chapters[-1])
 
     def sync(self) -> None:
         """Flush the file to disk, so that it survives a machine crash."""
@@ -243,12 +245,12 @@ def _write_all(file: BinaryIO, data: bytes) -> None:
     A buffer would retain the bytes that a full disk rejected, and write them after the frame has been
     abandoned.
     """
-    rest = memoryview(data)
-    while rest:
-        rest = rest[file.write(rest) :]
+    remaining = memoryview(data)
+    while remaining:
+        remaining = remaining[file.write(remaining) :]
 
 
-def _locked(file: BinaryIO, path: Path) -> BinaryIO:
+def _lock_file(file: BinaryIO, path: Path) -> BinaryIO:
     """Lock `file` exclusively and return it. If it is already locked, close it and raise ConfigError."""
     try:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)

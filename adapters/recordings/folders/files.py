@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.recordings.frames import MAGIC
 
-_NAME: Final = re.compile(r"\d{8}T\d{6}Z\.ktui")
-_MOMENT: Final = "%Y%m%dT%H%M%SZ"
+_NAME_PATTERN: Final = re.compile(r"\d{8}T\d{6}Z\.ktui")
+_TIMESTAMP_FORMAT: Final = "%Y%m%dT%H%M%SZ"
 
 
 class Named(NamedTuple):
@@ -23,14 +23,14 @@ class Named(NamedTuple):
 
 def name_for(at: int) -> str:
     """Return the file name for a recording that starts at `at`. The names sort chronologically."""
-    return f"{datetime.fromtimestamp(at, UTC):{_MOMENT}}.ktui"
+    return f"{datetime.fromtimestamp(at, UTC):{_TIMESTAMP_FORMAT}}.ktui"
 
 
 def files_in(folder: Path) -> list[Named]:
     """List the recordings in a directory, oldest first. Raises OSError if it cannot be read."""
     found = []
     for path in folder.iterdir():
-        if _NAME.fullmatch(path.name) and not path.is_dir():
+        if _NAME_PATTERN.fullmatch(path.name) and not path.is_dir():
             with suppress(ValueError):  # not a real date
                 found.append(Named(int(datetime.fromisoformat(path.stem).timestamp()), path))
     return sorted(found)

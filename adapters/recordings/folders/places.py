@@ -12,7 +12,7 @@ from urllib.parse import quote
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.recordings.folders.files import files_in
 
-_LONGEST_NAME: Final = 255
+_MAX_NAME_BYTES: Final = 255
 """The file name limit of common file systems. A list of bootstrap servers can exceed it."""
 
 
@@ -25,12 +25,12 @@ def _as_file_name(name: str) -> str:
     """Escape a cluster name for use as a file name, and shorten it with a hash if it is too long."""
     quoted = quote(name, safe=":@+,[]")
     quoted = f"%2E{quoted[1:]}" if quoted.startswith(".") else quoted
-    if len(quoted) <= _LONGEST_NAME:
+    if len(quoted) <= _MAX_NAME_BYTES:
         return quoted
     return f"{quoted[:200]}-{sha256(quoted.encode()).hexdigest()[:16]}"
 
 
-def _note_of(name: str) -> Path:
+def _pointer_path(name: str) -> Path:
     """Return the path of the state file that points to a cluster's recording directory."""
     return default_state_folder() / "recorded" / _as_file_name(name)
 
@@ -40,11 +40,11 @@ def leave_note(name: str, folder: Path) -> None:
 
     Errors are ignored, because a service without a state directory must still be able to record.
     """
-    note = _note_of(name)
+    pointer = _pointer_path(name)
     with suppress(OSError):
-        note.parent.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        note.parent.mkdir(exist_ok=True)
-        note.write_bytes(os.fsencode(folder.absolute()))
+        pointer.parent.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        pointer.parent.mkdir(exist_ok=True)
+        pointer.write_bytes(os.fsencode(folder.absolute()))
 
 
 def recorded_folder(name: str, parent: Path | None = None) -> Path | None:
@@ -53,15 +53,15 @@ def recorded_folder(name: str, parent: Path | None = None) -> Path | None:
     The candidates are the cluster's subdirectory of `parent` and the directory that a recorder registered. An
     unreadable directory can be returned too, so that opening it reports the error.
     """
-    places = [] if parent is None else [folder_in(parent, name)]
+    candidates = [] if parent is None else [folder_in(parent, name)]
     with suppress(OSError):
-        places.append(Path(os.fsdecode(_note_of(name).read_bytes())))
+        candidates.append(Path(os.fsdecode(_pointer_path(name).read_bytes())))
     found: list[tuple[int, Path]] = []
-    for place in places:
+    for directory in candidates:
         try:
-            found += [(newest.at, place) for newest in files_in(place)[-1:]]
+            found += [(newest.at, directory) for newest in files_in(directory)[-1:]]
         except PermissionError:
-            found.append((0, place))
+            found.append((0, directory))
         except (OSError, ValueError):
             continue
     return max(found)[1] if found else None

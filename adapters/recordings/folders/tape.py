@@ -15,7 +15,7 @@ from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTE
 from ktui.adapters.recordings.recording import Recording
 
 MOST_OPEN: Final = 4
-_MOST_NAMED: Final = 5
+_MAX_LISTED_FILES: Final = 5
 
 
 class FolderTape:
@@ -26,29 +26,31 @@ class FolderTape:
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
-        self._open: dict[Path, Recording] = {}
-        self._lost: dict[Path, str] = {}
+        self._open_recordings: dict[Path, Recording] = {}
+        self._corruption: dict[Path, str] = {}
         try:
-            named = files_in(folder)
+            files = files_in(folder)
         except OSError as error:
             raise ConfigError(f"{folder}: {error.strerror or error}") from error
-        begun = [(at, each.path) for each in named if (at := _beginning(each.path, each.at)) is not None]
-        self._moments, self._paths = [at for at, _ in begun], [path for _, path in begun]
-        self._last = self._newest()
+        started = [
+            (at, file.path) for file in files if (at := _read_start_time(file.path, file.at)) is not None
+        ]
+        self._start_times, self._paths = [at for at, _ in started], [path for _, path in started]
+        self._last = self._open_newest()
 
-    def _newest(self) -> Recording:
+    def _open_newest(self) -> Recording:
         """Open the newest readable recording, and discard the unreadable files after it.
 
         A recorder may have been killed before it finished a file's first state. Raises ConfigError if no file
         is readable.
         """
         while self._paths:
-            recording = self._recording(len(self._paths) - 1)
+            recording = self._open_recording(len(self._paths) - 1)
             if recording is not None:
                 return recording
-            del self._paths[-1], self._moments[-1]
-        why = next(iter(self._lost.values()), None)
-        raise ConfigError(why or f"{self._folder} contains no recording")
+            del self._paths[-1], self._start_times[-1]
+        reason = next(iter(self._corruption.values()), None)
+        raise ConfigError(reason or f"{self._folder} contains no recording")
 
     @property
     def name(self) -> str:
@@ -56,7 +58,7 @@ class FolderTape:
 
     @property
     def begins_at(self) -> float:
-        return self._moments[0]
+        return self._start_times[0]
 
     @property
     def ends_at(self) -> float:
@@ -68,11 +70,13 @@ class FolderTape:
 
         A truncated end does not count, because a file that is still being written ends that way.
         """
-        for path, recording in self._open.items():
-            self._note(path, recording)
-        told = [self._lost[path] for path in sorted(self._lost)]
-        more = [f"{len(told) - _MOST_NAMED} more files"] if len(told) > _MOST_NAMED else []
-        return "; ".join(told[:_MOST_NAMED] + more) or None
+        for path, recording in self._open_recordings.items():
+            self._record_damage(path, recording)
+        messages = [self._corruption[path] for path in sorted(self._corruption)]
+        more = (
+            [f"{len(messages) - _MAX_LISTED_FILES} more files"] if len(messages) > _MAX_LISTED_FILES else []
+        )
+        return "; ".join(messages[:_MAX_LISTED_FILES] + more) or None
 
     @property
     def is_damaged(self) -> bool:
@@ -80,51 +84,51 @@ class FolderTape:
 
     def chapter_at(self, at: float) -> float:
         """Return the start time of the chapter at `at`, falling back to earlier files if its file is unreadable."""
-        for number in range(self._number_at(at), -1, -1):
-            if (recording := self._recording(number)) is not None:
+        for index in range(self._file_index_at(at), -1, -1):
+            if (recording := self._open_recording(index)) is not None:
                 return recording.chapter_at(at)
         return self.begins_at
 
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
         """Yield the steps of all files from the chapter at `chapter_at`, skimming until `in_full_at`."""
-        goes_on_at: float | None = None
+        previous_ends_at: float | None = None
         """Where the file before ended whole: the next one begins at that very moment, unless something is missing."""
-        for number in range(self._number_at(chapter_at), len(self._paths)):
-            recording = self._recording(number)
+        for index in range(self._file_index_at(chapter_at), len(self._paths)):
+            recording = self._open_recording(index)
             if recording is None:
-                goes_on_at = None
-                yield Broken(self._moments[number], f"{self._paths[number].name} cannot be read")
+                previous_ends_at = None
+                yield Broken(self._start_times[index], f"{self._paths[index].name} cannot be read")
                 continue
             is_lost = yield from recording.going_on(
-                chapter_at, in_full_at, needs_opening=goes_on_at != recording.begins_at
+                chapter_at, in_full_at, needs_opening=previous_ends_at != recording.begins_at
             )
-            goes_on_at = None if is_lost else recording.ends_at
+            previous_ends_at = None if is_lost else recording.ends_at
 
-    def _number_at(self, at: float) -> int:
+    def _file_index_at(self, at: float) -> int:
         """Return the index of the last file that starts at or before `at`, or 0 if there is none."""
-        return max(0, bisect_right(self._moments, at) - 1)
+        return max(0, bisect_right(self._start_times, at) - 1)
 
-    def _recording(self, number: int) -> Recording | None:
+    def _open_recording(self, index: int) -> Recording | None:
         """Open the file at `index` through an LRU cache, or return None if it is unreadable or has been deleted."""
-        path = self._paths[number]
+        path = self._paths[index]
         try:
-            recording = self._open.pop(path, None) or Recording(path)
+            recording = self._open_recordings.pop(path, None) or Recording(path)
         except ConfigError as error:
-            self._lost[path] = str(error)
+            self._corruption[path] = str(error)
             return None
-        self._open[path] = recording
-        if len(self._open) > MOST_OPEN:
-            oldest = next(iter(self._open))
-            self._note(oldest, self._open.pop(oldest))
+        self._open_recordings[path] = recording
+        if len(self._open_recordings) > MOST_OPEN:
+            oldest = next(iter(self._open_recordings))
+            self._record_damage(oldest, self._open_recordings.pop(oldest))
         return recording
 
-    def _note(self, path: Path, recording: Recording) -> None:
+    def _record_damage(self, path: Path, recording: Recording) -> None:
         """Save a recording's corruption message, if it has one."""
         if recording.is_damaged and recording.damage is not None:
-            self._lost[path] = recording.damage
+            self._corruption[path] = recording.damage
 
 
-def _beginning(path: Path, named_at: float) -> float | None:
+def _read_start_time(path: Path, named_at: float) -> float | None:
     """Return the start time of a recording, or None if its first frame is not complete yet.
 
     Fall back to `named_at`, the time in the file name, if the first frame's header is unreadable.
@@ -147,20 +151,22 @@ def tape_of(folder: Path) -> FolderTape:
     Raises ConfigError if there are no recordings, or if several clusters are recorded there.
     """
     try:
-        within = [] if files_in(folder) else sorted(filter(_has_recordings, folder.iterdir()))
-        is_empty = not within and not files_in(folder)
+        subdirectories = [] if files_in(folder) else sorted(filter(_has_recordings, folder.iterdir()))
+        is_empty = not subdirectories and not files_in(folder)
     except OSError as error:
         raise ConfigError(f"{folder}: {error.strerror or error}") from error
     if is_empty:
-        how = f"ktui replay --metadata-log {shlex.quote(str(folder))}"
-        raise ConfigError(f"{folder} is a directory with no recording; to replay a metadata log, run {how}")
-    if len(within) > 1:
-        names = ", ".join(path.name for path in within)
-        how = f"ktui replay {shlex.quote(str(within[0]))}"
+        command = f"ktui replay --metadata-log {shlex.quote(str(folder))}"
         raise ConfigError(
-            f"{folder} contains recordings of several clusters ({names}); choose one, for example with {how}"
+            f"{folder} is a directory with no recording; to replay a metadata log, run {command}"
         )
-    return FolderTape(within[0] if within else folder)
+    if len(subdirectories) > 1:
+        names = ", ".join(path.name for path in subdirectories)
+        command = f"ktui replay {shlex.quote(str(subdirectories[0]))}"
+        raise ConfigError(
+            f"{folder} contains recordings of several clusters ({names}); choose one, for example with {command}"
+        )
+    return FolderTape(subdirectories[0] if subdirectories else folder)
 
 
 def _has_recordings(path: Path) -> bool:

@@ -19,10 +19,10 @@ from ktui.frozen import frozen
 FILE_S: Final = 3_600
 LEAST_FILES: Final = 10
 """The minimum number of files that share the size limit, so that deleting one loses little."""
-_LEAST_STATES: Final = 3
+_MIN_STATES_PER_FILE: Final = 3
 """A file may grow to this multiple of its state's size, however small the limit is."""
 _FILE_MODE: Final = 0o640
-_FOLDER_MODE: Final = 0o750
+_DIRECTORY_MODE: Final = 0o750
 """The directory is group-readable, because `ktui watch` runs as its own user."""
 
 
@@ -50,7 +50,7 @@ class RecordingFolder:
         self._hour = 0
         self._others_bytes = 0
         try:
-            self._lock: int | None = _locked(path)
+            self._lock: int | None = _lock_directory(path)
             files = files_in(path)
         except BlockingIOError:
             raise ConfigError(f"{path} is being written by another recorder") from None
@@ -58,9 +58,9 @@ class RecordingFolder:
             raise ConfigError(f"{path} is not a directory") from None
         except OSError as error:
             raise ConfigError(f"{path}: {error.strerror or error}") from error
-        self.earlier_ends_at = _end_of(files)
+        self.earlier_ends_at = _read_end_time(files)
         self._name_at = files[-1].at if files else 0
-        self._others_bytes = sum(_size(each.path) for each in files)
+        self._others_bytes = sum(_file_size(entry.path) for entry in files)
 
     @property
     def size(self) -> int:
@@ -84,33 +84,33 @@ class RecordingFolder:
         file = self._file
         if file is None or at // FILE_S != self._hour or not file.path.exists():
             return True
-        return file.size > max(self.limit_bytes / LEAST_FILES, _LEAST_STATES * file.state_bytes)
+        return file.size > max(self.limit_bytes / LEAST_FILES, _MIN_STATES_PER_FILE * file.state_bytes)
 
     def make_room(self, at: float) -> int:
         """Delete expired files, and enough old files to fit one more. Return the number of bytes freed."""
         if not self.needs_chapter(at) or not self.path.exists():
             return 0
-        files = [each for each in files_in(self.path) if is_own(each.path)]
-        sizes = [_size(each.path) for each in files]
-        room, total = self.limit_bytes * (1 - 1 / LEAST_FILES), sum(sizes)
-        for each, size, age_s in zip(files[:-1], sizes, self._ages_s(files, at), strict=False):
-            if total <= room and age_s < self.keeping.seconds:
+        files = [entry for entry in files_in(self.path) if is_own(entry.path)]
+        sizes = [_file_size(entry.path) for entry in files]
+        budget_bytes, total = self.limit_bytes * (1 - 1 / LEAST_FILES), sum(sizes)
+        for entry, size, age_s in zip(files[:-1], sizes, self._file_ages_s(files, at), strict=False):
+            if total <= budget_bytes and age_s < self.keeping.seconds:
                 break
-            each.path.unlink(missing_ok=True)
+            entry.path.unlink(missing_ok=True)
             total -= size
         return sum(sizes) - total
 
-    def _ages_s(self, files: list[Named], at: float) -> list[float]:
+    def _file_ages_s(self, files: list[Named], at: float) -> list[float]:
         """Return the seconds since the end of each file's hour.
 
         A gap between files counts for at most a tenth of the retention time, because the clock may have jumped.
         """
         ages, skipped_s, next_at = [], 0.0, at
-        for each in reversed(files):
-            ends_at = (each.at // FILE_S + 1) * FILE_S
+        for entry in reversed(files):
+            ends_at = (entry.at // FILE_S + 1) * FILE_S
             skipped_s += max(0.0, next_at - ends_at - self.keeping.seconds / LEAST_FILES)
             ages.append(at - ends_at - skipped_s)
-            next_at = each.at
+            next_at = entry.at
         return ages[::-1]
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
@@ -118,9 +118,9 @@ class RecordingFolder:
         if self._file is not None and not self.needs_chapter(at):
             self._file.begin_chapter(at, payload, begins_anew=begins_anew)
             return
-        self._end_file()
-        lock = self._held_lock()
-        self._others_bytes = sum(_size(each.path) for each in files_in(self.path))
+        self._close_file()
+        lock = self._ensure_locked()
+        self._others_bytes = sum(_file_size(entry.path) for entry in files_in(self.path))
         name_at = max(int(at), self._name_at + 1)
         path = self.path / name_for(name_at)
         try:
@@ -136,13 +136,13 @@ class RecordingFolder:
         with suppress(OSError):  # not every file system can sync a directory
             os.fsync(lock)
 
-    def _held_lock(self) -> int:
+    def _ensure_locked(self) -> int:
         """Return the descriptor of the locked directory, recreating the directory if it was deleted to free space."""
         held = self._lock
         if held is not None and self.path.exists() and os.path.samestat(os.fstat(held), self.path.stat()):
             return held
         self._unlock()
-        self._lock = _locked(self.path)
+        self._lock = _lock_directory(self.path)
         return self._lock
 
     def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
@@ -154,7 +154,7 @@ class RecordingFolder:
         if self._file is not None:
             self._file.sync()
 
-    def _end_file(self) -> None:
+    def _close_file(self) -> None:
         """Sync and close the current file, if there is one."""
         file, self._file = self._file, None
         if file is not None:
@@ -171,17 +171,17 @@ class RecordingFolder:
 
     def close(self) -> None:
         try:
-            self._end_file()
+            self._close_file()
         finally:
             self._unlock()
 
 
-def _locked(folder: Path) -> int:
+def _lock_directory(folder: Path) -> int:
     """Create and lock a directory, and return its descriptor. Raises BlockingIOError if another recorder holds
     the lock.
     """
-    folder.parent.mkdir(mode=_FOLDER_MODE, parents=True, exist_ok=True)
-    folder.mkdir(mode=_FOLDER_MODE, exist_ok=True)
+    folder.parent.mkdir(mode=_DIRECTORY_MODE, parents=True, exist_ok=True)
+    folder.mkdir(mode=_DIRECTORY_MODE, exist_ok=True)
     if not os.access(folder, os.W_OK | os.X_OK):
         raise PermissionError(errno.EACCES, "the directory is not writable")
     lock = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
@@ -193,7 +193,7 @@ def _locked(folder: Path) -> int:
     return lock
 
 
-def _size(path: Path) -> int:
+def _file_size(path: Path) -> int:
     """Return the size of a file, or 0 if it no longer exists."""
     try:
         return path.stat().st_size
@@ -201,9 +201,9 @@ def _size(path: Path) -> int:
         return 0
 
 
-def _end_of(files: list[Named]) -> float | None:
+def _read_end_time(files: list[Named]) -> float | None:
     """Return the end time of the newest readable recording, or None if there is none."""
-    for each in reversed(files):
+    for entry in reversed(files):
         with suppress(ConfigError):
-            return Recording(each.path).ends_at
+            return Recording(entry.path).ends_at
     return None

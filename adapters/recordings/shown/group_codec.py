@@ -16,7 +16,7 @@ _PACE: Final = "pace"
 _DEFAULTS: Final = {field.name: field.default for field in fields(GroupPart)}
 _HINTS: Final = get_type_hints(GroupPart)
 _CODECS: Final = {name: codec(hint) for name, hint in _HINTS.items()}
-_AS_IN_JSON: Final = {
+_JSON_NATIVE_FIELDS: Final = {
     name: kinds | ({int} if float in kinds else set())
     for name, hint in _HINTS.items()
     if (kinds := set(get_args(hint) or (hint,))) <= {str, int, float, bool, type(None)}
@@ -26,29 +26,29 @@ _AS_IN_JSON: Final = {
 
 def write_group(detail: GroupDetail) -> Plain:
     """Encode a group with its partitions in columns, omitting columns that hold only the default value."""
-    written = {"group": to_plain(replace(detail, parts=None))}
+    encoded = {"group": to_plain(replace(detail, parts=None))}
     if detail.parts is None:
-        return written
+        return encoded
     members = list(() if detail.seen is None else detail.seen.members)
-    described = len(members)
+    described_count = len(members)
     columns = {}
     for name, default in _DEFAULTS.items():
         values = [getattr(part, name) for part in detail.parts]
         if name == _MEMBER:
-            columns[name] = _places(values, members)
+            columns[name] = _member_indexes(values, members)
         elif default is MISSING or any(value is not default for value in values):
-            columns[name] = values if name in _AS_IN_JSON else list(map(_CODECS[name].write, values))
-    return {**written, "parts": columns, "others": [to_plain(member) for member in members[described:]]}
+            columns[name] = values if name in _JSON_NATIVE_FIELDS else list(map(_CODECS[name].write, values))
+    return {**encoded, "parts": columns, "others": [to_plain(member) for member in members[described_count:]]}
 
 
-def _places(owners: list[Member | None], members: list[Member]) -> list[int | None]:
+def _member_indexes(owners: list[Member | None], members: list[Member]) -> list[int | None]:
     """Return the index in `members` of each partition's owner, appending owners that are not yet in the list."""
-    places = {id(member): place for place, member in enumerate(members)}
+    indexes = {id(member): index for index, member in enumerate(members)}
     for owner in owners:
-        if owner is not None and id(owner) not in places:
-            places[id(owner)] = len(members)
+        if owner is not None and id(owner) not in indexes:
+            indexes[id(owner)] = len(members)
             members.append(owner)
-    return [places.get(id(owner)) for owner in owners]
+    return [indexes.get(id(owner)) for owner in owners]
 
 
 def read_group(written: Plain) -> GroupDetail:
@@ -57,29 +57,31 @@ def read_group(written: Plain) -> GroupDetail:
     if "parts" not in written:
         return detail
     described = () if detail.seen is None else detail.seen.members
-    members = (*described, *(from_plain(each, Member) for each in written["others"]))
-    given, count = written["parts"], len(written["parts"]["index"])
+    members = (*described, *(from_plain(member, Member) for member in written["others"]))
+    columns, count = written["parts"], len(written["parts"]["index"])
 
     def column(name: str) -> Any:
         """Return the decoded values of one field for all partitions."""
         if name == _MEMBER:
-            return [None if place is None else members[place] for place in given[name]]
-        if name == _PACE and _are_paces(given.get(name)):
-            return [one and tuple.__new__(Pace, one) for one in given[name]]
-        if name in given or _DEFAULTS[name] is MISSING:
-            is_right = name in _AS_IN_JSON and set(map(type, given[name])) <= _AS_IN_JSON[name]
-            return given[name] if is_right else map(_CODECS[name].read, given[name])
+            return [None if index is None else members[index] for index in columns[name]]
+        if name == _PACE and _is_valid_pace_column(columns.get(name)):
+            return [pace and tuple.__new__(Pace, pace) for pace in columns[name]]
+        if name in columns or _DEFAULTS[name] is MISSING:
+            is_valid = (
+                name in _JSON_NATIVE_FIELDS and set(map(type, columns[name])) <= _JSON_NATIVE_FIELDS[name]
+            )
+            return columns[name] if is_valid else map(_CODECS[name].read, columns[name])
         return repeat(_DEFAULTS[name], count)
 
     rows = zip(*map(column, _DEFAULTS), strict=True)
     return replace(detail, parts=tuple(starmap(GroupPart, rows)))
 
 
-def _are_paces(column: Plain) -> bool:
+def _is_valid_pace_column(column: Plain) -> bool:
     """Return whether all values in a column are well-formed `Pace` tuples or None.
 
     Nearly every partition has one, so they are validated in bulk.
     """
-    known = [one for one in column or () if one is not None]
-    sizes, kinds = set(map(len, known)), set(map(type, chain.from_iterable(known)))
-    return sizes == {len(Pace._fields)} and kinds <= {int, float}
+    paces = [pace for pace in column or () if pace is not None]
+    sizes, value_types = set(map(len, paces)), set(map(type, chain.from_iterable(paces)))
+    return sizes == {len(Pace._fields)} and value_types <= {int, float}

@@ -21,20 +21,20 @@ The other groups are polled in rotation.
 
 def chosen(groups: GroupsView, problems: ProblemsView) -> Wanted:
     """Select the groups to poll in detail, within the limits: first those with problems, then those with members."""
-    unwell = {problem.about.group for problem in problems.problems if problem.colours}
+    unhealthy = {problem.about.group for problem in problems.problems if problem.colours}
 
-    def place(group: GroupListed) -> tuple[bool, bool]:
+    def priority(group: GroupListed) -> tuple[bool, bool]:
         """Return a sort key that puts unhealthy groups first and empty groups last."""
-        return group.name not in unwell, group.state in EMPTY_STATES
+        return group.name not in unhealthy, group.state in EMPTY_STATES
 
     names: list[str] = []
-    left = MOST_PARTITIONS
-    for group in sorted(groups.listed, key=place):
+    remaining = MOST_PARTITIONS
+    for group in sorted(groups.listed, key=priority):
         detail = groups.details.get(group.name)
         size = len((detail and detail.parts) or ())
-        if size <= left:
+        if size <= remaining:
             names.append(group.name)
-            left -= size
+            remaining -= size
         if len(names) == MOST_GROUPS:
             break
     return Wanted(has_list=True, groups=frozenset(names))
@@ -42,12 +42,14 @@ def chosen(groups: GroupsView, problems: ProblemsView) -> Wanted:
 
 def readers_of(topic: str, groups: GroupsView) -> TopicReaders:
     """Find the groups that consume a topic, using the recorded group details instead of querying coordinators."""
-    read = [detail for detail in groups.details.values() if detail.parts is not None]
-    names = frozenset(detail.name for detail in read if _reads(detail, topic))
+    loaded = [detail for detail in groups.details.values() if detail.parts is not None]
+    names = frozenset(detail.name for detail in loaded if _consumes_topic(detail, topic))
     total = len(groups.listed)
-    return TopicReaders(topic, names, min(len(read), total), total, groups.is_listed and len(read) >= total)
+    return TopicReaders(
+        topic, names, min(len(loaded), total), total, groups.is_listed and len(loaded) >= total
+    )
 
 
-def _reads(detail: GroupDetail, topic: str) -> bool:
+def _consumes_topic(detail: GroupDetail, topic: str) -> bool:
     """Return whether the group has a partition of `topic`."""
     return any(part.topic == topic for part in detail.parts or ())

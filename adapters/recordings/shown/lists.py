@@ -20,7 +20,7 @@ T = TypeVar("T")
 Pieces = list[Any]
 
 
-class _Written(NamedTuple):
+class _EncodedItem(NamedTuple):
     """An item of the previous list, with its index and encoded form."""
 
     place: int
@@ -33,8 +33,8 @@ class ListWriter(Generic[T]):
 
     def __init__(self, key: Callable[[T], str], write: Callable[[T], Plain]) -> None:
         self._key, self._write = key, write
-        self._held: list[_Written] = []
-        self._by_key: dict[str, _Written] = {}
+        self._entries: list[_EncodedItem] = []
+        self._by_key: dict[str, _EncodedItem] = {}
 
     def take(self, items: Iterable[T], blobs: Blobs) -> Pieces | None:
         """Encode `items` as a delta from the previous list, or return None if nothing has changed.
@@ -42,35 +42,35 @@ class ListWriter(Generic[T]):
         New and changed items are appended to `blobs`.
         """
         pieces: Pieces = []
-        held, by_key, put = list[_Written](), dict[str, _Written](), blob_putter(blobs)
-        for place, item in enumerate(items):
+        entries, by_key, append_blob = list[_EncodedItem](), dict[str, _EncodedItem](), blob_putter(blobs)
+        for index, item in enumerate(items):
             key = self._key(item)
             old = self._by_key.get(key)
             if old is not None and (old.item is item or old.item == item):
                 blob = old.blob
-                _keep(pieces, old.place)
+                _append_reference(pieces, old.place)
             else:
                 blob = json.dumps(self._write(item), separators=(",", ":")).encode()
-                pieces.append(put(blob))
-            by_key[key] = written = _Written(place, item, blob)
-            held.append(written)
-        is_same = pieces == ([[0, len(self._held)]] if self._held else [])
-        self._held, self._by_key = held, by_key
+                pieces.append(append_blob(blob))
+            by_key[key] = entry = _EncodedItem(index, item, blob)
+            entries.append(entry)
+        is_same = pieces == ([[0, len(self._entries)]] if self._entries else [])
+        self._entries, self._by_key = entries, by_key
         return None if is_same else pieces
 
     def whole(self, blobs: Blobs) -> Pieces:
         """Encode the latest list in full, for a reader that starts at this point."""
-        put = blob_putter(blobs)
-        return [put(written.blob) for written in self._held]
+        append_blob = blob_putter(blobs)
+        return [append_blob(entry.blob) for entry in self._entries]
 
 
-def _keep(pieces: Pieces, place: int) -> None:
+def _append_reference(pieces: Pieces, index: int) -> None:
     """Append a reference to the previous list's item at `index`, extending the last range if it is adjacent."""
     last = pieces[-1] if pieces else None
-    if isinstance(last, list) and last[0] + last[1] == place:
+    if isinstance(last, list) and last[0] + last[1] == index:
         last[1] += 1
     else:
-        pieces.append([place, 1])
+        pieces.append([index, 1])
 
 
 class ListReader(Generic[T]):
@@ -100,7 +100,7 @@ class ListReader(Generic[T]):
         if self._items is None:
             with kept(least=WORTH_KEEPING):
                 self._slots = [
-                    self._decoded(slot) if isinstance(slot, bytes) else slot for slot in self._slots
+                    self._try_decode(slot) if isinstance(slot, bytes) else slot for slot in self._slots
                 ]
             self._items = tuple(slot for slot in self._slots if not isinstance(slot, bytes | None))
         return self._items
@@ -112,7 +112,7 @@ class ListReader(Generic[T]):
         """
         return len(self.items()) == len(self._slots)
 
-    def _decoded(self, blob: bytes) -> T | None:
+    def _try_decode(self, blob: bytes) -> T | None:
         """Decode one item, or return None if that fails."""
         try:
             return self._read(json.loads(blob))
