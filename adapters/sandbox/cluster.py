@@ -1,4 +1,4 @@
-"""A sandbox: brought up, looked at, harmed and stopped, from this process or from another one later."""
+"""The lifecycle of a sandbox: start, status, fault injection and shutdown, from this process or a later one."""
 
 from __future__ import annotations
 
@@ -53,12 +53,17 @@ _PORT_CHOICES: Final = 3
 
 
 class Sandbox:
-    """One sandbox, found again by its data folder. All calls block, and wait for each other across processes."""
+    """A local Kafka cluster, identified by its data directory.
+
+    All methods block, and changes are serialized across processes.
+    """
 
     def __init__(
         self, spec: SandboxSpec, progress: Progress = lambda _: None, *, is_guarded: bool = False
     ) -> None:
-        """`is_guarded`: what this process starts ends with it, whatever ends it."""
+        """Create a handle. With `is_guarded`, the servers that this process starts stop when it exits, for any
+        reason.
+        """
         self._spec = replace(spec, data_dir=spec.data_dir.expanduser().resolve())
         self._data_dir = self._spec.data_dir
         self._progress = progress
@@ -67,7 +72,7 @@ class Sandbox:
 
     @classmethod
     def at(cls, data_dir: Path, progress: Progress = lambda _: None) -> Sandbox:
-        """The sandbox that lives in this folder."""
+        """Return the existing sandbox in `data_dir`. Raises SandboxError if there is none."""
         folder = data_dir.expanduser().resolve()
         state = load_state(folder)
         if state is None:
@@ -76,25 +81,25 @@ class Sandbox:
 
     @property
     def bootstrap_servers(self) -> str:
-        """The brokers' `host:port,host:port`."""
+        """Return the broker addresses as `host:port,host:port`."""
         return self.status().bootstrap_servers
 
     @property
     def bootstrap_controllers(self) -> str | None:
-        """The KRaft controllers; None on ZooKeeper."""
+        """Return the KRaft controller addresses, or None for a ZooKeeper cluster."""
         return self.status().bootstrap_controllers
 
     @property
     def zookeeper(self) -> str | None:
-        """The ZooKeeper servers; None on KRaft."""
+        """Return the ZooKeeper server addresses, or None for a KRaft cluster."""
         return self.status().zookeeper
 
     def status(self) -> SandboxStatus:
-        """What is there now; no nodes when nothing was ever started here."""
+        """Return the current status. It has no nodes if the sandbox was never started."""
         return status_of(self._data_dir, self._spec.mode, load_state(self._data_dir))
 
     def up(self) -> SandboxStatus:
-        """Start what does not run, resume what hangs, and return when every broker serves."""
+        """Start stopped nodes, resume hung nodes, and wait until every broker is ready."""
         check_spec(self._spec)
         check_properties(self._spec.properties)
         with self._alone():
@@ -108,7 +113,11 @@ class Sandbox:
             return self._bring_up(state, is_first_owner=not before.is_running or before.is_orphaned)
 
     def down(self, *, deletes_data: bool = False, at_once: bool = False) -> None:
-        """End every server of this data folder; `at_once` kills them. Nothing happens when there is none."""
+        """Stop all servers of the sandbox, if there is one.
+
+        `at_once` kills them instead of shutting them down cleanly. `deletes_data` also removes the sandbox's
+        files.
+        """
         if not self._data_dir.exists():
             return
         with self._alone():
@@ -125,7 +134,7 @@ class Sandbox:
             self._guard = None
 
     def fault(self, action: Fault, name: str) -> SandboxStatus:
-        """Do something to the node of this name, and return when it is done."""
+        """Kill, hang, resume, stop or restart the named node, and return the status once that is done."""
         with self._alone():
             state = load_state(self._data_dir)
             if state is None:
@@ -146,9 +155,9 @@ class Sandbox:
             return self.status()
 
     def migrate(self) -> SandboxStatus:
-        """Begin to migrate a running ZooKeeper cluster: a KRaft controller beside it, each broker restarted for it.
+        """Start migrating a running ZooKeeper cluster to KRaft: add a controller and restart each broker.
 
-        Returns when every broker serves again; the controller takes over by itself a moment later.
+        Return once every broker is ready again. The controller takes over by itself shortly afterwards.
         """
         with self._alone():
             state = load_state(self._data_dir)
@@ -166,6 +175,7 @@ class Sandbox:
 
     @contextmanager
     def _alone(self) -> Iterator[None]:
+        """Hold the cross-process lock on the data directory, creating the directory if necessary."""
         self._data_dir.mkdir(parents=True, exist_ok=True)
         with locked(
             self._data_dir / LOCK_FILE,
@@ -174,7 +184,10 @@ class Sandbox:
             yield
 
     def _agreed(self, state: SandboxState | None) -> SandboxState | None:
-        """The state with the properties asked for; refuses what does not fit to what is there."""
+        """Return the saved state with the requested properties, or None for a new sandbox.
+
+        Raises SandboxError if the requested spec conflicts with the contents of the data directory.
+        """
         if state is None:
             check_new(self._data_dir)
             return None
@@ -201,7 +214,7 @@ class Sandbox:
         return replace(state, properties=dict(same.properties))
 
     def _with_workers(self, state: SandboxState | None) -> SandboxState | None:
-        """With the workers of Kafka Connect that are asked for and not there yet."""
+        """Add any missing Connect workers to the state, save it and return it."""
         if state is None:
             return None
         missing = self._spec.connect_workers - len(state.of_role(Role.CONNECT))
@@ -211,19 +224,27 @@ class Sandbox:
         return state
 
     def _end_strays(self, state: SandboxState | None) -> None:
-        """End servers that were started for this folder and that its state file does not know."""
+        """Kill the servers that were started for this data directory but are not listed in `state`."""
         known = {node.process for node in state.nodes} if state else set()
         for process in processes.servers_by_folder().get(self._data_dir, ()):
             if process not in known:
                 processes.kill(process)
 
     def _new_guard(self) -> GuardianPipe | None:
+        """Return the guardian that stops the servers when this process exits, starting it if necessary.
+
+        Return None if the sandbox is not guarded.
+        """
         if not self._is_guarded or self._guard is not None:
             return self._guard
         owner = processes.identify(os.getpid())
         return GuardianPipe(self._data_dir, owner) if owner else None
 
     def _bring_up(self, state: SandboxState | None, *, is_first_owner: bool) -> SandboxStatus:
+        """Start all nodes, create the users and connectors, and return the status.
+
+        A new sandbox retries with other ports if one is already in use.
+        """
         is_new = state is None or not state.is_formatted
         for choice in range(_PORT_CHOICES):
             if state is None:
@@ -243,7 +264,10 @@ class Sandbox:
         return self.status()
 
     def _furnish(self, started: Sequence[Node]) -> None:
-        """Users, each time anew, and connectors, where it has them; when they are not taken, what was started ends."""
+        """Create the sandbox's users and connectors, if it has any. Users are recreated on every start.
+
+        If that fails, kill the `started` nodes and raise SandboxError.
+        """
         state = load_state(self._data_dir)
         if state is None:
             return
@@ -256,17 +280,22 @@ class Sandbox:
             raise
 
     def _start(self, nodes: Sequence[Node], *, brokers: Sequence[int]) -> Sequence[Node]:
-        """Resume and start these nodes, and tell which did not run; when that fails, those are ended again."""
+        """Start or resume `nodes`, wait until they are ready, and return those that had to be started.
+
+        On failure, the newly started nodes are killed.
+        """
         runtime = self._prepared()
         started: list[Node] = []
 
         def start(node: Node) -> Started:
+            """Start a node's server and save its process in the state file."""
             server = servers.start(runtime, self._data_dir, node)
             started.append(server.node)
             self._remember(server.node)
             return server
 
         def revived(node: Node) -> Started:
+            """Start the node if it has no process, or resume it if it is suspended."""
             match faults.life(node):
                 case Life.GONE:
                     return start(node)
@@ -289,11 +318,13 @@ class Sandbox:
         return started
 
     def _take_back(self, started: Sequence[Node]) -> None:
+        """Kill the nodes that were just started, and mark them as stopped in the state file."""
         for node in started:
             faults.kill(node)
             self._remember(replace(node, is_wanted=False))
 
     def _end(self, state: SandboxState, *, at_once: bool) -> None:
+        """Shut down all nodes cleanly, or kill them if `at_once` is set."""
         if at_once:
             for node in state.nodes:
                 faults.kill(node)
@@ -302,11 +333,12 @@ class Sandbox:
             servers.end_all(self._data_dir, state.nodes, self._progress)
 
     def _stop(self, node: Node) -> None:
+        """Shut down one node, and mark it as stopped in the state file."""
         servers.end_together(self._data_dir, (node,))
         self._remember(replace(node, is_wanted=False))
 
     def _prepared(self) -> Runtime:
-        """Java, jars, configuration files and formatted folders; what is there already is left alone."""
+        """Find Java, fetch the jars, write the config files and format the storage, reusing what already exists."""
         state = load_state(self._data_dir)
         if state is None:
             raise SandboxError(f"the state file in {self._data_dir} was removed")
@@ -323,15 +355,17 @@ class Sandbox:
         return runtime
 
     def _remember(self, node: Node) -> None:
+        """Update one node in the state file."""
         state = load_state(self._data_dir)
         if state is not None:
             save_state(self._data_dir, state.with_node(node))
 
 
 def _in_order(nodes: Sequence[Node]) -> list[list[Node]]:
-    """Controllers before brokers: one that starts amid the first elections may cling to a leader that lost.
+    """Group nodes into stages that start together: controllers, then brokers and ZooKeeper, then Kafka Connect.
 
-    Brokers wait for a ZooKeeper that is still starting, so there all start at once. Kafka Connect comes last.
+    A broker that starts during the first controller elections may get stuck on a former leader. Brokers do wait
+    for a ZooKeeper server that is still starting, so those start together.
     """
     first, last = (Role.CONTROLLER,), (Role.CONNECT,)
     between = tuple(role for role in Role if role not in (*first, *last))
@@ -340,15 +374,17 @@ def _in_order(nodes: Sequence[Node]) -> list[list[Node]]:
 
 
 def _can_migrate(state: SandboxState) -> bool:
+    """Return whether the sandbox is a ZooKeeper cluster that supports migration to KRaft and has not started it."""
     return state.mode is Mode.ZOOKEEPER and not state.is_migrating and can_migrate(state.kafka_version)
 
 
 def _coordinators_of(spec: SandboxSpec) -> str:
+    """Return the plural noun for the spec's metadata nodes, such as "controllers" or "ZooKeeper servers"."""
     if spec.is_combined:
         return "combined controllers"
     return "controllers" if spec.mode == "kraft" else "ZooKeeper servers"
 
 
 def sandboxes_running() -> tuple[Path, ...]:
-    """The data folders of every running sandbox of this user, those that nobody remembers included."""
+    """Return the data directories of all of this user's running sandboxes, including forgotten ones."""
     return tuple(sorted(processes.servers_by_folder()))

@@ -1,4 +1,4 @@
-"""The command that starts a node's server: class, flags, logging."""
+"""The Java command line for a node's server: main class, JVM flags and logging."""
 
 from __future__ import annotations
 
@@ -48,17 +48,17 @@ _PASSED_ON: Final = ("PATH", "LANG", "LC_ALL", "TZ", "LD_LIBRARY_PATH")
 
 @frozen
 class Runtime:
-    """What every server of a sandbox is run with."""
+    """The Java installation, metadata mode and class paths that all servers of a sandbox run with."""
 
     java: Java
     mode: Mode
     class_path: Sequence[Path]
     connect_jars: Sequence[Path] = ()
-    """The class path of Kafka Connect, where the sandbox has it."""
+    """The class path of Kafka Connect, if the sandbox has workers."""
 
 
 def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: bool = False) -> list[str]:
-    """The words of the command that runs a node; `may_record`: it may record a class archive."""
+    """Return the command line that runs a node. `may_record` allows the JVM to write a class data archive."""
     if node.role is Role.CONNECT:
         runtime = replace(runtime, class_path=runtime.connect_jars)
     temporary = temporary_folder(data_dir, node)
@@ -84,16 +84,19 @@ def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: 
 
 
 def _logging(class_path: Sequence[Path]) -> tuple[str, ...]:
-    """Kafka before 4.0 calls log4j itself, so its lock files bring that and not the simple logger."""
+    """Return the JVM flags for the logging library on the class path.
+
+    Kafka before 4.0 calls log4j directly, so its lock files include log4j instead of the simple logger.
+    """
     return _SIMPLE_LOGGER if any(jar.name.startswith("slf4j-simple") for jar in class_path) else _LOG4J
 
 
 def java_command(runtime: Runtime, *flags: str) -> list[str]:
-    """Java with the small flags, these flags, and the class path last."""
+    """Return a Java command line with the small-footprint flags, then `flags`, then the class path."""
     jars = os.pathsep.join(map(str, runtime.class_path))
     return [runtime.java.program, *SMALL_JVM, *flags, AFTER_MARKER, jars]
 
 
 def server_environment() -> dict[str, str]:
-    """Only what a server needs: options meant for other Java programs stay out."""
+    """Return a minimal environment for a server, without options meant for other Java programs."""
     return {name: os.environ[name] for name in _PASSED_ON if name in os.environ}

@@ -1,4 +1,4 @@
-"""Which nodes a sandbox has, and where in its data folder each keeps what."""
+"""The nodes of a sandbox, and the locations of their files in its data directory."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ _FOLDERS: Final = ("data", "logs", "config", "tmp", SECURITY_FOLDER)
 
 
 def default_data_dir(mode: Mode) -> Path:
-    """Where a user's sandbox of this kind lives unless told otherwise."""
+    """Return the default data directory for the user's sandbox of this mode."""
     return Path(platformdirs.user_state_dir("ktui")) / "sandbox" / mode.value
 
 
 def check_spec(spec: SandboxSpec) -> None:
-    """Refuse what cannot be brought up."""
+    """Raise SandboxError if a sandbox with this spec cannot be started."""
     for what, count in (("brokers", spec.brokers), ("controllers", spec.coordinators)):
         if not 1 <= count <= MOST_NODES:
             raise SandboxError(f"a sandbox can have 1 to {MOST_NODES} {what}, not {count}")
@@ -45,6 +45,7 @@ def check_spec(spec: SandboxSpec) -> None:
 
 
 def _check_combined(spec: SandboxSpec) -> None:
+    """Raise SandboxError unless the spec's brokers can also act as its KRaft controllers."""
     if spec.mode is not Mode.KRAFT:
         raise SandboxError(
             "--combined needs KRaft: a ZooKeeper cluster has no controller role. "
@@ -58,13 +59,13 @@ def _check_combined(spec: SandboxSpec) -> None:
 
 
 def check_new(data_dir: Path) -> None:
-    """Refuse a folder where a new sandbox would overwrite what somebody else made."""
+    """Raise SandboxError if a new sandbox in `data_dir` would overwrite unrelated files."""
     if there := [name for name in _FOLDERS if (data_dir / name).exists()]:
         raise SandboxError(f"{data_dir / there[0]} does not belong to a sandbox; use another --data-dir")
 
 
 def remove_sandbox(data_dir: Path) -> None:
-    """Remove what a sandbox made, and the folder itself unless it holds something else."""
+    """Delete a sandbox's files, and its data directory too if nothing else is left in it."""
     for name in _FOLDERS:
         shutil.rmtree(data_dir / name, ignore_errors=True)
     for name in (STATE_FILE, LOCK_FILE):
@@ -74,14 +75,14 @@ def remove_sandbox(data_dir: Path) -> None:
 
 
 def ports_needed(spec: SandboxSpec) -> int:
-    """How many ports its nodes listen on."""
+    """Return the total number of ports that the sandbox's nodes listen on."""
     of_a_broker = 1 + len(LISTENERS[spec.security])
     of_a_coordinator = 3 if _is_ensemble(spec) else 1
     return spec.brokers * of_a_broker + spec.coordinators * of_a_coordinator + spec.connect_workers
 
 
 def new_state(spec: SandboxSpec, ports: Sequence[int]) -> SandboxState:
-    """A sandbox that was never started, on these ports."""
+    """Create the initial state of a sandbox, assigning `ports` to its nodes."""
     left = iter(ports)
     state = SandboxState(
         mode=spec.mode,
@@ -95,7 +96,7 @@ def new_state(spec: SandboxSpec, ports: Sequence[int]) -> SandboxState:
 
 
 def with_controller(state: SandboxState, cluster_id: str, port: int) -> SandboxState:
-    """The same ZooKeeper cluster with a KRaft controller beside it, to which it migrates."""
+    """Return the state of a ZooKeeper cluster with a KRaft controller added as its migration target."""
     controller = Node(
         name=f"{Role.CONTROLLER}-{FIRST_CONTROLLER}", role=Role.CONTROLLER, id=FIRST_CONTROLLER, port=port
     )
@@ -103,7 +104,7 @@ def with_controller(state: SandboxState, cluster_id: str, port: int) -> SandboxS
 
 
 def with_workers(state: SandboxState, ports: Sequence[int]) -> SandboxState:
-    """The same cluster with a worker of Kafka Connect more on each of these ports."""
+    """Return the state with one additional Connect worker on each of `ports`."""
     first = len(state.of_role(Role.CONNECT)) + 1
     workers = (
         Node(name=f"{Role.CONNECT}-{number}", role=Role.CONNECT, id=number, port=port)
@@ -113,7 +114,9 @@ def with_workers(state: SandboxState, ports: Sequence[int]) -> SandboxState:
 
 
 def new_id() -> str:
-    """A random id as Kafka writes one: 22 characters, never with a leading dash, which tools take for an option."""
+    """Return a random 22-character ID in Kafka's format. It never starts with a dash, which tools would parse
+    as an option.
+    """
     while True:
         text = base64.urlsafe_b64encode(uuid.uuid4().bytes).decode().rstrip("=")
         if not text.startswith("-"):
@@ -121,7 +124,7 @@ def new_id() -> str:
 
 
 def servers_of(state: SandboxState, role: Role) -> str:
-    """The `host:port,host:port` of a role's nodes."""
+    """Return the addresses of the nodes with a role, as `host:port,host:port`."""
     return ",".join(f"{HOST}:{node.port}" for node in state.of_role(role))
 
 
@@ -131,30 +134,32 @@ def controller_servers(state: SandboxState) -> str:
 
 
 def data_folder(data_dir: Path, node: Node) -> Path:
-    """Where a node keeps its data."""
+    """Return the directory in which a node stores its data."""
     return data_dir / "data" / node.name
 
 
 def log_file(data_dir: Path, node: Node) -> Path:
-    """Where a node's log goes."""
+    """Return the path of a node's server log."""
     return data_dir / "logs" / f"{node.name}.log"
 
 
 def config_file(data_dir: Path, node: Node) -> Path:
-    """What a node is started with."""
+    """Return the path of a node's properties file."""
     return data_dir / "config" / f"{node.name}.properties"
 
 
 def temporary_folder(data_dir: Path, node: Node) -> Path:
-    """Where a node unpacks its native libraries."""
+    """Return the temporary directory into which a node unpacks its native libraries."""
     return data_dir / "tmp" / node.name
 
 
 def _is_ensemble(spec: SandboxSpec) -> bool:
+    """Return whether the spec has more than one ZooKeeper server."""
     return spec.mode is Mode.ZOOKEEPER and spec.coordinators > 1
 
 
 def _nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
+    """Yield the spec's brokers, then its controllers or ZooKeeper servers, taking their ports from `ports`."""
     for number in range(1, spec.brokers + 1):
         broker = _node(spec, Role.BROKER, number, next(ports))
         yield replace(
@@ -175,6 +180,7 @@ def _nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
 
 
 def _node(spec: SandboxSpec, role: Role, number: int, port: int, peers: tuple[int, ...] = ()) -> Node:
+    """Create a node that is named after its role and ID. In KRaft mode, it gets a new directory ID."""
     return Node(
         name=f"{role}-{number}",
         role=role,

@@ -1,4 +1,4 @@
-"""The listeners of a secured sandbox's brokers: one for each way to connect, and some that a client must refuse."""
+"""The broker listeners of a secured sandbox: one for each way to connect, and some that a client must reject."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from ktui.adapters.sandbox.state import Node, SandboxState
 from ktui.frozen import frozen
 
 ADMIN: Final = "admin"
-"""May do everything, as everybody may who comes without a login."""
+"""The name of the super user. Unauthenticated clients are super users too."""
 GUEST: Final = "guest"
-"""May do nothing but what access rules allow."""
+"""The name of a user who has no permissions except those that ACLs grant."""
 FOLDER: Final = "security"
 SESSION_MS: Final = 3_000
 MECHANISMS: Final = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")
@@ -21,7 +21,7 @@ MECHANISMS: Final = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")
 
 @frozen
 class Listener:
-    """One port of every broker."""
+    """The security settings of a listener that every broker has."""
 
     name: str
     protocol: str
@@ -29,7 +29,7 @@ class Listener:
     certificate: str = "server"
     wants_certificate: bool = False
     session_ms: int = 0
-    """How long a login lasts (KIP-368); 0: for ever."""
+    """The time after which clients must re-authenticate (KIP-368), or 0 for never."""
 
 
 LISTENERS: Final[Mapping[Security, Sequence[Listener]]] = {
@@ -45,7 +45,7 @@ LISTENERS: Final[Mapping[Security, Sequence[Listener]]] = {
         Listener("MISNAMED", "SSL", certificate="misnamed"),
     ),
 }
-"""What every broker listens on besides PLAINTEXT, which brokers use among themselves."""
+"""The listeners of every broker in addition to PLAINTEXT, which is the inter-broker listener."""
 
 _AUTHORIZERS: Final = {
     Mode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -55,14 +55,14 @@ _MODULES: Final = "org.apache.kafka.common.security"
 
 
 def listens_on(state: SandboxState, node: Node) -> dict[str, int]:
-    """The ports of a broker by the listener's name, in the order of the table; PLAINTEXT is not among them."""
+    """Return a broker's ports by listener name, in the order of `LISTENERS`. PLAINTEXT is not included."""
     return {
         each.name: port for each, port in zip(LISTENERS[state.security], node.listener_ports, strict=True)
     }
 
 
 def authorizer_settings(state: SandboxState) -> dict[str, str]:
-    """For brokers and KRaft controllers alike."""
+    """Return the authorizer properties for brokers and KRaft controllers. An unsecured sandbox has none."""
     if state.security is Security.PLAINTEXT:
         return {}
     return {
@@ -72,7 +72,7 @@ def authorizer_settings(state: SandboxState) -> dict[str, str]:
 
 
 def listener_settings(data_dir: Path, state: SandboxState, passwords: Mapping[str, str]) -> dict[str, str]:
-    """Of a broker, without `listeners` and the map of their protocols."""
+    """Return a broker's TLS and SASL properties, without `listeners` and the security protocol map."""
     if state.security is Security.PLAINTEXT:
         return {}
     folder = data_dir / FOLDER
@@ -99,6 +99,7 @@ def listener_settings(data_dir: Path, state: SandboxState, passwords: Mapping[st
 
 
 def _login_module(mechanism: str, passwords: Mapping[str, str]) -> str:
+    """Return the broker's `sasl.jaas.config` value for a SASL mechanism."""
     if mechanism == "PLAIN":
         users = " ".join(f'user_{name}="{password}"' for name, password in passwords.items())
         return f"{_MODULES}.plain.PlainLoginModule required {users};"

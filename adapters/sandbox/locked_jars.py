@@ -1,4 +1,4 @@
-"""The lock files: which jars make up a release, each with its sha256."""
+"""The lock files, which list the jars of each release with their SHA-256 checksums."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ from ktui.frozen import frozen
 
 
 def release_of(version: str) -> str:
-    """What the lock file of a Kafka version is called; the ZooKeeper server comes with Kafka."""
+    """Return the name of the lock file for a Kafka version. The release includes the ZooKeeper server."""
     return f"kafka-{version}"
 
 
 RELEASES = {mode: release_of(version) for mode, version in NEWEST.items()}
-"""The release that a sandbox of each kind runs unless a version is asked for."""
+"""The default release for each mode."""
 
 
 @frozen
 class LockedJar:
-    """One jar by its coordinate and content."""
+    """A jar that is pinned by its Maven coordinate and checksum."""
 
     group: str
     artifact: str
@@ -31,17 +31,17 @@ class LockedJar:
 
     @property
     def coordinate(self) -> str:
-        """As resolvers write it."""
+        """Return the Maven coordinate as `group:artifact:version`."""
         return f"{self.group}:{self.artifact}:{self.version}"
 
     @property
     def path(self) -> PurePosixPath:
-        """Where it lies in a repository of Maven's layout."""
+        """Return the jar's relative path in a Maven repository."""
         folder = PurePosixPath(*self.group.split("."), self.artifact, self.version)
         return folder / f"{self.artifact}-{self.version}.jar"
 
     def is_at(self, path: Path) -> bool:
-        """Whether this file is there, whole and unchanged."""
+        """Return whether the file at `path` exists and has this jar's checksum."""
         try:
             with path.open("rb") as file:
                 return hashlib.file_digest(file, "sha256").hexdigest() == self.sha256
@@ -50,16 +50,17 @@ class LockedJar:
 
 
 def locked_jars(release: str) -> tuple[LockedJar, ...]:
-    """The jars of a release, in the order of its class path."""
+    """Return the jars of a release in class path order."""
     text = files("ktui.adapters.sandbox").joinpath("locks", f"{release}.lock.toml").read_text("utf-8")
     return jars_in(text)
 
 
 def jars_in(text: str) -> tuple[LockedJar, ...]:
-    """Those that a lock file names."""
+    """Return the jars that the text of a lock file lists."""
     return tuple(_jar(*entry) for entry in tomllib.loads(text)["sha256"].items())
 
 
 def _jar(coordinate: str, sha256: str) -> LockedJar:
+    """Create a `LockedJar` from a `group:artifact:version` coordinate and a checksum."""
     group, artifact, version = coordinate.split(":")
     return LockedJar(group, artifact, version, sha256)

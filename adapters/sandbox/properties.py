@@ -1,4 +1,4 @@
-"""The servers' configuration files: small, quick, and quick to notice a dead neighbour."""
+"""The servers' properties files, tuned for a small footprint, fast startup and fast failure detection."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ OWNED: Final = frozenset({
     "listener.security.protocol.map", "log.dirs", "log.dir", "metadata.log.dir", "zookeeper.connect",
     "controller.quorum.voters", "controller.quorum.bootstrap.servers",
 })  # fmt: skip
-"""What ties the nodes together; not to be set from outside."""
+"""The properties that connect the nodes to each other. Users cannot override them."""
 
 _SESSION_TIMEOUT_MS: Final = 2_000
 _ZOOKEEPER_TICK_MS: Final = 500
@@ -60,7 +60,10 @@ _SMALL_KRAFT: Final = {
 def server_properties(
     data_dir: Path, state: SandboxState, node: Node, passwords: Mapping[str, str] = _NOBODY
 ) -> str:
-    """The file for a broker or a KRaft controller; `passwords` are those of a secured sandbox's users."""
+    """Return the text of the properties file for a broker or KRaft controller.
+
+    `passwords` holds the user passwords of a secured sandbox.
+    """
     settings: dict[str, object] = {**_SMALL, **_internal_topics(len(state.of_role(Role.BROKER)))}
     settings |= authorizer_settings(state)
     if state.mode is Mode.KRAFT:
@@ -80,7 +83,7 @@ def server_properties(
 
 
 def zookeeper_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
-    """The file for a ZooKeeper server."""
+    """Return the text of the properties file for a ZooKeeper server."""
     settings: dict[str, object] = {
         "dataDir": data_folder(data_dir, node),
         "clientPort": node.port,
@@ -101,18 +104,19 @@ def zookeeper_properties(data_dir: Path, state: SandboxState, node: Node) -> str
 
 
 def properties_text(settings: Mapping[str, str]) -> str:
-    """A Java properties file of these settings, in plain ASCII."""
+    """Format settings as a Java properties file in plain ASCII."""
     return "".join(f"{_escaped(name)}={_escaped(value)}\n" for name, value in settings.items())
 
 
 def check_properties(given: Mapping[str, str]) -> None:
-    """Refuse what the sandbox has to decide itself."""
+    """Raise SandboxError if `given` overrides a property that the sandbox manages."""
     for name in given:
         if name in OWNED:
             raise SandboxError(f"the property {name} is managed by the sandbox and cannot be overridden")
 
 
 def _internal_topics(brokers: int) -> dict[str, object]:
+    """Return the settings for single-partition offsets and transaction topics with up to three replicas."""
     replicas = min(3, brokers)
     return {
         "offsets.topic.num.partitions": 1,
@@ -124,6 +128,7 @@ def _internal_topics(brokers: int) -> dict[str, object]:
 
 
 def _kraft(state: SandboxState, node: Node) -> dict[str, object]:
+    """Return the role, listener and quorum settings of a KRaft node."""
     listeners = {Role.BROKER: _listeners(state, node)} if node.role is Role.BROKER else {}
     if port := state.voters.get(node):
         listeners[Role.CONTROLLER] = f"CONTROLLER://{HOST}:{port}"
@@ -138,16 +143,19 @@ def _kraft(state: SandboxState, node: Node) -> dict[str, object]:
 
 
 def _quorum(state: SandboxState) -> dict[str, object]:
+    """Return the setting that locates the controllers: bootstrap servers for a dynamic quorum, or else static voters."""
     if has_dynamic_quorum(state.kafka_version):
         return {"controller.quorum.bootstrap.servers": controller_servers(state)}
     return {"controller.quorum.voters": _voters(state)}
 
 
 def _voters(state: SandboxState) -> str:
+    """Return the value of `controller.quorum.voters`."""
     return ",".join(f"{voter.id}@{HOST}:{port}" for voter, port in state.voters.items())
 
 
 def _zookeeper_mode(state: SandboxState, node: Node) -> dict[str, object]:
+    """Return the ID, listener and ZooKeeper settings of a broker in ZooKeeper mode."""
     return {
         "broker.id": node.id,
         "listeners": _listeners(state, node),
@@ -165,6 +173,7 @@ def _zookeeper_mode(state: SandboxState, node: Node) -> dict[str, object]:
 
 
 def _migrating(state: SandboxState, node: Node) -> dict[str, object]:
+    """Return the settings of a broker or controller during a migration from ZooKeeper to KRaft."""
     settings: dict[str, object] = {
         "zookeeper.metadata.migration.enable": "true",
         "zookeeper.connect": servers_of(state, Role.ZOOKEEPER),
@@ -179,17 +188,19 @@ def _migrating(state: SandboxState, node: Node) -> dict[str, object]:
 
 
 def _listeners(state: SandboxState, node: Node) -> str:
+    """Return a broker's client listeners as a value for `listeners`."""
     ports = {"PLAINTEXT": node.port, **listens_on(state, node)}
     return ",".join(f"{name}://{HOST}:{port}" for name, port in ports.items())
 
 
 def _protocols(state: SandboxState) -> str:
+    """Return the broker listeners' entries for `listener.security.protocol.map`."""
     others = (f"{each.name}:{each.protocol}" for each in LISTENERS[state.security])
     return ",".join(("PLAINTEXT:PLAINTEXT", *others))
 
 
 def _escaped(text: str) -> str:
-    """As java.util.Properties reads it from a Latin-1 file."""
+    """Escape text so that java.util.Properties reads it correctly from a Latin-1 file."""
     plain = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r").replace("=", "\\=")
     utf_16 = plain.encode("utf-16-be", "surrogatepass")
     units = (int.from_bytes(utf_16[at : at + 2]) for at in range(0, len(utf_16), 2))

@@ -1,4 +1,4 @@
-"""Groups that read what a sandbox writes: one keeps up, one is too slow, and one stands still."""
+"""The sandbox's sample consumer groups: one keeps up, one is too slow and one is stalled."""
 
 from __future__ import annotations
 
@@ -8,21 +8,21 @@ from typing import Any, Final
 from ktui.frozen import frozen
 
 _NEVER_LEFT_OUT_MS: Final = 24 * 3_600_000
-"""How long a member may go without taking records."""
+"""The time that a member may go without polling. It is long so that the stalled consumer stays in its group."""
 
 
 @frozen
 class Reader:
-    """One member of one group."""
+    """The behavior of a sample consumer, which is the only member of its group."""
 
     group: str
     topic: str
     pause_s: float = 0.0
-    """After each record."""
+    """The pause after each record."""
     stops_after: int | None = None
-    """After this many records it stops reading but stays in the group."""
+    """The number of records after which the consumer stalls but stays in the group."""
     part: float = 1.0
-    """How much of the topic it has read where nobody goes on reading."""
+    """The fraction of the topic that is committed when no live consumer runs."""
 
 
 READERS: Final = (
@@ -33,7 +33,7 @@ READERS: Final = (
 
 
 async def keep_reading(servers: str, reader: Reader) -> None:
-    """Until cancelled."""
+    """Run a sample consumer until cancelled, committing after each record."""
     consumer = _consumer(servers, reader, reader.topic)
     await consumer.start()
     try:
@@ -49,7 +49,7 @@ async def keep_reading(servers: str, reader: Reader) -> None:
 
 
 async def commit_part(servers: str, reader: Reader) -> None:
-    """Leave the offsets of a group that has read a part of each partition."""
+    """Commit offsets as if the group had consumed the fraction `reader.part` of each partition."""
     from aiokafka import TopicPartition
 
     consumer = _consumer(servers, reader)
@@ -67,6 +67,7 @@ async def commit_part(servers: str, reader: Reader) -> None:
 
 
 def _consumer(servers: str, reader: Reader, *topics: str) -> Any:
+    """Create an aiokafka consumer in the sample consumer's group, with auto-commit disabled."""
     from aiokafka import AIOKafkaConsumer
 
     return AIOKafkaConsumer(

@@ -1,4 +1,4 @@
-"""The Kafka versions that a sandbox can run, and what each of them can do."""
+"""The Kafka versions that a sandbox can run, and the features of each."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ktui.adapters.sandbox.errors import SandboxError
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec, Security
 
 NEWEST: Final[Mapping[Mode, str]] = MappingProxyType({Mode.KRAFT: "4.4.0", Mode.ZOOKEEPER: "3.9.2"})
-"""What runs unless a version is asked for; 3.9 is the last with ZooKeeper."""
+"""The default version for each mode. 3.9 is the last version that supports ZooKeeper."""
 
 VERSIONS: Final[Mapping[str, tuple[Mode, ...]]] = MappingProxyType({
     "2.4.1": (Mode.ZOOKEEPER,),
@@ -22,18 +22,19 @@ VERSIONS: Final[Mapping[str, tuple[Mode, ...]]] = MappingProxyType({
     "4.1.1": (Mode.KRAFT,),
     "4.4.0": (Mode.KRAFT,),
 })  # fmt: skip
-"""Every version with a lock file, and the kinds of cluster that it can be. In 2.8 KRaft was a preview."""
+"""Every version that has a lock file, with the modes that it supports. In 2.8, KRaft was only a preview."""
 
 _NAMES: Final = {Mode.KRAFT: "KRaft", Mode.ZOOKEEPER: "ZooKeeper"}
 _DYNAMIC_QUORUM: Final = (3, 9)
-"""Controllers can be added and removed (KIP-853); before, every node's file names them all."""
+"""The first version that can add and remove controllers (KIP-853). Before it, every node's config lists them all."""
 _MIGRATION: Final = (3, 6)
 _SECURED: Final = {Mode.ZOOKEEPER: (3, 3), Mode.KRAFT: (3, 5)}
-"""Since when brokers read PEM files whose keys have no password, and make SCRAM users on request."""
+"""The first version in each mode that reads PEM files with unencrypted keys and creates SCRAM users through the API.
+"""
 
 
 def exact_version(asked: str) -> str:
-    """The version that is meant: `2.4` is the 2.4.x that there is. SandboxError names all."""
+    """Resolve a version such as `2.4` to the available patch release. Raises SandboxError if there is none."""
     for version in VERSIONS:
         if asked in (version, version.rpartition(".")[0]):
             return version
@@ -41,7 +42,10 @@ def exact_version(asked: str) -> str:
 
 
 def version_of(spec: SandboxSpec) -> str:
-    """The exact version that a new sandbox of this spec runs. SandboxError when it cannot be like that."""
+    """Return the exact Kafka version for a new sandbox.
+
+    Raises SandboxError if the version is unavailable, or does not support the spec's mode or security.
+    """
     version = exact_version(spec.kafka_version or NEWEST[spec.mode])
     if spec.mode not in VERSIONS[version]:
         fitting = ", ".join(other for other, modes in VERSIONS.items() if spec.mode in modes)
@@ -57,12 +61,12 @@ def version_of(spec: SandboxSpec) -> str:
 
 
 def has_dynamic_quorum(version: str) -> bool:
-    """Whether KRaft controllers find each other through any of them."""
+    """Return whether this Kafka version supports a dynamic KRaft quorum, which is found through bootstrap servers."""
     return _numbers(version) >= _DYNAMIC_QUORUM
 
 
 def can_migrate(version: str) -> bool:
-    """Whether a ZooKeeper cluster of this version can become a KRaft cluster."""
+    """Return whether a ZooKeeper cluster of this version can migrate to KRaft."""
     return _numbers(version) >= _MIGRATION
 
 

@@ -1,4 +1,4 @@
-"""Starts servers, waits until they serve, and ends them; one place knows what can go wrong meanwhile."""
+"""Starting servers, waiting until they are ready and stopping them, with the handling of failures along the way."""
 
 from __future__ import annotations
 
@@ -29,14 +29,20 @@ _COMBINED_GRACE_S: Final = 3.0
 _RECORDING_GRACE_S: Final = 60.0
 _POLL_S: Final = 0.05
 _PASSING: Final = ("NodeExistsException", "waiting for the controller to acknowledge that we are caught up")
-"""A broker met its own former session in ZooKeeper, or clung to a controller that lost an election meanwhile."""
+"""The log messages of startup failures that a retry fixes.
+
+The broker either found its own previous ZooKeeper session, or was stuck on a controller that had lost an
+election.
+"""
 _STOP_ORDER: Final = (Role.CONNECT, Role.BROKER, Role.CONTROLLER, Role.ZOOKEEPER)
-"""A worker commits offsets at a broker, which says good-bye to a controller, and a controller of old to ZooKeeper."""
+"""The order of shutdown. Workers commit offsets to brokers, brokers notify a controller, and ZooKeeper-mode
+controllers need ZooKeeper.
+"""
 
 
 @dataclass(slots=True)
 class Started:
-    """A server under way; its log is its own from `log_start` on."""
+    """A server that has been launched. Its output starts at the byte offset `log_start` of its log file."""
 
     node: Node
     log_start: int
@@ -44,7 +50,7 @@ class Started:
 
 
 def start(runtime: Runtime, data_dir: Path, node: Node) -> Started:
-    """Start the server of a node that has none."""
+    """Launch the server of a node that has no process, without waiting until it is ready."""
     log, temporary = log_file(data_dir, node), temporary_folder(data_dir, node)
     log.parent.mkdir(parents=True, exist_ok=True)
     shutil.rmtree(temporary, ignore_errors=True)
@@ -56,7 +62,7 @@ def start(runtime: Runtime, data_dir: Path, node: Node) -> Started:
 
 
 def running(data_dir: Path, node: Node) -> Started:
-    """A server that runs already, as one to wait for."""
+    """Return a handle for waiting on a server that is already running."""
     return Started(node, size_of(log_file(data_dir, node)))
 
 
@@ -68,7 +74,10 @@ def wait_until_serving(
     progress: Progress,
     start_again: Callable[[Started], Started],
 ) -> None:
-    """Wait until every server serves and every broker among them knows all of `brokers`."""
+    """Wait until every server is ready, and every broker among them knows all of `brokers`.
+
+    Raises `NodeFailed` if a server exits or is not ready in time.
+    """
     until = time.monotonic() + START_TIMEOUT_S
     waiting = list(started)
     while waiting:
@@ -86,9 +95,10 @@ def wait_until_serving(
 
 
 def end_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:
-    """End the nodes' servers, those that others take leave of last.
+    """Stop the nodes' servers in dependency order.
 
-    Controllers without a majority wait seconds for it in vain; their log is made to survive being killed.
+    Controllers that have lost their majority would wait seconds for it in vain, so they get a short grace
+    period. Their log is designed to survive a kill.
     """
     if any(node.process and is_recording(temporary_folder(data_dir, node)) for node in nodes):
         progress("caching Java classes (first run only), so that later starts take half the time")
@@ -103,7 +113,9 @@ def end_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:
 
 
 def end_together(data_dir: Path, nodes: Sequence[Node], grace_s: float = _STOP_GRACE_S) -> None:
-    """Ask all at once, then wait for each; a server that hangs, or takes too long, is killed."""
+    """Send SIGTERM to all nodes at once, then wait for each. Kill servers that are suspended or exceed the
+    grace period.
+    """
     running = [(node, node.process) for node in nodes if node.process]
     for _, process in running:
         if processes.life_of(process) is Life.SUSPENDED:
@@ -121,6 +133,7 @@ def end_together(data_dir: Path, nodes: Sequence[Node], grace_s: float = _STOP_G
 
 
 def _serves(node: Node, brokers: Collection[int]) -> bool:
+    """Return whether a node responds to its role's readiness probe. A broker must also know all of `brokers`."""
     match node.role:
         case Role.BROKER:
             return brokers_known_to(node.port).issuperset({node.id, *brokers})
@@ -133,7 +146,7 @@ def _serves(node: Node, brokers: Collection[int]) -> bool:
 
 
 def _after_end(server: Started, data_dir: Path, start_again: Callable[[Started], Started]) -> Started:
-    """Start it again if what it died of passes; otherwise say why it ended."""
+    """Restart a server that exited with a transient error. Otherwise raise `NodeFailed` with a log excerpt."""
     log = log_file(data_dir, server.node)
     said = written(log, server.log_start)
     if server.retries and any(words in said for words in _PASSING):

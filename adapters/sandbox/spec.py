@@ -1,4 +1,4 @@
-"""What a sandbox is made of, and what can be seen of it."""
+"""The types that describe a sandbox's configuration and status."""
 
 from __future__ import annotations
 
@@ -18,24 +18,24 @@ MOST_NODES: Final = 30
 
 
 class Mode(StrEnum):
-    """Where the cluster keeps its metadata."""
+    """The metadata mode of a sandbox: KRaft or ZooKeeper."""
 
     KRAFT = "kraft"
     ZOOKEEPER = "zookeeper"
 
 
 class Role(StrEnum):
-    """What a node does. A combined node is a broker that also has a `controller_port`."""
+    """The role of a node. A combined node is a broker that also has a `controller_port`."""
 
     BROKER = "broker"
     CONTROLLER = "controller"
     ZOOKEEPER = "zookeeper"
     CONNECT = "connect"
-    """A worker of Kafka Connect."""
+    """A Kafka Connect worker."""
 
 
 class NodeState(StrEnum):
-    """`killed` means gone without having been stopped cleanly."""
+    """The state of a node's process. `killed` means that it exited without a clean stop."""
 
     RUNNING = "running"
     STOPPED = "stopped"
@@ -44,7 +44,7 @@ class NodeState(StrEnum):
 
 
 class Fault(StrEnum):
-    """What can be done to a node."""
+    """A fault or recovery action that can be applied to a node."""
 
     KILL = "kill"
     HANG = "hang"
@@ -54,35 +54,35 @@ class Fault(StrEnum):
 
 
 class Security(StrEnum):
-    """How clients may come to the brokers, which speak PLAINTEXT among themselves and to controllers."""
+    """The ways in which clients can connect. Brokers always use PLAINTEXT with each other and with controllers."""
 
     PLAINTEXT = "PLAINTEXT"
     ALL = "all"
-    """Besides: a listener for every way to connect, an authority of its own, users, and an authorizer."""
+    """PLAINTEXT plus a listener for every way to connect, a private CA, users and an authorizer."""
 
 
 @frozen
 class SandboxSpec:
-    """What to bring up."""
+    """The configuration of a sandbox to start."""
 
     mode: Mode
     data_dir: Path
     brokers: int = DEFAULT_BROKERS
     controllers: int | None = None
-    """KRaft controllers, or ZooKeeper servers; None: three controllers, or one ZooKeeper."""
+    """The number of KRaft controllers or ZooKeeper servers. None means three controllers or one ZooKeeper server."""
     properties: Mapping[str, str] = field(default_factory=lambda: MappingProxyType({}))
-    """Server properties over our own, for brokers and KRaft controllers."""
+    """The server properties that override the defaults for brokers and KRaft controllers."""
     security: Security = Security.PLAINTEXT
     kafka_version: str | None = None
-    """Such as `3.6` or `3.6.2`; None: as it was, or the newest of this mode."""
+    """A version such as `3.6` or `3.6.2`. None means the existing sandbox's version, or the newest for the mode."""
     connect_workers: int = 0
-    """Of Kafka Connect, with connectors to practise on; those that are there already stay."""
+    """The number of Connect workers, which run sample connectors. Existing workers are never removed."""
     is_combined: bool = False
-    """KRaft: the first brokers are also the controllers, in the same processes."""
+    """Whether the first brokers also act as the KRaft controllers, in the same processes."""
 
     @property
     def coordinators(self) -> int:
-        """How many processes keep the metadata."""
+        """Return the number of KRaft controllers or ZooKeeper servers, applying the defaults."""
         if self.controllers is not None:
             return self.controllers
         if self.is_combined:
@@ -92,7 +92,7 @@ class SandboxSpec:
 
 @frozen(kw_only=True)
 class NodeStatus:
-    """One node as it is now."""
+    """The current status of one sandbox node."""
 
     name: str
     role: Role
@@ -100,7 +100,7 @@ class NodeStatus:
     host: str
     port: int
     pid: int | None
-    """None unless a process is there."""
+    """The process ID, or None if the node has no process."""
     state: NodeState
     controller_port: int | None = None
     """The controller listener of a combined node."""
@@ -108,10 +108,10 @@ class NodeStatus:
 
 @frozen
 class Way:
-    """One way to connect to a secured sandbox."""
+    """The bootstrap servers and client properties for one way to connect to a secured sandbox."""
 
     name: str
-    """Such as `scram-sha-512`; `guest` may do nothing until access rules allow it."""
+    """A name such as `scram-sha-512`. `guest` has no permissions until ACLs grant some."""
     bootstrap_servers: str
     command_config: Path
     """A client.properties file."""
@@ -119,7 +119,7 @@ class Way:
 
 @frozen(kw_only=True)
 class SandboxStatus:
-    """A sandbox as it is now. Addresses are comma-separated `host:port`."""
+    """The current status of a sandbox. Addresses are comma-separated `host:port` lists."""
 
     mode: Mode
     data_dir: Path
@@ -128,27 +128,27 @@ class SandboxStatus:
     bootstrap_controllers: str | None
     zookeeper: str | None
     ways: tuple[Way, ...] = ()
-    """Of a secured sandbox, besides PLAINTEXT."""
+    """The connection methods of a secured sandbox, in addition to PLAINTEXT."""
     kafka_connect: str | None = None
-    """The URL of a worker of Kafka Connect; None: it has none."""
+    """The URL of a Connect worker, or None if the sandbox has none."""
     is_orphaned: bool = False
-    """Running, while the program that would have stopped it is gone."""
+    """Whether the sandbox is still running although the process that should have stopped it has exited."""
     kafka_version: str | None = None
-    """None when nothing was ever started here."""
+    """The Kafka version, or None if the sandbox was never started."""
     was_running: bool = False
-    """For an `up`: nothing had to be started."""
+    """Whether `up` found every node already running."""
 
     @property
     def is_running(self) -> bool:
-        """Whether any node has a process."""
+        """Return whether any node has a process."""
         return any(node.pid is not None for node in self.nodes)
 
     @property
     def count_of_brokers(self) -> int:
-        """How many brokers it has, running or not."""
+        """Return the number of brokers, whether they are running or not."""
         return sum(node.role is Role.BROKER for node in self.nodes)
 
     @property
     def is_whole(self) -> bool:
-        """Whether every node runs."""
+        """Return whether the sandbox has nodes and all of them are running."""
         return bool(self.nodes) and all(node.state is NodeState.RUNNING for node in self.nodes)

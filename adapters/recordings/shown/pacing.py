@@ -1,4 +1,4 @@
-"""How often the offsets of groups are written: a watcher reads them far more often than a recording can hold."""
+"""Rate limiting for recorded group offsets, which `ktui watch` reads far more often than a recording can hold."""
 
 from __future__ import annotations
 
@@ -10,13 +10,14 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.rounds import PARTITIONS_PER_S
 
 SAVED_S: Final = 20.0
-"""Unused credit is kept for this many seconds."""
+"""The number of seconds for which unused credit accumulates."""
 
 
 class GroupPacer:
-    """Lets through as many partitions a second as a console reads of groups out of sight, the longest unwritten first.
+    """A token bucket that limits how many group partitions are recorded per second.
 
-    A group that is new, or whose state or members have changed, never waits.
+    The rate matches the rate at which a console polls groups that are not visible. The group that has waited
+    longest goes first. A new group, or one whose state or members have changed, never waits.
     """
 
     def __init__(self) -> None:
@@ -24,13 +25,13 @@ class GroupPacer:
         self._credit = 0.0
         self._at = -inf
         self.is_behind = False
-        """Whether something newer is known than was let through."""
+        """Whether a group has newer data that has not been recorded yet."""
 
     def due(self, details: Mapping[str, GroupDetail], now: float) -> tuple[GroupDetail, ...]:
-        """All groups, each as it is now or as it was last written."""
+        """Return all groups, each in its current version if the rate limit allows, or else as it was last recorded."""
         self._credit = min(SAVED_S * PARTITIONS_PER_S, self._credit + (now - self._at) * PARTITIONS_PER_S)
         before, self._at = self._written, now
-        # In the order of their names, which stays: a list that is shuffled is long to write.
+        # Sort by name for a stable order, because a reordered list makes a large delta.
         self._written = dict(sorted(details.items()))
         waiting = [
             old
@@ -47,6 +48,7 @@ class GroupPacer:
 
 
 def _state(detail: GroupDetail) -> tuple[object, ...]:
+    """Return the fields of a group whose change bypasses the rate limit."""
     seen = detail.seen
     members = None if seen is None else (seen.state, len(seen.members))
     return detail.status, detail.reason, detail.lag is None, members

@@ -1,4 +1,7 @@
-"""The three views as documents: of each its lists, and a head with what there is one of."""
+"""Encoding and decoding of the groups, connectors and problems snapshots.
+
+Each snapshot is stored as its lists, plus a header with its remaining fields.
+"""
 
 from __future__ import annotations
 
@@ -34,6 +37,8 @@ _KEY: Final = attrgetter("key")
 
 @frozen
 class _GroupsHead:
+    """The recorded fields of the groups snapshot, apart from its lists of groups."""
+
     is_listed: bool = False
     faults: tuple[Fault, ...] = ()
     stale_coordinators: tuple[int, ...] = ()
@@ -42,6 +47,8 @@ class _GroupsHead:
 
 @frozen
 class _ConnectorsHead:
+    """The recorded fields of the connectors snapshot. `are_told` says whether the connector list was available."""
+
     are_told: bool = False
     reason: str | None = None
     since: float = 0.0
@@ -49,11 +56,13 @@ class _ConnectorsHead:
 
 @frozen
 class _ProblemsHead:
+    """The recorded fields of the problems snapshot. `not_known` lists the checks that lacked data."""
+
     not_known: tuple[str, ...] = ()
 
 
 class ShownWriter:
-    """Remembers the picture that it took last."""
+    """An encoder that writes groups, connectors and problems as deltas from the previous cluster state."""
 
     def __init__(self) -> None:
         self._before = ClusterPicture()
@@ -66,7 +75,9 @@ class ShownWriter:
         }
 
     def take(self, picture: ClusterPicture, blobs: Blobs, now: float) -> dict[str, Any]:
-        """What of it is new; empty: nothing."""
+        """Encode the changes to groups, connectors and problems since the last call. The result is empty if
+        there are none.
+        """
         before, self._before = self._before, picture
         groups, connectors, problems = picture.groups, picture.connectors, picture.problems
         written = {}
@@ -84,13 +95,14 @@ class ShownWriter:
         return {view: news for view, news in written.items() if news}
 
     def _news(self, view: str, head: object, blobs: Blobs, **lists: Sequence[object]) -> dict[str, Any]:
+        """Encode the lists and header of one snapshot, omitting those that have not changed."""
         news = {name: self._lists[view][name].take(items, blobs) for name, items in lists.items()}
         if head != self._heads.get(view):
             self._heads[view], news[_HEAD] = head, to_plain(head)
         return {name: part for name, part in news.items() if part is not None}
 
     def whole(self, blobs: Blobs) -> dict[str, Any]:
-        """All of the last picture, without the views that nobody has told of."""
+        """Encode the latest groups, connectors and problems in full, omitting snapshots that were never received."""
         return {
             view: {_HEAD: to_plain(head), **{name: of.whole(blobs) for name, of in self._lists[view].items()}}
             for view, head in self._heads.items()
@@ -98,7 +110,7 @@ class ShownWriter:
 
 
 class ShownState:
-    """The views as a replay holds them. Each is the same object until something of it is new."""
+    """The groups, connectors and problems of a replay. Each snapshot stays the same object until it changes."""
 
     def __init__(self) -> None:
         self._listed = ListReader(partial(from_plain, hint=GroupListed))
@@ -112,11 +124,11 @@ class ShownState:
         }
         self._heads: dict[str, Any] = {}
         self._due: set[str] = set()
-        """Views that have to be made anew."""
+        """The snapshots that must be rebuilt."""
         self._made = ClusterPicture()
 
     def take(self, written: Any, blobs: Sequence[bytes]) -> None:
-        """What `ShownWriter` gave. ProtocolError for what cannot be read."""
+        """Apply the output of a `ShownWriter`. Raises ProtocolError if it is malformed."""
         heads = {GROUPS: _GroupsHead, CONNECTORS: _ConnectorsHead, PROBLEMS: _ProblemsHead}
         try:
             for view in written.keys() & heads.keys():
@@ -130,12 +142,13 @@ class ShownState:
             raise ProtocolError(f"groups, connectors or problems cannot be read: {error}") from error
 
     def _is_due(self, view: str) -> bool:
+        """Return whether a snapshot must be rebuilt, and clear that flag."""
         is_due = view in self._due
         self._due.discard(view)
         return is_due
 
     def groups(self) -> GroupsView:
-        """`EMPTY_GROUPS` where none were recorded."""
+        """Return the groups snapshot, or `EMPTY_GROUPS` if no groups were recorded."""
         if self._is_due(GROUPS):
             head, before, listed = self._heads[GROUPS], self._made.groups, self._listed.items()
             view = GroupsView(
@@ -152,7 +165,7 @@ class ShownState:
         return self._made.groups
 
     def connectors(self) -> ConnectorsView:
-        """`NOT_ASKED` where none were recorded."""
+        """Return the connectors snapshot, or `NOT_ASKED` if no connectors were recorded."""
         if self._is_due(CONNECTORS):
             head = self._heads[CONNECTORS]
             told = self._connectors.items() if head.are_told else None
@@ -160,7 +173,7 @@ class ShownState:
         return self._made.connectors
 
     def problems(self) -> ProblemsView | None:
-        """None where the list was not recorded."""
+        """Return the problems snapshot, or None if problems were not recorded."""
         if self._is_due(PROBLEMS):
             gaps = (*self._heads[PROBLEMS].not_known, *(() if self._problems.is_whole else (UNREADABLE,)))
             self._made = replace(self._made, problems=ProblemsView(self._problems.items(), gaps))

@@ -1,5 +1,6 @@
-"""Reading for the timeline alone: the half hour before a moment that is sought, in a tenth of the time.
+"""Fast reading of a recording for the timeline only.
 
-Nearly all of a recording is rates, offsets, and sources that say again what they said a second ago. The timeline needs
-none of that, and the chapter at which skimming ends has it all.
+A seek skims the half hour before its target in a tenth of the normal time. Nearly all of a recording consists
+of rates, offsets and repeated reports from the sources. The timeline needs none of those, and the chapter at
+which skimming ends contains their latest values. See `skimmer.py`.
 """

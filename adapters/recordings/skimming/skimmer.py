@@ -1,4 +1,4 @@
-"""The steps of a chapter that the timeline has to be told."""
+"""The filter that reduces a chapter to the steps that the timeline needs."""
 
 from __future__ import annotations
 
@@ -24,32 +24,37 @@ from ktui.adapters.recordings.shown.views import CONNECTORS
 from ktui.adapters.recordings.stored_names import STORED_NAMES
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
-"""The timeline does not use these, and the newest one replaces all before it."""
+"""The event types that the timeline does not use. The newest event of each type replaces all earlier ones."""
 _SKIPPED: Final = frozenset(STORED_NAMES[kind] for kind in SKIPPED)
 _REPEATED: Final = frozenset(
     STORED_NAMES[kind]
     for kind in (ClusterIdentified, BrokersChanged, ControllerChanged, MovingChanged, VersionsInferred)
 )
-"""An exact repeat of one of these tells the timeline nothing new."""
+"""The event types for which an exact repeat adds nothing to the timeline."""
 _ROUTINE_READ: Final = 2
-"""Frames before something happens: each source has said in them that all was as before."""
+"""The number of routine frames that are decoded before a change. In them, each source confirms the previous state."""
 _Subject = tuple[object, ...]
 
 
 class Skimmer:
-    """Of one chapter."""
+    """A filter that reduces the frames of one chapter to the steps that the timeline needs."""
 
     def __init__(self) -> None:
         self._said: dict[_Subject, Any] = {}
-        """Since anything happened."""
+        """The content of the latest event about each subject since the last change."""
         self._repeats: dict[_Subject, tuple[Any, Sequence[bytes]]] = {}
-        """The last of each with the blobs of its frame: it tells until when all was as before."""
+        """The last repeated event about each subject, with its frame's blobs. It shows until when nothing had
+        changed.
+        """
         self._routine: deque[tuple[float, bytes]] = deque()
-        """Frames that are not read yet."""
+        """The frames that have not been decoded yet."""
         self._at = 0.0
 
     def frame(self, header: FrameHeader, payload: bytes) -> Iterator[Step]:
-        """Of many routine frames in a row only the last ones are read. ProtocolError for one that cannot be."""
+        """Yield the timeline's steps for the next frame. In a run of routine frames, only the last few are decoded.
+
+        Raises ProtocolError if a frame is malformed.
+        """
         self._routine.append((header.at, payload))
         if not header.is_routine:
             yield from self._waiting_steps()
@@ -57,15 +62,17 @@ class Skimmer:
             yield Batch(self._routine.popleft()[0], ())
 
     def end(self) -> Iterator[Step]:
-        """What was held back."""
+        """Yield the buffered frames and repeated events at the end of the chapter."""
         yield from self._waiting_steps()
         yield from self._held_back()
 
     def _waiting_steps(self) -> Iterator[Step]:
+        """Decode the buffered frames and yield their steps."""
         while self._routine:
             yield from self._steps(self._routine.popleft()[1])
 
     def _steps(self, payload: bytes) -> Iterator[Step]:
+        """Yield the new events and connector changes in a payload, and an empty batch for every other step."""
         document, blobs = split(payload)
         try:
             for at, kind, written in document:
@@ -76,19 +83,19 @@ class Skimmer:
                 elif kind == "shown" and CONNECTORS in written:
                     yield ShownMoment(self._at, {CONNECTORS: written[CONNECTORS]}, blobs)
                 else:
-                    yield Batch(self._at, ())  # time passes: the timeline tells what it has held back
+                    yield Batch(self._at, ())  # advance the time so that delayed timeline events appear
         except (TypeError, ValueError, LookupError, AttributeError) as error:
             raise ProtocolError(f"cannot read the recorded updates: {error}") from error
 
     def is_routine(self, steps: Sequence[Any]) -> bool:
-        """For the recorder: whether skimming would find nothing in it."""
+        """Return whether skimming would find nothing in these steps. The recorder uses this to flag frames."""
         repeats = [self._repeats_all(written, ()) for _, kind, written in steps if kind == "events"]
         return all(repeats) and not any(
             kind == "shown" and CONNECTORS in written for _, kind, written in steps
         )
 
     def _repeats_all(self, written: Any, blobs: Sequence[bytes]) -> bool:
-        """Whether nothing of a batch is new; it is held back then."""
+        """Buffer an encoded batch and return True if it only repeats earlier events. Otherwise return False."""
         repeats, is_first = {}, False
         for event in written:
             if event[0] in _SKIPPED:
@@ -104,6 +111,7 @@ class Skimmer:
         return not is_first
 
     def _held_back(self) -> Iterator[Step]:
+        """Yield the buffered repeated events as one batch in time order, and clear the buffer."""
         repeats, self._repeats = self._repeats, {}
         read = (read_batch(self._at, (event,), blobs) for event, blobs in repeats.values())
         events = [event for batch in read for event in batch.events]
@@ -112,11 +120,11 @@ class Skimmer:
 
 
 def _statement(kind: str, fields: Any) -> tuple[_Subject | None, Any]:
-    """What an event is about and what it says of it; None: it tells of a change."""
+    """Return the subject and comparable content of an encoded event, or `(None, None)` if it reports a change."""
     source = fields["stamp"]["source"]
     if kind == STORED_NAMES[TopicsReplaced] and not (fields["topics"]["names"] or fields.get("removed")):
         return (kind, source), {**fields, "stamp": None, "topics": None}
     if kind not in _REPEATED:
         return None, None
-    # Its id is told by one answer, and its kind by another.
+    # The cluster's ID and its mode come from different responses, so they are separate subjects.
     return (kind, source, fields.get("cluster_id") is None), {**fields, "stamp": None}
