@@ -49,7 +49,7 @@ from ktui.adapters.sandbox.storage import (
 
 Progress = Callable[[str], None]
 
-_PORT_CHOICES: Final = 3
+_MAX_PORT_ATTEMPTS: Final = 3
 
 
 class Sandbox:
@@ -73,11 +73,11 @@ class Sandbox:
     @classmethod
     def at(cls, data_dir: Path, progress: Progress = lambda _: None) -> Sandbox:
         """Return the existing sandbox in `data_dir`. Raises SandboxError if there is none."""
-        folder = data_dir.expanduser().resolve()
-        state = load_state(folder)
+        directory = data_dir.expanduser().resolve()
+        state = load_state(directory)
         if state is None:
-            raise SandboxError(f"there is no sandbox in {folder}; create one with `ktui sandbox up`")
-        return cls(state.spec(folder), progress)
+            raise SandboxError(f"there is no sandbox in {directory}; create one with `ktui sandbox up`")
+        return cls(state.spec(directory), progress)
 
     @property
     def bootstrap_servers(self) -> str:
@@ -102,15 +102,15 @@ class Sandbox:
         """Start stopped nodes, resume hung nodes, and wait until every broker is ready."""
         check_spec(self._spec)
         check_properties(self._spec.properties)
-        with self._alone():
-            state = self._with_workers(self._agreed(load_state(self._data_dir)))
+        with self._lock():
+            state = self._add_missing_workers(self._reconcile_state(load_state(self._data_dir)))
             before = self.status()
             if before.is_whole and not before.is_orphaned:
                 return replace(before, was_running=True)
-            self._end_strays(state)
+            self._kill_stray_servers(state)
             if state is None or not before.is_running:
-                self._guard = self._new_guard()
-            return self._bring_up(state, is_first_owner=not before.is_running or before.is_orphaned)
+                self._guard = self._ensure_guardian()
+            return self._start_cluster(state, is_first_owner=not before.is_running or before.is_orphaned)
 
     def down(self, *, deletes_data: bool = False, at_once: bool = False) -> None:
         """Stop all servers of the sandbox, if there is one.
@@ -120,13 +120,13 @@ class Sandbox:
         """
         if not self._data_dir.exists():
             return
-        with self._alone():
+        with self._lock():
             state = load_state(self._data_dir)
             if state is not None:
-                self._end(state, at_once=at_once)
+                self._stop_all_nodes(state, at_once=at_once)
                 nodes = tuple(replace(node, process=None, is_wanted=False) for node in state.nodes)
                 save_state(self._data_dir, replace(state, nodes=nodes, owner=None))
-            self._end_strays(None)
+            self._kill_stray_servers(None)
             if deletes_data and state is not None:
                 remove_sandbox(self._data_dir)
         if self._guard is not None:
@@ -135,7 +135,7 @@ class Sandbox:
 
     def fault(self, action: Fault, name: str) -> SandboxStatus:
         """Kill, hang, resume, stop or restart the named node, and return the status once that is done."""
-        with self._alone():
+        with self._lock():
             state = load_state(self._data_dir)
             if state is None:
                 raise SandboxError(f"there is no sandbox in {self._data_dir}")
@@ -148,10 +148,10 @@ class Sandbox:
                 case Fault.RESUME:
                     faults.resume(node)
                 case Fault.STOP:
-                    self._stop(node)
+                    self._stop_node(node)
                 case Fault.RESTART:
-                    self._stop(node)
-                    self._start((node,), brokers=())
+                    self._stop_node(node)
+                    self._start_nodes((node,), brokers=())
             return self.status()
 
     def migrate(self) -> SandboxStatus:
@@ -159,22 +159,22 @@ class Sandbox:
 
         Return once every broker is ready again. The controller takes over by itself shortly afterwards.
         """
-        with self._alone():
+        with self._lock():
             state = load_state(self._data_dir)
             if state is None or not _can_migrate(state):
                 raise SandboxError(f"{self._data_dir} has no ZooKeeper cluster to migrate")
             (port,) = claim_ports(self._data_dir, 1, keeps=True)
             state = with_controller(state, cluster_id_of(self._data_dir, state), port)
             save_state(self._data_dir, state)
-            format_migrating_controller(self._prepared(), self._data_dir, state)
-            self._start(state.of_role(Role.CONTROLLER), brokers=())
+            format_migrating_controller(self._prepare_runtime(), self._data_dir, state)
+            self._start_nodes(state.of_role(Role.CONTROLLER), brokers=())
             for broker in state.of_role(Role.BROKER):
-                self._stop(broker)
-                self._start((broker,), brokers=())
+                self._stop_node(broker)
+                self._start_nodes((broker,), brokers=())
             return self.status()
 
     @contextmanager
-    def _alone(self) -> Iterator[None]:
+    def _lock(self) -> Iterator[None]:
         """Hold the cross-process lock on the data directory, creating the directory if necessary."""
         self._data_dir.mkdir(parents=True, exist_ok=True)
         with locked(
@@ -183,7 +183,7 @@ class Sandbox:
         ):
             yield
 
-    def _agreed(self, state: SandboxState | None) -> SandboxState | None:
+    def _reconcile_state(self, state: SandboxState | None) -> SandboxState | None:
         """Return the saved state with the requested properties, or None for a new sandbox.
 
         Raises SandboxError if the requested spec conflicts with the contents of the data directory.
@@ -191,29 +191,32 @@ class Sandbox:
         if state is None:
             check_new(self._data_dir)
             return None
-        there = state.spec(self._data_dir)
-        same = replace(
+        existing = state.spec(self._data_dir)
+        requested = replace(
             self._spec,
             controllers=self._spec.coordinators,
             kafka_version=exact_version(self._spec.kafka_version or state.kafka_version),
         )
-        if replace(there, properties=same.properties, connect_workers=same.connect_workers) != same:
+        if (
+            replace(existing, properties=requested.properties, connect_workers=requested.connect_workers)
+            != requested
+        ):
             raise SandboxError(
-                f"{self._data_dir} already has a {there.mode} sandbox (Kafka {state.kafka_version}, "
-                f"{there.brokers} brokers, {there.coordinators} {_coordinators_of(there)}, security "
-                f"{there.security.value.lower()}); use another --data-dir, or remove it with `ktui sandbox "
+                f"{self._data_dir} already has a {existing.mode} sandbox (Kafka {state.kafka_version}, "
+                f"{existing.brokers} brokers, {existing.coordinators} {_coordinator_label(existing)}, security "
+                f"{existing.security.value.lower()}); use another --data-dir, or remove it with `ktui sandbox "
                 "down --delete`"
             )
-        if dict(there.properties) == dict(same.properties):
+        if dict(existing.properties) == dict(requested.properties):
             return state
         if self.status().is_running:
             raise SandboxError(
                 f"the sandbox in {self._data_dir} is running with different properties; stop it first with "
                 "`ktui sandbox down`"
             )
-        return replace(state, properties=dict(same.properties))
+        return replace(state, properties=dict(requested.properties))
 
-    def _with_workers(self, state: SandboxState | None) -> SandboxState | None:
+    def _add_missing_workers(self, state: SandboxState | None) -> SandboxState | None:
         """Add any missing Connect workers to the state, save it and return it."""
         if state is None:
             return None
@@ -223,14 +226,14 @@ class Sandbox:
             save_state(self._data_dir, state)
         return state
 
-    def _end_strays(self, state: SandboxState | None) -> None:
+    def _kill_stray_servers(self, state: SandboxState | None) -> None:
         """Kill the servers that were started for this data directory but are not listed in `state`."""
         known = {node.process for node in state.nodes} if state else set()
         for process in processes.servers_by_folder().get(self._data_dir, ()):
             if process not in known:
                 processes.kill(process)
 
-    def _new_guard(self) -> GuardianPipe | None:
+    def _ensure_guardian(self) -> GuardianPipe | None:
         """Return the guardian that stops the servers when this process exits, starting it if necessary.
 
         Return None if the sandbox is not guarded.
@@ -240,30 +243,32 @@ class Sandbox:
         owner = processes.identify(os.getpid())
         return GuardianPipe(self._data_dir, owner) if owner else None
 
-    def _bring_up(self, state: SandboxState | None, *, is_first_owner: bool) -> SandboxStatus:
+    def _start_cluster(self, state: SandboxState | None, *, is_first_owner: bool) -> SandboxStatus:
         """Start all nodes, create the users and connectors, and return the status.
 
         A new sandbox retries with other ports if one is already in use.
         """
         is_new = state is None or not state.is_formatted
-        for choice in range(_PORT_CHOICES):
+        for attempt in range(_MAX_PORT_ATTEMPTS):
             if state is None:
                 state = new_state(self._spec, claim_ports(self._data_dir, ports_needed(self._spec)))
             if is_first_owner:
                 state = replace(state, owner=self._guard.owner if self._guard else None)
             save_state(self._data_dir, state)
             try:
-                started = self._start(state.nodes, brokers=[node.id for node in state.of_role(Role.BROKER)])
+                started = self._start_nodes(
+                    state.nodes, brokers=[node.id for node in state.of_role(Role.BROKER)]
+                )
                 break
             except NodeFailed as error:
-                if not (is_new and error.is_port_taken and choice + 1 < _PORT_CHOICES):
+                if not (is_new and error.is_port_taken and attempt + 1 < _MAX_PORT_ATTEMPTS):
                     raise
                 self._progress(f"{error.name} failed: port already in use; trying other ports")
                 state = None
-        self._furnish(started)
+        self._provision(started)
         return self.status()
 
-    def _furnish(self, started: Sequence[Node]) -> None:
+    def _provision(self, started: Sequence[Node]) -> None:
         """Create the sandbox's users and connectors, if it has any. Users are recreated on every start.
 
         If that fails, kill the `started` nodes and raise SandboxError.
@@ -276,25 +281,25 @@ class Sandbox:
                 make_users([node.port for node in state.of_role(Role.BROKER)], passwords)
             make_connectors(self._data_dir, state)
         except SandboxError:
-            self._take_back(started)
+            self._roll_back_start(started)
             raise
 
-    def _start(self, nodes: Sequence[Node], *, brokers: Sequence[int]) -> Sequence[Node]:
+    def _start_nodes(self, nodes: Sequence[Node], *, brokers: Sequence[int]) -> Sequence[Node]:
         """Start or resume `nodes`, wait until they are ready, and return those that had to be started.
 
         On failure, the newly started nodes are killed.
         """
-        runtime = self._prepared()
+        runtime = self._prepare_runtime()
         started: list[Node] = []
 
         def start(node: Node) -> Started:
             """Start a node's server and save its process in the state file."""
             server = servers.start(runtime, self._data_dir, node)
             started.append(server.node)
-            self._remember(server.node)
+            self._save_node(server.node)
             return server
 
-        def revived(node: Node) -> Started:
+        def ensure_running(node: Node) -> Started:
             """Start the node if it has no process, or resume it if it is suspended."""
             match faults.life(node):
                 case Life.GONE:
@@ -304,26 +309,26 @@ class Sandbox:
             return servers.running(self._data_dir, node)
 
         try:
-            for together in _in_order(nodes):
+            for stage in _startup_stages(nodes):
                 servers.wait_until_serving(
-                    [revived(node) for node in together],
+                    [ensure_running(node) for node in stage],
                     brokers,
                     data_dir=self._data_dir,
                     progress=self._progress,
                     start_again=lambda server: start(server.node),
                 )
         except BaseException:
-            self._take_back(started)
+            self._roll_back_start(started)
             raise
         return started
 
-    def _take_back(self, started: Sequence[Node]) -> None:
+    def _roll_back_start(self, started: Sequence[Node]) -> None:
         """Kill the nodes that were just started, and mark them as stopped in the state file."""
         for node in started:
             faults.kill(node)
-            self._remember(replace(node, is_wanted=False))
+            self._save_node(replace(node, is_wanted=False))
 
-    def _end(self, state: SandboxState, *, at_once: bool) -> None:
+    def _stop_all_nodes(self, state: SandboxState, *, at_once: bool) -> None:
         """Shut down all nodes cleanly, or kill them if `at_once` is set."""
         if at_once:
             for node in state.nodes:
@@ -332,12 +337,12 @@ class Sandbox:
             self._progress("stopping the servers")
             servers.end_all(self._data_dir, state.nodes, self._progress)
 
-    def _stop(self, node: Node) -> None:
+    def _stop_node(self, node: Node) -> None:
         """Shut down one node, and mark it as stopped in the state file."""
         servers.end_together(self._data_dir, (node,))
-        self._remember(replace(node, is_wanted=False))
+        self._save_node(replace(node, is_wanted=False))
 
-    def _prepared(self) -> Runtime:
+    def _prepare_runtime(self) -> Runtime:
         """Find Java, fetch the jars, write the config files and format the storage, reusing what already exists."""
         state = load_state(self._data_dir)
         if state is None:
@@ -354,14 +359,14 @@ class Sandbox:
             save_state(self._data_dir, replace(state, is_formatted=True))
         return runtime
 
-    def _remember(self, node: Node) -> None:
+    def _save_node(self, node: Node) -> None:
         """Update one node in the state file."""
         state = load_state(self._data_dir)
         if state is not None:
             save_state(self._data_dir, state.with_node(node))
 
 
-def _in_order(nodes: Sequence[Node]) -> list[list[Node]]:
+def _startup_stages(nodes: Sequence[Node]) -> list[list[Node]]:
     """Group nodes into stages that start together: controllers, then brokers and ZooKeeper, then Kafka Connect.
 
     A broker that starts during the first controller elections may get stuck on a former leader. Brokers do wait
@@ -369,8 +374,8 @@ def _in_order(nodes: Sequence[Node]) -> list[list[Node]]:
     """
     first, last = (Role.CONTROLLER,), (Role.CONNECT,)
     between = tuple(role for role in Role if role not in (*first, *last))
-    together = ([node for node in nodes if node.role in roles] for roles in (first, between, last))
-    return [some for some in together if some]
+    stages = ([node for node in nodes if node.role in roles] for roles in (first, between, last))
+    return [stage for stage in stages if stage]
 
 
 def _can_migrate(state: SandboxState) -> bool:
@@ -378,7 +383,7 @@ def _can_migrate(state: SandboxState) -> bool:
     return state.mode is Mode.ZOOKEEPER and not state.is_migrating and can_migrate(state.kafka_version)
 
 
-def _coordinators_of(spec: SandboxSpec) -> str:
+def _coordinator_label(spec: SandboxSpec) -> str:
     """Return the plural noun for the spec's metadata nodes, such as "controllers" or "ZooKeeper servers"."""
     if spec.is_combined:
         return "combined controllers"

@@ -38,12 +38,12 @@ _SIMPLE_LOGGER: Final = (
     "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.common.config=warn",
 )
 _LOG4J: Final = (f"-Dlog4j.configuration={(Path(__file__).parent / 'log4j.properties').as_uri()}",)
-_QUICK_ZOOKEEPER: Final = ("-Dzookeeper.forceSync=no", "-Dzookeeper.preAllocSize=1024")
+_FAST_ZOOKEEPER_FLAGS: Final = ("-Dzookeeper.forceSync=no", "-Dzookeeper.preAllocSize=1024")
 _MAIN_CLASSES: Final = {
     Role.ZOOKEEPER: "org.apache.zookeeper.server.quorum.QuorumPeerMain",
     Role.CONNECT: "org.apache.kafka.connect.cli.ConnectDistributed",
 }
-_PASSED_ON: Final = ("PATH", "LANG", "LC_ALL", "TZ", "LD_LIBRARY_PATH")
+_INHERITED_ENV_VARS: Final = ("PATH", "LANG", "LC_ALL", "TZ", "LD_LIBRARY_PATH")
 
 
 @frozen
@@ -63,16 +63,16 @@ def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: 
         runtime = replace(runtime, class_path=runtime.connect_jars)
     temporary = temporary_folder(data_dir, node)
     heap_mb = HEAP_MB[node.role] + (HEAP_MB[Role.CONTROLLER] if node.controller_port else 0)
-    same_for_all = (
+    common_flags = (
         f"-Xmx{heap_mb}m",
-        *_logging(runtime.class_path),
-        *(_QUICK_ZOOKEEPER if node.role is Role.ZOOKEEPER else ()),
+        *_logging_flags(runtime.class_path),
+        *(_FAST_ZOOKEEPER_FLAGS if node.role is Role.ZOOKEEPER else ()),
     )
-    recipe = [*java_command(runtime, *same_for_all), node.role]
+    recipe = [*java_command(runtime, *common_flags), node.role]
     return [
         *java_command(
             runtime,
-            *same_for_all,
+            *common_flags,
             *archive_flags(runtime.java, recipe, temporary, may_record=may_record),
             f"-XX:ErrorFile={log_file(data_dir, node).with_suffix('.crash')}",
             f"-Djava.io.tmpdir={temporary}",
@@ -83,7 +83,7 @@ def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: 
     ]
 
 
-def _logging(class_path: Sequence[Path]) -> tuple[str, ...]:
+def _logging_flags(class_path: Sequence[Path]) -> tuple[str, ...]:
     """Return the JVM flags for the logging library on the class path.
 
     Kafka before 4.0 calls log4j directly, so its lock files include log4j instead of the simple logger.
@@ -99,4 +99,4 @@ def java_command(runtime: Runtime, *flags: str) -> list[str]:
 
 def server_environment() -> dict[str, str]:
     """Return a minimal environment for a server, without options meant for other Java programs."""
-    return {name: os.environ[name] for name in _PASSED_ON if name in os.environ}
+    return {name: os.environ[name] for name in _INHERITED_ENV_VARS if name in os.environ}

@@ -22,7 +22,7 @@ from ktui.adapters.sandbox.spec import HOST, MOST_NODES, Mode, Role, SandboxSpec
 from ktui.adapters.sandbox.state import FIRST_CONTROLLER, STATE_FILE, Node, SandboxState
 
 LOCK_FILE: Final = ".lock"
-_FOLDERS: Final = ("data", "logs", "config", "tmp", SECURITY_FOLDER)
+_SUBDIRECTORIES: Final = ("data", "logs", "config", "tmp", SECURITY_FOLDER)
 
 
 def default_data_dir(mode: Mode) -> Path:
@@ -32,9 +32,9 @@ def default_data_dir(mode: Mode) -> Path:
 
 def check_spec(spec: SandboxSpec) -> None:
     """Raise SandboxError if a sandbox with this spec cannot be started."""
-    for what, count in (("brokers", spec.brokers), ("controllers", spec.coordinators)):
+    for label, count in (("brokers", spec.brokers), ("controllers", spec.coordinators)):
         if not 1 <= count <= MOST_NODES:
-            raise SandboxError(f"a sandbox can have 1 to {MOST_NODES} {what}, not {count}")
+            raise SandboxError(f"a sandbox can have 1 to {MOST_NODES} {label}, not {count}")
     if spec.is_combined:
         _check_combined(spec)
     if "," in str(spec.data_dir):
@@ -60,13 +60,13 @@ def _check_combined(spec: SandboxSpec) -> None:
 
 def check_new(data_dir: Path) -> None:
     """Raise SandboxError if a new sandbox in `data_dir` would overwrite unrelated files."""
-    if there := [name for name in _FOLDERS if (data_dir / name).exists()]:
-        raise SandboxError(f"{data_dir / there[0]} does not belong to a sandbox; use another --data-dir")
+    if existing := [name for name in _SUBDIRECTORIES if (data_dir / name).exists()]:
+        raise SandboxError(f"{data_dir / existing[0]} does not belong to a sandbox; use another --data-dir")
 
 
 def remove_sandbox(data_dir: Path) -> None:
     """Delete a sandbox's files, and its data directory too if nothing else is left in it."""
-    for name in _FOLDERS:
+    for name in _SUBDIRECTORIES:
         shutil.rmtree(data_dir / name, ignore_errors=True)
     for name in (STATE_FILE, LOCK_FILE):
         (data_dir / name).unlink(missing_ok=True)
@@ -76,23 +76,23 @@ def remove_sandbox(data_dir: Path) -> None:
 
 def ports_needed(spec: SandboxSpec) -> int:
     """Return the total number of ports that the sandbox's nodes listen on."""
-    of_a_broker = 1 + len(LISTENERS[spec.security])
-    of_a_coordinator = 3 if _is_ensemble(spec) else 1
-    return spec.brokers * of_a_broker + spec.coordinators * of_a_coordinator + spec.connect_workers
+    per_broker = 1 + len(LISTENERS[spec.security])
+    per_coordinator = 3 if _is_ensemble(spec) else 1
+    return spec.brokers * per_broker + spec.coordinators * per_coordinator + spec.connect_workers
 
 
 def new_state(spec: SandboxSpec, ports: Sequence[int]) -> SandboxState:
     """Create the initial state of a sandbox, assigning `ports` to its nodes."""
-    left = iter(ports)
+    free_ports = iter(ports)
     state = SandboxState(
         mode=spec.mode,
         cluster_id=new_id(),
         security=spec.security,
-        nodes=tuple(_nodes(spec, left)),
+        nodes=tuple(_create_nodes(spec, free_ports)),
         kafka_version=version_of(spec),
         properties=dict(spec.properties),
     )
-    return with_workers(state, tuple(islice(left, spec.connect_workers)))
+    return with_workers(state, tuple(islice(free_ports, spec.connect_workers)))
 
 
 def with_controller(state: SandboxState, cluster_id: str, port: int) -> SandboxState:
@@ -158,10 +158,10 @@ def _is_ensemble(spec: SandboxSpec) -> bool:
     return spec.mode is Mode.ZOOKEEPER and spec.coordinators > 1
 
 
-def _nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
+def _create_nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
     """Yield the spec's brokers, then its controllers or ZooKeeper servers, taking their ports from `ports`."""
     for number in range(1, spec.brokers + 1):
-        broker = _node(spec, Role.BROKER, number, next(ports))
+        broker = _create_node(spec, Role.BROKER, number, next(ports))
         yield replace(
             broker,
             listener_ports=tuple(next(ports) for _ in LISTENERS[spec.security]),
@@ -171,15 +171,15 @@ def _nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
         return
     if spec.mode is Mode.KRAFT:
         for number in range(FIRST_CONTROLLER, FIRST_CONTROLLER + spec.coordinators):
-            yield _node(spec, Role.CONTROLLER, number, next(ports))
+            yield _create_node(spec, Role.CONTROLLER, number, next(ports))
         return
     for number in range(1, spec.coordinators + 1):
         port = next(ports)
         peers = (next(ports), next(ports)) if _is_ensemble(spec) else ()
-        yield _node(spec, Role.ZOOKEEPER, number, port, peers)
+        yield _create_node(spec, Role.ZOOKEEPER, number, port, peers)
 
 
-def _node(spec: SandboxSpec, role: Role, number: int, port: int, peers: tuple[int, ...] = ()) -> Node:
+def _create_node(spec: SandboxSpec, role: Role, number: int, port: int, peers: tuple[int, ...] = ()) -> Node:
     """Create a node that is named after its role and ID. In KRaft mode, it gets a new directory ID."""
     return Node(
         name=f"{role}-{number}",

@@ -51,13 +51,14 @@ _AUTHORIZERS: Final = {
     Mode.KRAFT: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     Mode.ZOOKEEPER: "kafka.security.authorizer.AclAuthorizer",
 }
-_MODULES: Final = "org.apache.kafka.common.security"
+_SECURITY_PACKAGE: Final = "org.apache.kafka.common.security"
 
 
 def listens_on(state: SandboxState, node: Node) -> dict[str, int]:
     """Return a broker's ports by listener name, in the order of `LISTENERS`. PLAINTEXT is not included."""
     return {
-        each.name: port for each, port in zip(LISTENERS[state.security], node.listener_ports, strict=True)
+        listener.name: port
+        for listener, port in zip(LISTENERS[state.security], node.listener_ports, strict=True)
     }
 
 
@@ -75,35 +76,35 @@ def listener_settings(data_dir: Path, state: SandboxState, passwords: Mapping[st
     """Return a broker's TLS and SASL properties, without `listeners` and the security protocol map."""
     if state.security is Security.PLAINTEXT:
         return {}
-    folder = data_dir / FOLDER
+    security_dir = data_dir / FOLDER
     settings = {
         "ssl.keystore.type": "PEM",
         "ssl.truststore.type": "PEM",
-        "ssl.truststore.location": str(folder / "authority.pem"),
+        "ssl.truststore.location": str(security_dir / "authority.pem"),
         "ssl.principal.mapping.rules": "RULE:^CN=([^,]*).*$/$1/,DEFAULT",
         "sasl.enabled.mechanisms": ",".join(MECHANISMS),
     }
-    for each in LISTENERS[state.security]:
-        prefix = f"listener.name.{each.name.lower()}"
-        if each.protocol.endswith("SSL"):
-            settings[f"{prefix}.ssl.keystore.location"] = str(folder / f"{each.certificate}.pem")
-            settings[f"{prefix}.ssl.client.auth"] = "required" if each.wants_certificate else "none"
-        if each.mechanisms:
-            settings[f"{prefix}.sasl.enabled.mechanisms"] = ",".join(each.mechanisms)
-        for mechanism in each.mechanisms:
-            own = f"{prefix}.{mechanism.lower()}"
-            settings[f"{own}.sasl.jaas.config"] = _login_module(mechanism, passwords)
-            if each.session_ms:
-                settings[f"{own}.connections.max.reauth.ms"] = str(each.session_ms)
+    for listener in LISTENERS[state.security]:
+        prefix = f"listener.name.{listener.name.lower()}"
+        if listener.protocol.endswith("SSL"):
+            settings[f"{prefix}.ssl.keystore.location"] = str(security_dir / f"{listener.certificate}.pem")
+            settings[f"{prefix}.ssl.client.auth"] = "required" if listener.wants_certificate else "none"
+        if listener.mechanisms:
+            settings[f"{prefix}.sasl.enabled.mechanisms"] = ",".join(listener.mechanisms)
+        for mechanism in listener.mechanisms:
+            mechanism_prefix = f"{prefix}.{mechanism.lower()}"
+            settings[f"{mechanism_prefix}.sasl.jaas.config"] = _jaas_config(mechanism, passwords)
+            if listener.session_ms:
+                settings[f"{mechanism_prefix}.connections.max.reauth.ms"] = str(listener.session_ms)
     return settings
 
 
-def _login_module(mechanism: str, passwords: Mapping[str, str]) -> str:
+def _jaas_config(mechanism: str, passwords: Mapping[str, str]) -> str:
     """Return the broker's `sasl.jaas.config` value for a SASL mechanism."""
     if mechanism == "PLAIN":
         users = " ".join(f'user_{name}="{password}"' for name, password in passwords.items())
-        return f"{_MODULES}.plain.PlainLoginModule required {users};"
+        return f"{_SECURITY_PACKAGE}.plain.PlainLoginModule required {users};"
     if mechanism == "OAUTHBEARER":
-        module = f"{_MODULES}.oauthbearer.OAuthBearerLoginModule"
+        module = f"{_SECURITY_PACKAGE}.oauthbearer.OAuthBearerLoginModule"
         return f'{module} required unsecuredLoginStringClaim_sub="{ADMIN}";'
-    return f"{_MODULES}.scram.ScramLoginModule required;"
+    return f"{_SECURITY_PACKAGE}.scram.ScramLoginModule required;"

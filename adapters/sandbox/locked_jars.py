@@ -37,8 +37,8 @@ class LockedJar:
     @property
     def path(self) -> PurePosixPath:
         """Return the jar's relative path in a Maven repository."""
-        folder = PurePosixPath(*self.group.split("."), self.artifact, self.version)
-        return folder / f"{self.artifact}-{self.version}.jar"
+        directory = PurePosixPath(*self.group.split("."), self.artifact, self.version)
+        return directory / f"{self.artifact}-{self.version}.jar"
 
     def is_at(self, path: Path) -> bool:
         """Return whether the file at `path` exists and has this jar's checksum."""
@@ -57,10 +57,10 @@ def locked_jars(release: str) -> tuple[LockedJar, ...]:
 
 def jars_in(text: str) -> tuple[LockedJar, ...]:
     """Return the jars that the text of a lock file lists."""
-    return tuple(_jar(*entry) for entry in tomllib.loads(text)["sha256"].items())
+    return tuple(_parse_jar(*entry) for entry in tomllib.loads(text)["sha256"].items())
 
 
-def _jar(coordinate: str, sha256: str) -> LockedJar:
+def _parse_jar(coordinate: str, sha256: str) -> LockedJar:
     """Create a `LockedJar` from a `group:artifact:version` coordinate and a checksum."""
     group, artifact, version = coordinate.split(":")
     return LockedJar(group, artifact, version, sha256)

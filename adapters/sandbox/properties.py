@@ -34,7 +34,7 @@ _FAILURE_DETECTION: Final = {
     "replica.lag.time.max.ms": 2_000,
     "initial.broker.registration.timeout.ms": 20_000,
 }
-_SMALL: Final = {
+_SMALL_FOOTPRINT: Final = {
     "num.network.threads": 1,
     "num.io.threads": 2,
     "background.threads": 2,
@@ -49,8 +49,8 @@ _SMALL: Final = {
     "group.initial.rebalance.delay.ms": 0,
     "auto.create.topics.enable": "false",
 }
-_NOBODY: Final[Mapping[str, str]] = MappingProxyType({})
-_SMALL_KRAFT: Final = {
+_NO_PASSWORDS: Final[Mapping[str, str]] = MappingProxyType({})
+_SMALL_FOOTPRINT_KRAFT: Final = {
     "group.coordinator.threads": 1,
     "share.coordinator.state.topic.num.partitions": 1,
     "share.coordinator.state.topic.min.isr": 1,
@@ -58,23 +58,26 @@ _SMALL_KRAFT: Final = {
 
 
 def server_properties(
-    data_dir: Path, state: SandboxState, node: Node, passwords: Mapping[str, str] = _NOBODY
+    data_dir: Path, state: SandboxState, node: Node, passwords: Mapping[str, str] = _NO_PASSWORDS
 ) -> str:
     """Return the text of the properties file for a broker or KRaft controller.
 
     `passwords` holds the user passwords of a secured sandbox.
     """
-    settings: dict[str, object] = {**_SMALL, **_internal_topics(len(state.of_role(Role.BROKER)))}
+    settings: dict[str, object] = {
+        **_SMALL_FOOTPRINT,
+        **_internal_topic_settings(len(state.of_role(Role.BROKER))),
+    }
     settings |= authorizer_settings(state)
     if state.mode is Mode.KRAFT:
-        settings |= _FAILURE_DETECTION | _SMALL_KRAFT | _kraft(state, node)
+        settings |= _FAILURE_DETECTION | _SMALL_FOOTPRINT_KRAFT | _kraft_settings(state, node)
         settings["share.coordinator.state.topic.replication.factor"] = settings[
             "offsets.topic.replication.factor"
         ]
     elif node.role is Role.BROKER:
-        settings |= _zookeeper_mode(state, node)
+        settings |= _zookeeper_broker_settings(state, node)
     if state.is_migrating:
-        settings |= _FAILURE_DETECTION | _migrating(state, node)
+        settings |= _FAILURE_DETECTION | _migration_settings(state, node)
     settings["log.dirs"] = data_folder(data_dir, node)
     if node.role is Role.BROKER:
         settings["broker.rack"] = f"r{(node.id - 1) % 3 + 1}"
@@ -105,7 +108,7 @@ def zookeeper_properties(data_dir: Path, state: SandboxState, node: Node) -> str
 
 def properties_text(settings: Mapping[str, str]) -> str:
     """Format settings as a Java properties file in plain ASCII."""
-    return "".join(f"{_escaped(name)}={_escaped(value)}\n" for name, value in settings.items())
+    return "".join(f"{_escape(name)}={_escape(value)}\n" for name, value in settings.items())
 
 
 def check_properties(given: Mapping[str, str]) -> None:
@@ -115,7 +118,7 @@ def check_properties(given: Mapping[str, str]) -> None:
             raise SandboxError(f"the property {name} is managed by the sandbox and cannot be overridden")
 
 
-def _internal_topics(brokers: int) -> dict[str, object]:
+def _internal_topic_settings(brokers: int) -> dict[str, object]:
     """Return the settings for single-partition offsets and transaction topics with up to three replicas."""
     replicas = min(3, brokers)
     return {
@@ -127,9 +130,9 @@ def _internal_topics(brokers: int) -> dict[str, object]:
     }
 
 
-def _kraft(state: SandboxState, node: Node) -> dict[str, object]:
+def _kraft_settings(state: SandboxState, node: Node) -> dict[str, object]:
     """Return the role, listener and quorum settings of a KRaft node."""
-    listeners = {Role.BROKER: _listeners(state, node)} if node.role is Role.BROKER else {}
+    listeners = {Role.BROKER: _format_listeners(state, node)} if node.role is Role.BROKER else {}
     if port := state.voters.get(node):
         listeners[Role.CONTROLLER] = f"CONTROLLER://{HOST}:{port}"
     return {
@@ -137,32 +140,32 @@ def _kraft(state: SandboxState, node: Node) -> dict[str, object]:
         "node.id": node.id,
         "listeners": ",".join(listeners.values()),
         "controller.listener.names": "CONTROLLER",
-        "listener.security.protocol.map": f"CONTROLLER:PLAINTEXT,{_protocols(state)}",
-        **_quorum(state),
+        "listener.security.protocol.map": f"CONTROLLER:PLAINTEXT,{_format_protocol_map(state)}",
+        **_quorum_settings(state),
     }
 
 
-def _quorum(state: SandboxState) -> dict[str, object]:
+def _quorum_settings(state: SandboxState) -> dict[str, object]:
     """Return the setting that locates the controllers: bootstrap servers for a dynamic quorum, or else static voters."""
     if has_dynamic_quorum(state.kafka_version):
         return {"controller.quorum.bootstrap.servers": controller_servers(state)}
-    return {"controller.quorum.voters": _voters(state)}
+    return {"controller.quorum.voters": _format_voters(state)}
 
 
-def _voters(state: SandboxState) -> str:
+def _format_voters(state: SandboxState) -> str:
     """Return the value of `controller.quorum.voters`."""
     return ",".join(f"{voter.id}@{HOST}:{port}" for voter, port in state.voters.items())
 
 
-def _zookeeper_mode(state: SandboxState, node: Node) -> dict[str, object]:
+def _zookeeper_broker_settings(state: SandboxState, node: Node) -> dict[str, object]:
     """Return the ID, listener and ZooKeeper settings of a broker in ZooKeeper mode."""
     return {
         "broker.id": node.id,
-        "listeners": _listeners(state, node),
+        "listeners": _format_listeners(state, node),
         **(
             {}
             if state.security is Security.PLAINTEXT
-            else {"listener.security.protocol.map": _protocols(state)}
+            else {"listener.security.protocol.map": _format_protocol_map(state)}
         ),
         "zookeeper.connect": servers_of(state, Role.ZOOKEEPER),
         "zookeeper.session.timeout.ms": _SESSION_TIMEOUT_MS,
@@ -172,14 +175,14 @@ def _zookeeper_mode(state: SandboxState, node: Node) -> dict[str, object]:
     }
 
 
-def _migrating(state: SandboxState, node: Node) -> dict[str, object]:
+def _migration_settings(state: SandboxState, node: Node) -> dict[str, object]:
     """Return the settings of a broker or controller during a migration from ZooKeeper to KRaft."""
     settings: dict[str, object] = {
         "zookeeper.metadata.migration.enable": "true",
         "zookeeper.connect": servers_of(state, Role.ZOOKEEPER),
-        "controller.quorum.voters": _voters(state),
+        "controller.quorum.voters": _format_voters(state),
         "controller.listener.names": "CONTROLLER",
-        "listener.security.protocol.map": f"CONTROLLER:PLAINTEXT,{_protocols(state)}",
+        "listener.security.protocol.map": f"CONTROLLER:PLAINTEXT,{_format_protocol_map(state)}",
     }
     if node.role is Role.CONTROLLER:
         listeners = f"CONTROLLER://{HOST}:{node.port}"
@@ -187,19 +190,19 @@ def _migrating(state: SandboxState, node: Node) -> dict[str, object]:
     return settings
 
 
-def _listeners(state: SandboxState, node: Node) -> str:
+def _format_listeners(state: SandboxState, node: Node) -> str:
     """Return a broker's client listeners as a value for `listeners`."""
     ports = {"PLAINTEXT": node.port, **listens_on(state, node)}
     return ",".join(f"{name}://{HOST}:{port}" for name, port in ports.items())
 
 
-def _protocols(state: SandboxState) -> str:
+def _format_protocol_map(state: SandboxState) -> str:
     """Return the broker listeners' entries for `listener.security.protocol.map`."""
-    others = (f"{each.name}:{each.protocol}" for each in LISTENERS[state.security])
+    others = (f"{listener.name}:{listener.protocol}" for listener in LISTENERS[state.security])
     return ",".join(("PLAINTEXT:PLAINTEXT", *others))
 
 
-def _escaped(text: str) -> str:
+def _escape(text: str) -> str:
     """Escape text so that java.util.Properties reads it correctly from a Latin-1 file."""
     plain = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r").replace("=", "\\=")
     utf_16 = plain.encode("utf-16-be", "surrogatepass")

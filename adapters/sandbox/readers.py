@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from ktui.frozen import frozen
 
-_NEVER_LEFT_OUT_MS: Final = 24 * 3_600_000
+_MAX_POLL_INTERVAL_MS: Final = 24 * 3_600_000
 """The time that a member may go without polling. It is long so that the stalled consumer stays in its group."""
 
 
@@ -34,7 +34,7 @@ READERS: Final = (
 
 async def keep_reading(servers: str, reader: Reader) -> None:
     """Run a sample consumer until cancelled, committing after each record."""
-    consumer = _consumer(servers, reader, reader.topic)
+    consumer = _create_consumer(servers, reader, reader.topic)
     await consumer.start()
     try:
         count = 0
@@ -52,7 +52,7 @@ async def commit_part(servers: str, reader: Reader) -> None:
     """Commit offsets as if the group had consumed the fraction `reader.part` of each partition."""
     from aiokafka import TopicPartition
 
-    consumer = _consumer(servers, reader)
+    consumer = _create_consumer(servers, reader)
     await consumer.start()
     try:
         await consumer._client.set_topics({reader.topic})
@@ -60,13 +60,13 @@ async def commit_part(servers: str, reader: Reader) -> None:
             TopicPartition(reader.topic, index) for index in consumer.partitions_for_topic(reader.topic)
         ]
         consumer.assign(partitions)
-        ends = await consumer.end_offsets(partitions)
-        await consumer.commit({each: int(end * reader.part) for each, end in ends.items()})
+        end_offsets = await consumer.end_offsets(partitions)
+        await consumer.commit({partition: int(end * reader.part) for partition, end in end_offsets.items()})
     finally:
         await consumer.stop()
 
 
-def _consumer(servers: str, reader: Reader, *topics: str) -> Any:
+def _create_consumer(servers: str, reader: Reader, *topics: str) -> Any:
     """Create an aiokafka consumer in the sample consumer's group, with auto-commit disabled."""
     from aiokafka import AIOKafkaConsumer
 
@@ -77,5 +77,5 @@ def _consumer(servers: str, reader: Reader, *topics: str) -> Any:
         group_id=reader.group,
         enable_auto_commit=False,
         auto_offset_reset="earliest",
-        max_poll_interval_ms=_NEVER_LEFT_OUT_MS,
+        max_poll_interval_ms=_MAX_POLL_INTERVAL_MS,
     )

@@ -24,11 +24,11 @@ VERSIONS: Final[Mapping[str, tuple[Mode, ...]]] = MappingProxyType({
 })  # fmt: skip
 """Every version that has a lock file, with the modes that it supports. In 2.8, KRaft was only a preview."""
 
-_NAMES: Final = {Mode.KRAFT: "KRaft", Mode.ZOOKEEPER: "ZooKeeper"}
-_DYNAMIC_QUORUM: Final = (3, 9)
+_MODE_LABELS: Final = {Mode.KRAFT: "KRaft", Mode.ZOOKEEPER: "ZooKeeper"}
+_MIN_DYNAMIC_QUORUM_VERSION: Final = (3, 9)
 """The first version that can add and remove controllers (KIP-853). Before it, every node's config lists them all."""
-_MIGRATION: Final = (3, 6)
-_SECURED: Final = {Mode.ZOOKEEPER: (3, 3), Mode.KRAFT: (3, 5)}
+_MIN_MIGRATION_VERSION: Final = (3, 6)
+_MIN_SECURED_VERSIONS: Final = {Mode.ZOOKEEPER: (3, 3), Mode.KRAFT: (3, 5)}
 """The first version in each mode that reads PEM files with unencrypted keys and creates SCRAM users through the API.
 """
 
@@ -48,27 +48,27 @@ def version_of(spec: SandboxSpec) -> str:
     """
     version = exact_version(spec.kafka_version or NEWEST[spec.mode])
     if spec.mode not in VERSIONS[version]:
-        fitting = ", ".join(other for other, modes in VERSIONS.items() if spec.mode in modes)
+        supported = ", ".join(other for other, modes in VERSIONS.items() if spec.mode in modes)
         raise SandboxError(
-            f"the sandbox cannot run Kafka {version} with {_NAMES[spec.mode]}; choose one of {fitting}"
+            f"the sandbox cannot run Kafka {version} with {_MODE_LABELS[spec.mode]}; choose one of {supported}"
         )
-    if spec.security is not Security.PLAINTEXT and _numbers(version) < _SECURED[spec.mode]:
-        oldest = ".".join(map(str, _SECURED[spec.mode]))
+    if spec.security is not Security.PLAINTEXT and _parse_version(version) < _MIN_SECURED_VERSIONS[spec.mode]:
+        oldest = ".".join(map(str, _MIN_SECURED_VERSIONS[spec.mode]))
         raise SandboxError(
-            f"--security requires Kafka {oldest} or newer with {_NAMES[spec.mode]}, not {version}"
+            f"--security requires Kafka {oldest} or newer with {_MODE_LABELS[spec.mode]}, not {version}"
         )
     return version
 
 
 def has_dynamic_quorum(version: str) -> bool:
     """Return whether this Kafka version supports a dynamic KRaft quorum, which is found through bootstrap servers."""
-    return _numbers(version) >= _DYNAMIC_QUORUM
+    return _parse_version(version) >= _MIN_DYNAMIC_QUORUM_VERSION
 
 
 def can_migrate(version: str) -> bool:
     """Return whether a ZooKeeper cluster of this version can migrate to KRaft."""
-    return _numbers(version) >= _MIGRATION
+    return _parse_version(version) >= _MIN_MIGRATION_VERSION
 
 
-def _numbers(version: str) -> tuple[int, ...]:
+def _parse_version(version: str) -> tuple[int, ...]:
     return tuple(map(int, version.split(".")))

@@ -26,9 +26,12 @@ START_TIMEOUT_S: Final = 120.0
 _STOP_GRACE_S: Final = 15.0
 _CONTROLLERS_GRACE_S: Final = 1.5
 _COMBINED_GRACE_S: Final = 3.0
-_RECORDING_GRACE_S: Final = 60.0
-_POLL_S: Final = 0.05
-_PASSING: Final = ("NodeExistsException", "waiting for the controller to acknowledge that we are caught up")
+_ARCHIVE_GRACE_S: Final = 60.0
+_POLL_INTERVAL_S: Final = 0.05
+_TRANSIENT_ERRORS: Final = (
+    "NodeExistsException",
+    "waiting for the controller to acknowledge that we are caught up",
+)
 """The log messages of startup failures that a retry fixes.
 
 The broker either found its own previous ZooKeeper session, or was stuck on a controller that had lost an
@@ -78,20 +81,22 @@ def wait_until_serving(
 
     Raises `NodeFailed` if a server exits or is not ready in time.
     """
-    until = time.monotonic() + START_TIMEOUT_S
+    deadline = time.monotonic() + START_TIMEOUT_S
     waiting = list(started)
     while waiting:
         for server in tuple(waiting):
-            if _serves(server.node, brokers):
+            if _is_ready(server.node, brokers):
                 waiting.remove(server)
                 progress(f"{server.node.name} is listening on {HOST}:{server.node.port}")
             elif processes.life_of(server.node.process) is Life.GONE:
-                waiting[waiting.index(server)] = _after_end(server, data_dir, start_again)
-        if waiting and time.monotonic() > until:
+                waiting[waiting.index(server)] = _restart_or_raise(server, data_dir, start_again)
+        if waiting and time.monotonic() > deadline:
             late = waiting[0]
-            said = quote(log_file(data_dir, late.node), late.log_start)
-            raise NodeFailed(late.node.name, f"is still not ready after {START_TIMEOUT_S:.0f} s", quote=said)
-        time.sleep(_POLL_S if waiting else 0)
+            excerpt = quote(log_file(data_dir, late.node), late.log_start)
+            raise NodeFailed(
+                late.node.name, f"is still not ready after {START_TIMEOUT_S:.0f} s", quote=excerpt
+            )
+        time.sleep(_POLL_INTERVAL_S if waiting else 0)
 
 
 def end_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:
@@ -122,17 +127,17 @@ def end_together(data_dir: Path, nodes: Sequence[Node], grace_s: float = _STOP_G
             processes.kill(process)
         else:
             processes.send(process, processes.TERMINATE)
-    asked = time.monotonic()
+    signalled_at = time.monotonic()
     for node, process in running:
         temporary = temporary_folder(data_dir, node)
-        node_grace_s = _RECORDING_GRACE_S if is_recording(temporary) else grace_s
-        if processes.wait_until_gone(process, max(0.0, asked + node_grace_s - time.monotonic())):
+        node_grace_s = _ARCHIVE_GRACE_S if is_recording(temporary) else grace_s
+        if processes.wait_until_gone(process, max(0.0, signalled_at + node_grace_s - time.monotonic())):
             keep_recorded(temporary)
         else:
             processes.kill(process)
 
 
-def _serves(node: Node, brokers: Collection[int]) -> bool:
+def _is_ready(node: Node, brokers: Collection[int]) -> bool:
     """Return whether a node responds to its role's readiness probe. A broker must also know all of `brokers`."""
     match node.role:
         case Role.BROKER:
@@ -145,13 +150,13 @@ def _serves(node: Node, brokers: Collection[int]) -> bool:
             return worker_serves(node.port)
 
 
-def _after_end(server: Started, data_dir: Path, start_again: Callable[[Started], Started]) -> Started:
+def _restart_or_raise(server: Started, data_dir: Path, start_again: Callable[[Started], Started]) -> Started:
     """Restart a server that exited with a transient error. Otherwise raise `NodeFailed` with a log excerpt."""
     log = log_file(data_dir, server.node)
-    said = written(log, server.log_start)
-    if server.retries and any(words in said for words in _PASSING):
+    output = written(log, server.log_start)
+    if server.retries and any(message in output for message in _TRANSIENT_ERRORS):
         return replace(start_again(server), retries=server.retries - 1)
-    is_port_taken = "Address already in use" in said or "BindException" in said
+    is_port_taken = "Address already in use" in output or "BindException" in output
     raise NodeFailed(
         server.node.name,
         "exited during startup",

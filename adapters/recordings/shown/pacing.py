@@ -36,7 +36,9 @@ class GroupPacer:
         waiting = [
             old
             for name, detail in details.items()
-            if (old := before.get(name)) is not None and old is not detail and _state(old) == _state(detail)
+            if (old := before.get(name)) is not None
+            and old is not detail
+            and _group_state_key(old) == _group_state_key(detail)
         ]
         self.is_behind = False
         for old in sorted(waiting, key=lambda detail: detail.read_at or 0.0):
@@ -47,8 +49,8 @@ class GroupPacer:
         return tuple(self._written.values())
 
 
-def _state(detail: GroupDetail) -> tuple[object, ...]:
+def _group_state_key(detail: GroupDetail) -> tuple[object, ...]:
     """Return the fields of a group whose change bypasses the rate limit."""
-    seen = detail.seen
-    members = None if seen is None else (seen.state, len(seen.members))
+    description = detail.seen
+    members = None if description is None else (description.state, len(description.members))
     return detail.status, detail.reason, detail.lag is None, members

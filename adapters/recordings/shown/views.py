@@ -36,7 +36,7 @@ _KEY: Final = attrgetter("key")
 
 
 @frozen
-class _GroupsHead:
+class _GroupsHeader:
     """The recorded fields of the groups snapshot, apart from its lists of groups."""
 
     is_listed: bool = False
@@ -46,7 +46,7 @@ class _GroupsHead:
 
 
 @frozen
-class _ConnectorsHead:
+class _ConnectorsHeader:
     """The recorded fields of the connectors snapshot. `are_told` says whether the connector list was available."""
 
     are_told: bool = False
@@ -55,7 +55,7 @@ class _ConnectorsHead:
 
 
 @frozen
-class _ProblemsHead:
+class _ProblemsHeader:
     """The recorded fields of the problems snapshot. `not_known` lists the checks that lacked data."""
 
     not_known: tuple[str, ...] = ()
@@ -65,9 +65,9 @@ class ShownWriter:
     """An encoder that writes groups, connectors and problems as deltas from the previous cluster state."""
 
     def __init__(self) -> None:
-        self._before = ClusterPicture()
+        self._previous = ClusterPicture()
         self._pacer = GroupPacer()
-        self._heads: dict[str, object] = {}
+        self._headers: dict[str, object] = {}
         self._lists: Mapping[str, Mapping[str, ListWriter[Any]]] = {
             GROUPS: {"listed": ListWriter(_NAME, to_plain), "details": ListWriter(_NAME, write_group)},
             CONNECTORS: {"all": ListWriter(_KEY, to_plain)},
@@ -78,34 +78,47 @@ class ShownWriter:
         """Encode the changes to groups, connectors and problems since the last call. The result is empty if
         there are none.
         """
-        before, self._before = self._before, picture
+        before, self._previous = self._previous, picture
         groups, connectors, problems = picture.groups, picture.connectors, picture.problems
-        written = {}
+        deltas = {}
         if groups is not before.groups or self._pacer.is_behind:
             stale, offline = tuple(sorted(groups.stale_coordinators)), tuple(sorted(groups.offline))
-            head = _GroupsHead(groups.is_listed, groups.faults, stale, offline)
+            groups_header = _GroupsHeader(groups.is_listed, groups.faults, stale, offline)
             details = self._pacer.due(groups.details, now)
-            written[GROUPS] = self._news(GROUPS, head, blobs, listed=groups.listed, details=details)
+            deltas[GROUPS] = self._encode_section_delta(
+                GROUPS, groups_header, blobs, listed=groups.listed, details=details
+            )
         if connectors is not before.connectors:
-            told = _ConnectorsHead(connectors.connectors is not None, connectors.reason, connectors.since)
-            written[CONNECTORS] = self._news(CONNECTORS, told, blobs, all=connectors.connectors or ())
+            connectors_header = _ConnectorsHeader(
+                connectors.connectors is not None, connectors.reason, connectors.since
+            )
+            deltas[CONNECTORS] = self._encode_section_delta(
+                CONNECTORS, connectors_header, blobs, all=connectors.connectors or ()
+            )
         if problems is not before.problems:
-            gaps = _ProblemsHead(problems.not_known)
-            written[PROBLEMS] = self._news(PROBLEMS, gaps, blobs, all=problems.problems)
-        return {view: news for view, news in written.items() if news}
+            problems_header = _ProblemsHeader(problems.not_known)
+            deltas[PROBLEMS] = self._encode_section_delta(
+                PROBLEMS, problems_header, blobs, all=problems.problems
+            )
+        return {section: delta for section, delta in deltas.items() if delta}
 
-    def _news(self, view: str, head: object, blobs: Blobs, **lists: Sequence[object]) -> dict[str, Any]:
+    def _encode_section_delta(
+        self, section: str, header: object, blobs: Blobs, **lists: Sequence[object]
+    ) -> dict[str, Any]:
         """Encode the lists and header of one snapshot, omitting those that have not changed."""
-        news = {name: self._lists[view][name].take(items, blobs) for name, items in lists.items()}
-        if head != self._heads.get(view):
-            self._heads[view], news[_HEAD] = head, to_plain(head)
-        return {name: part for name, part in news.items() if part is not None}
+        delta = {name: self._lists[section][name].take(items, blobs) for name, items in lists.items()}
+        if header != self._headers.get(section):
+            self._headers[section], delta[_HEAD] = header, to_plain(header)
+        return {name: part for name, part in delta.items() if part is not None}
 
     def whole(self, blobs: Blobs) -> dict[str, Any]:
         """Encode the latest groups, connectors and problems in full, omitting snapshots that were never received."""
         return {
-            view: {_HEAD: to_plain(head), **{name: of.whole(blobs) for name, of in self._lists[view].items()}}
-            for view, head in self._heads.items()
+            key: {
+                _HEAD: to_plain(head),
+                **{name: writer.whole(blobs) for name, writer in self._lists[key].items()},
+            }
+            for key, head in self._headers.items()
         }
 
 
@@ -122,59 +135,61 @@ class ShownState:
             CONNECTORS: {"all": self._connectors},
             PROBLEMS: {"all": self._problems},
         }
-        self._heads: dict[str, Any] = {}
-        self._due: set[str] = set()
+        self._headers: dict[str, Any] = {}
+        self._dirty: set[str] = set()
         """The snapshots that must be rebuilt."""
-        self._made = ClusterPicture()
+        self._cached = ClusterPicture()
 
     def take(self, written: Any, blobs: Sequence[bytes]) -> None:
         """Apply the output of a `ShownWriter`. Raises ProtocolError if it is malformed."""
-        heads = {GROUPS: _GroupsHead, CONNECTORS: _ConnectorsHead, PROBLEMS: _ProblemsHead}
+        header_types = {GROUPS: _GroupsHeader, CONNECTORS: _ConnectorsHeader, PROBLEMS: _ProblemsHeader}
         try:
-            for view in written.keys() & heads.keys():
-                news = written[view]
-                if _HEAD in news or view not in self._heads:
-                    self._heads[view] = from_plain(news[_HEAD], heads[view])
-                self._due.add(view)
-                for name in news.keys() & self._lists[view].keys():
-                    self._lists[view][name].take(news[name], blobs)
+            for section in written.keys() & header_types.keys():
+                delta = written[section]
+                if _HEAD in delta or section not in self._headers:
+                    self._headers[section] = from_plain(delta[_HEAD], header_types[section])
+                self._dirty.add(section)
+                for name in delta.keys() & self._lists[section].keys():
+                    self._lists[section][name].take(delta[name], blobs)
         except (TypeError, ValueError, LookupError, AttributeError) as error:
             raise ProtocolError(f"groups, connectors or problems cannot be read: {error}") from error
 
-    def _is_due(self, view: str) -> bool:
+    def _pop_dirty(self, section: str) -> bool:
         """Return whether a snapshot must be rebuilt, and clear that flag."""
-        is_due = view in self._due
-        self._due.discard(view)
-        return is_due
+        is_dirty = section in self._dirty
+        self._dirty.discard(section)
+        return is_dirty
 
     def groups(self) -> GroupsView:
         """Return the groups snapshot, or `EMPTY_GROUPS` if no groups were recorded."""
-        if self._is_due(GROUPS):
-            head, before, listed = self._heads[GROUPS], self._made.groups, self._listed.items()
-            view = GroupsView(
+        if self._pop_dirty(GROUPS):
+            header, before, listed = self._headers[GROUPS], self._cached.groups, self._listed.items()
+            snapshot = GroupsView(
                 before.revision + 1,
-                head.is_listed,
+                header.is_listed,
                 listed,
                 before.by_name if listed is before.listed else {group.name: group for group in listed},
                 {detail.name: detail for detail in self._details.items()},
-                faults=head.faults,
-                stale_coordinators=frozenset(head.stale_coordinators),
-                offline=frozenset(head.offline),
+                faults=header.faults,
+                stale_coordinators=frozenset(header.stale_coordinators),
+                offline=frozenset(header.offline),
             )
-            self._made = replace(self._made, groups=view)
-        return self._made.groups
+            self._cached = replace(self._cached, groups=snapshot)
+        return self._cached.groups
 
     def connectors(self) -> ConnectorsView:
         """Return the connectors snapshot, or `NOT_ASKED` if no connectors were recorded."""
-        if self._is_due(CONNECTORS):
-            head = self._heads[CONNECTORS]
-            told = self._connectors.items() if head.are_told else None
-            self._made = replace(self._made, connectors=ConnectorsView(told, head.reason, head.since))
-        return self._made.connectors
+        if self._pop_dirty(CONNECTORS):
+            header = self._headers[CONNECTORS]
+            connectors = self._connectors.items() if header.are_told else None
+            self._cached = replace(
+                self._cached, connectors=ConnectorsView(connectors, header.reason, header.since)
+            )
+        return self._cached.connectors
 
     def problems(self) -> ProblemsView | None:
         """Return the problems snapshot, or None if problems were not recorded."""
-        if self._is_due(PROBLEMS):
-            gaps = (*self._heads[PROBLEMS].not_known, *(() if self._problems.is_whole else (UNREADABLE,)))
-            self._made = replace(self._made, problems=ProblemsView(self._problems.items(), gaps))
-        return None if self._made.problems is NOT_LOOKED else self._made.problems
+        if self._pop_dirty(PROBLEMS):
+            gaps = (*self._headers[PROBLEMS].not_known, *(() if self._problems.is_whole else (UNREADABLE,)))
+            self._cached = replace(self._cached, problems=ProblemsView(self._problems.items(), gaps))
+        return None if self._cached.problems is NOT_LOOKED else self._cached.problems

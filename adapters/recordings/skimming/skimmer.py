@@ -25,13 +25,13 @@ from ktui.adapters.recordings.stored_names import STORED_NAMES
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
 """The event types that the timeline does not use. The newest event of each type replaces all earlier ones."""
-_SKIPPED: Final = frozenset(STORED_NAMES[kind] for kind in SKIPPED)
-_REPEATED: Final = frozenset(
+_SKIPPED_NAMES: Final = frozenset(STORED_NAMES[kind] for kind in SKIPPED)
+_REPEATABLE_NAMES: Final = frozenset(
     STORED_NAMES[kind]
     for kind in (ClusterIdentified, BrokersChanged, ControllerChanged, MovingChanged, VersionsInferred)
 )
 """The event types for which an exact repeat adds nothing to the timeline."""
-_ROUTINE_READ: Final = 2
+_ROUTINE_FRAMES_KEPT: Final = 2
 """The number of routine frames that are decoded before a change. In them, each source confirms the previous state."""
 _Subject = tuple[object, ...]
 
@@ -40,13 +40,13 @@ class Skimmer:
     """A filter that reduces the frames of one chapter to the steps that the timeline needs."""
 
     def __init__(self) -> None:
-        self._said: dict[_Subject, Any] = {}
+        self._last_content: dict[_Subject, Any] = {}
         """The content of the latest event about each subject since the last change."""
         self._repeats: dict[_Subject, tuple[Any, Sequence[bytes]]] = {}
         """The last repeated event about each subject, with its frame's blobs. It shows until when nothing had
         changed.
         """
-        self._routine: deque[tuple[float, bytes]] = deque()
+        self._buffered_frames: deque[tuple[float, bytes]] = deque()
         """The frames that have not been decoded yet."""
         self._at = 0.0
 
@@ -55,33 +55,35 @@ class Skimmer:
 
         Raises ProtocolError if a frame is malformed.
         """
-        self._routine.append((header.at, payload))
+        self._buffered_frames.append((header.at, payload))
         if not header.is_routine:
-            yield from self._waiting_steps()
-        elif len(self._routine) > _ROUTINE_READ:
-            yield Batch(self._routine.popleft()[0], ())
+            yield from self._drain_frames()
+        elif len(self._buffered_frames) > _ROUTINE_FRAMES_KEPT:
+            yield Batch(self._buffered_frames.popleft()[0], ())
 
     def end(self) -> Iterator[Step]:
         """Yield the buffered frames and repeated events at the end of the chapter."""
-        yield from self._waiting_steps()
-        yield from self._held_back()
+        yield from self._drain_frames()
+        yield from self._drain_repeats()
 
-    def _waiting_steps(self) -> Iterator[Step]:
+    def _drain_frames(self) -> Iterator[Step]:
         """Decode the buffered frames and yield their steps."""
-        while self._routine:
-            yield from self._steps(self._routine.popleft()[1])
+        while self._buffered_frames:
+            yield from self._filter_steps(self._buffered_frames.popleft()[1])
 
-    def _steps(self, payload: bytes) -> Iterator[Step]:
+    def _filter_steps(self, payload: bytes) -> Iterator[Step]:
         """Yield the new events and connector changes in a payload, and an empty batch for every other step."""
         document, blobs = split(payload)
         try:
-            for at, kind, written in document:
+            for at, kind, encoded in document:
                 self._at = float(at)
-                if kind == "events" and not self._repeats_all(written, blobs):
-                    yield from self._held_back()
-                    yield read_batch(self._at, [each for each in written if each[0] not in _SKIPPED], blobs)
-                elif kind == "shown" and CONNECTORS in written:
-                    yield ShownMoment(self._at, {CONNECTORS: written[CONNECTORS]}, blobs)
+                if kind == "events" and not self._buffer_if_repeated(encoded, blobs):
+                    yield from self._drain_repeats()
+                    yield read_batch(
+                        self._at, [event for event in encoded if event[0] not in _SKIPPED_NAMES], blobs
+                    )
+                elif kind == "shown" and CONNECTORS in encoded:
+                    yield ShownMoment(self._at, {CONNECTORS: encoded[CONNECTORS]}, blobs)
                 else:
                     yield Batch(self._at, ())  # advance the time so that delayed timeline events appear
         except (TypeError, ValueError, LookupError, AttributeError) as error:
@@ -89,42 +91,42 @@ class Skimmer:
 
     def is_routine(self, steps: Sequence[Any]) -> bool:
         """Return whether skimming would find nothing in these steps. The recorder uses this to flag frames."""
-        repeats = [self._repeats_all(written, ()) for _, kind, written in steps if kind == "events"]
+        repeats = [self._buffer_if_repeated(encoded, ()) for _, kind, encoded in steps if kind == "events"]
         return all(repeats) and not any(
-            kind == "shown" and CONNECTORS in written for _, kind, written in steps
+            kind == "shown" and CONNECTORS in encoded for _, kind, encoded in steps
         )
 
-    def _repeats_all(self, written: Any, blobs: Sequence[bytes]) -> bool:
+    def _buffer_if_repeated(self, encoded: Any, blobs: Sequence[bytes]) -> bool:
         """Buffer an encoded batch and return True if it only repeats earlier events. Otherwise return False."""
         repeats, is_first = {}, False
-        for event in written:
-            if event[0] in _SKIPPED:
+        for event in encoded:
+            if event[0] in _SKIPPED_NAMES:
                 continue
-            subject, said = _statement(*event)
-            if subject is None or self._said.get(subject, said) != said:
-                self._said = {}
+            subject, content = _subject_and_content(*event)
+            if subject is None or self._last_content.get(subject, content) != content:
+                self._last_content = {}
                 return False
-            is_first = is_first or subject not in self._said
-            self._said[subject], repeats[subject] = said, (event, blobs)
+            is_first = is_first or subject not in self._last_content
+            self._last_content[subject], repeats[subject] = content, (event, blobs)
         if not is_first:
             self._repeats.update(repeats)
         return not is_first
 
-    def _held_back(self) -> Iterator[Step]:
+    def _drain_repeats(self) -> Iterator[Step]:
         """Yield the buffered repeated events as one batch in time order, and clear the buffer."""
         repeats, self._repeats = self._repeats, {}
-        read = (read_batch(self._at, (event,), blobs) for event, blobs in repeats.values())
-        events = [event for batch in read for event in batch.events]
+        batches = (read_batch(self._at, (event,), blobs) for event, blobs in repeats.values())
+        events = [event for batch in batches for event in batch.events]
         if events:
             yield Batch(self._at, sorted(events, key=lambda event: event.stamp.seen_at))
 
 
-def _statement(kind: str, fields: Any) -> tuple[_Subject | None, Any]:
+def _subject_and_content(kind: str, fields: Any) -> tuple[_Subject | None, Any]:
     """Return the subject and comparable content of an encoded event, or `(None, None)` if it reports a change."""
     source = fields["stamp"]["source"]
     if kind == STORED_NAMES[TopicsReplaced] and not (fields["topics"]["names"] or fields.get("removed")):
         return (kind, source), {**fields, "stamp": None, "topics": None}
-    if kind not in _REPEATED:
+    if kind not in _REPEATABLE_NAMES:
         return None, None
     # The cluster's ID and its mode come from different responses, so they are separate subjects.
     return (kind, source, fields.get("cluster_id") is None), {**fields, "stamp": None}

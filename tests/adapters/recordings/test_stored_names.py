@@ -15,7 +15,7 @@ from ktui.adapters.groups.model import GroupDetail, GroupListed
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.recordings.documents import SourceHealth
-from ktui.adapters.recordings.shown.views import _ConnectorsHead, _GroupsHead, _ProblemsHead
+from ktui.adapters.recordings.shown.views import _ConnectorsHeader, _GroupsHeader, _ProblemsHeader
 from ktui.adapters.recordings.stored_names import EVENT_CLASSES, NEVER_WRITTEN, STORED_NAMES
 
 PINNED = Path(__file__).with_name("stored_schema.json")
@@ -28,9 +28,9 @@ ROOTS = {
     "group": GroupDetail,
     "connector": Connector,
     "problem": Problem,
-    "groups head": _GroupsHead,
-    "connectors head": _ConnectorsHead,
-    "problems head": _ProblemsHead,
+    "groups head": _GroupsHeader,
+    "connectors head": _ConnectorsHeader,
+    "problems head": _ProblemsHeader,
 }
 
 

@@ -69,7 +69,7 @@ def test_a_worker_that_takes_no_connector_is_ended_alone(
     def refuse(*_: object) -> None:
         raise SandboxError("the connector is not taken")
 
-    monkeypatch.setattr(Sandbox, "_prepared", lambda _: None)
+    monkeypatch.setattr(Sandbox, "_prepare_runtime", lambda _: None)
     monkeypatch.setattr(
         cluster.faults, "life", lambda node: Life.GONE if node.role is Role.CONNECT else Life.RUNNING
     )
@@ -79,5 +79,5 @@ def test_a_worker_that_takes_no_connector_is_ended_alone(
     monkeypatch.setattr(cluster.servers, "wait_until_serving", lambda *_, **__: None)
     monkeypatch.setattr(cluster, "make_connectors", refuse)
     with pytest.raises(SandboxError, match="is not taken"):
-        Sandbox(spec)._bring_up(state, is_first_owner=False)
+        Sandbox(spec)._start_cluster(state, is_first_owner=False)
     assert killed == [Role.CONNECT]
