@@ -1,4 +1,4 @@
-"""The state file of a sandbox: what was started, so that another process can find, stop or resume it."""
+"""The sandbox's state file, which records the started nodes so that another process can find, stop or resume them."""
 
 from __future__ import annotations
 
@@ -16,47 +16,47 @@ STATE_FILE: Final = "sandbox.json"
 FIRST_CONTROLLER: Final = 101
 _FORMAT: Final = 1
 _BEFORE_VERSIONS: Final = {Mode.KRAFT: "4.4.0", Mode.ZOOKEEPER: "3.9.2"}
-"""What ran when state files did not name the version."""
+"""The Kafka versions that sandboxes ran before state files recorded a version."""
 
 
 @frozen(kw_only=True)
 class Process:
-    """A process that a recycled pid cannot be mistaken for."""
+    """A process ID with its start time, which distinguishes the process from a later one that reuses the ID."""
 
     pid: int
     started: str
-    """When it started, as the system writes it; compared, never read."""
+    """The start time in the system's format. It is only compared, never parsed."""
 
 
 @frozen(kw_only=True)
 class Node:
-    """One server of a sandbox."""
+    """The saved identity, ports and process of one server in a sandbox."""
 
     name: str
     role: Role
     id: int
     port: int
     peer_ports: tuple[int, ...] = ()
-    """ZooKeeper ensembles: the ports for followers and for elections."""
+    """The follower and election ports of a server in a ZooKeeper ensemble."""
     listener_ports: tuple[int, ...] = ()
-    """Brokers of a secured sandbox: the ports of the listeners besides PLAINTEXT, in the order of their table."""
+    """The ports of a secured broker's listeners other than PLAINTEXT, in the order of `LISTENERS`."""
     controller_port: int | None = None
     """Set on a combined node: a broker that is also a KRaft controller."""
     directory_id: str = ""
-    """KRaft: the id of its log directory."""
+    """The ID of a KRaft node's log directory."""
     process: Process | None = None
     is_wanted: bool = False
-    """Started and not stopped since: when it has no process, it was killed."""
+    """Whether the node was started and not stopped since. If such a node has no process, it was killed."""
 
     @property
     def is_first(self) -> bool:
-        """Whether it is the first of its role."""
+        """Return whether this is the first node of its role."""
         return self.id in (1, FIRST_CONTROLLER)
 
 
 @frozen(kw_only=True)
 class SandboxState:
-    """Everything a data folder remembers."""
+    """The contents of a sandbox's state file."""
 
     mode: Mode
     cluster_id: str
@@ -66,31 +66,31 @@ class SandboxState:
     properties: dict[str, str] = field(default_factory=dict)
     is_formatted: bool = False
     owner: Process | None = None
-    """Who stops it; None: it was left running on purpose."""
+    """The process that is responsible for stopping the sandbox, or None if it was left running on purpose."""
 
     def of_role(self, role: Role) -> tuple[Node, ...]:
-        """The nodes of one role."""
+        """Return the nodes that have this role."""
         return tuple(node for node in self.nodes if node.role is role)
 
     @property
     def voters(self) -> dict[Node, int]:
-        """The KRaft controllers, dedicated or combined, with the port of each one's controller listener."""
+        """Return the dedicated and combined KRaft controllers, each mapped to its controller port."""
         dedicated = {node: node.port for node in self.of_role(Role.CONTROLLER)}
         return dedicated | {node: node.controller_port for node in self.nodes if node.controller_port}
 
     @property
     def is_migrating(self) -> bool:
-        """Whether KRaft controllers stand beside a ZooKeeper."""
+        """Return whether this is a ZooKeeper cluster that is migrating to KRaft controllers."""
         return self.mode is Mode.ZOOKEEPER and bool(self.of_role(Role.CONTROLLER))
 
     def with_node(self, changed: Node) -> SandboxState:
-        """The same with one node replaced, found by its name."""
+        """Return a copy in which `changed` replaces the node with the same name."""
         return replace(
             self, nodes=tuple(changed if node.name == changed.name else node for node in self.nodes)
         )
 
     def spec(self, data_dir: Path) -> SandboxSpec:
-        """The spec that this sandbox was made from."""
+        """Rebuild the spec from which this sandbox was created."""
         keepers = self.of_role(Role.ZOOKEEPER) if self.mode is Mode.ZOOKEEPER else self.voters
         return SandboxSpec(
             self.mode,
@@ -106,7 +106,7 @@ class SandboxState:
 
 
 def load_state(data_dir: Path) -> SandboxState | None:
-    """The state of a data folder; None: no sandbox there."""
+    """Read the state file in `data_dir`, or return None if there is none. Raises SandboxError if it is unreadable."""
     path = data_dir / STATE_FILE
     try:
         raw = json.loads(path.read_bytes())
@@ -123,7 +123,7 @@ def load_state(data_dir: Path) -> SandboxState | None:
 
 
 def save_state(data_dir: Path, state: SandboxState) -> None:
-    """Write the state so that a reader sees the old file or the new one, never a part."""
+    """Write the state file atomically."""
     path = data_dir / STATE_FILE
     partial = path.with_suffix(f".{os.getpid()}.partial")
     partial.write_text(json.dumps({"format": _FORMAT, **asdict(state)}, indent=1), encoding="utf-8")
@@ -131,6 +131,7 @@ def save_state(data_dir: Path, state: SandboxState) -> None:
 
 
 def _state_from(raw: dict[str, Any]) -> SandboxState:
+    """Build the state from the file's JSON. Raises KeyError, TypeError or ValueError if it is invalid."""
     if raw["format"] != _FORMAT:
         raise ValueError(raw["format"])
     mode = Mode(raw["mode"])
@@ -147,6 +148,7 @@ def _state_from(raw: dict[str, Any]) -> SandboxState:
 
 
 def _node_from(raw: dict[str, Any]) -> Node:
+    """Build a node from its JSON object in the state file."""
     return Node(
         name=raw["name"],
         role=Role(raw["role"]),
@@ -162,4 +164,5 @@ def _node_from(raw: dict[str, Any]) -> Node:
 
 
 def _process_from(raw: dict[str, Any] | None) -> Process | None:
+    """Build a process identity from its JSON object in the state file, or return None for null."""
     return None if raw is None else Process(pid=raw["pid"], started=raw["started"])

@@ -1,4 +1,4 @@
-"""From a state file to what is there now."""
+"""The current status of a sandbox, derived from its state file and its processes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ktui.adapters.sandbox.state import Node, SandboxState
 
 
 def status_of(data_dir: Path, mode: Mode, state: SandboxState | None) -> SandboxStatus:
-    """Look at every process that the state names; `mode` is for a folder without a state."""
+    """Check every process in `state` and return the sandbox's status. `mode` is used only if `state` is None."""
     if state is None:
         return SandboxStatus(
             mode=mode,
@@ -41,13 +41,17 @@ def status_of(data_dir: Path, mode: Mode, state: SandboxState | None) -> Sandbox
 
 
 def _worker_url(nodes: Sequence[NodeStatus]) -> str | None:
-    """Any worker answers for all: one that runs, if there is one."""
+    """Return the URL of a Connect worker, preferably a running one, or None if there are no workers.
+
+    Any worker can serve requests for the whole Connect cluster.
+    """
     workers = [node for node in nodes if node.role is Role.CONNECT]
     chosen = next((node for node in workers if node.state is NodeState.RUNNING), next(iter(workers), None))
     return None if chosen is None else f"http://{chosen.host}:{chosen.port}"
 
 
 def _status_of_node(node: Node) -> NodeStatus:
+    """Check a node's process and return the node's status."""
     life = processes.life_of(node.process)
     return NodeStatus(
         name=node.name,
@@ -62,6 +66,7 @@ def _status_of_node(node: Node) -> NodeStatus:
 
 
 def _state_of(node: Node, life: Life) -> NodeState:
+    """Map a process state to a node state. A node without a process counts as killed if it should be running."""
     match life:
         case Life.RUNNING:
             return NodeState.RUNNING

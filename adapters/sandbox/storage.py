@@ -1,9 +1,9 @@
-"""Makes the data folders of a new sandbox, with one run of Kafka's own tool for all controllers.
+"""The config files and storage formatting of a sandbox. Kafka's storage tool runs only once for all controllers.
 
-What `StorageTool format` leaves in the folder of a voter is a `meta.properties`, which names the node, and a first
-snapshot of the metadata log, which names all voters and is the same for all; before 3.9 it is a file with the first
-records alone. A broker's folder gets a `meta.properties` alone. So one folder is formatted, and the others are written
-beside it.
+`StorageTool format` writes two things into a voter's directory: `meta.properties`, which identifies the node,
+and an initial metadata snapshot, which lists all voters and is the same for each of them. Before Kafka 3.9, it
+writes a file with only the bootstrap records instead of the snapshot. A broker's directory gets only
+`meta.properties`. The sandbox therefore formats one directory and writes the others itself.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _FORMAT_TIMEOUT_S: Final = 120
 
 
 def write_configs(data_dir: Path, state: SandboxState) -> None:
-    """Write what the servers are started with; nothing of it is kept from an earlier start."""
+    """Write the properties file of every node, replacing the files from earlier starts."""
     passwords = passwords_of(data_dir, state)
     for node in state.nodes:
         path = config_file(data_dir, node)
@@ -46,7 +46,7 @@ def write_configs(data_dir: Path, state: SandboxState) -> None:
 
 
 def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> None:
-    """Make the data folders anew; whatever half-made ones hold is removed."""
+    """Create and format the data directories of all nodes, deleting any partial ones first."""
     shutil.rmtree(data_dir / "data", ignore_errors=True)
     for node in state.nodes:
         data_folder(data_dir, node).mkdir(parents=True)
@@ -68,7 +68,10 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
 
 
 def cluster_id_of(data_dir: Path, state: SandboxState) -> str:
-    """What the brokers of a ZooKeeper cluster call it, once they have run."""
+    """Read a ZooKeeper cluster's ID from its first broker's `meta.properties`.
+
+    Raises SandboxError if there is no ID, as is the case before the brokers have run.
+    """
     path = data_folder(data_dir, state.of_role(Role.BROKER)[0]) / "meta.properties"
     try:
         lines = path.read_text(encoding="ascii").splitlines()
@@ -78,7 +81,9 @@ def cluster_id_of(data_dir: Path, state: SandboxState) -> str:
 
 
 def format_migrating_controller(runtime: Runtime, data_dir: Path, state: SandboxState) -> None:
-    """Make the folder of the controller that a ZooKeeper cluster migrates to; its voters are in its configuration."""
+    """Format the data directory of the controller to which a ZooKeeper cluster migrates. Its voters come from
+    its config.
+    """
     (node,) = state.of_role(Role.CONTROLLER)
     data_folder(data_dir, node).mkdir(parents=True)
     _run_format(runtime, data_dir, state, node, ())
@@ -87,6 +92,9 @@ def format_migrating_controller(runtime: Runtime, data_dir: Path, state: Sandbox
 def _run_format(
     runtime: Runtime, data_dir: Path, state: SandboxState, node: Node, voters: Sequence[Node]
 ) -> None:
+    """Run `StorageTool format` for one node, with `voters` as the initial controllers. Raises SandboxError if
+    it fails.
+    """
     initial = ",".join(f"{voter.id}@{HOST}:{state.voters[voter]}:{voter.directory_id}" for voter in voters)
     command = [
         *java_command(runtime, "-Xmx96m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"),
@@ -113,6 +121,7 @@ def _run_format(
 
 
 def _write_meta(data_dir: Path, state: SandboxState, node: Node) -> None:
+    """Write a KRaft node's `meta.properties` file."""
     meta = {
         "version": "1",
         "cluster.id": state.cluster_id,

@@ -1,4 +1,6 @@
-"""A little traffic for a sandbox: keys, headers, every compression, transactions of which some are aborted, groups."""
+"""Sample traffic for a sandbox, with keys, headers, every compression codec, committed and aborted
+transactions, and consumer groups.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +21,7 @@ from ktui.frozen import frozen
 if TYPE_CHECKING:
     from concurrent.futures import Future
 
-# Without a handler of its own or the program's, Python would print what the library logs on standard error.
+# Without a handler, Python would print aiokafka's log messages to standard error.
 logging.getLogger("aiokafka").addHandler(logging.NullHandler())
 
 _TIMEOUT_S: Final = 30.0
@@ -32,7 +34,7 @@ _ABORT_EVERY: Final = 5
 
 @frozen
 class Stream:
-    """One topic and how it is written."""
+    """The settings of a sample topic, and how records are produced to it."""
 
     topic: str
     partitions: int
@@ -56,7 +58,10 @@ WRITTEN: Final = tuple(stream for stream in STREAMS if stream.is_written)
 
 
 class Traffic:
-    """Writes and reads in a thread of its own until it is stopped; a cluster that is partly down only slows it."""
+    """A background thread that produces and consumes sample records until it is stopped.
+
+    A cluster that is partly down only slows the traffic.
+    """
 
     def __init__(self, bootstrap_servers: str, brokers: int) -> None:
         self._servers = bootstrap_servers
@@ -66,12 +71,12 @@ class Traffic:
         self._work: Future[None] | None = None
 
     def start(self) -> None:
-        """Begin; returns at once."""
+        """Start the traffic in the background and return immediately."""
         self._thread.start()
         self._work = asyncio.run_coroutine_threadsafe(self._flow(), self._loop)
 
     def stop(self) -> None:
-        """End within a few seconds, whatever the cluster does."""
+        """Stop the traffic within a few seconds, even if the cluster is unresponsive."""
         if self._work is None:
             self._loop.close()
             return
@@ -84,19 +89,23 @@ class Traffic:
             self._loop.close()
 
     async def _flow(self) -> None:
+        """Create the sample topics, then run all producers and consumers until cancelled."""
         await _insist(lambda: _create_topics(self._servers, self._brokers, STREAMS))
         writers = [_insist(partial(self._keep_writing, stream)) for stream in WRITTEN]
         readers = [_insist(partial(keep_reading, self._servers, reader)) for reader in READERS]
         await asyncio.gather(*writers, *readers)
 
     async def _keep_writing(self, stream: Stream) -> None:
-        """Makes the topic first: it may have been deleted since."""
+        """Produce to a topic until cancelled. Create the topic first, in case it has been deleted."""
         await _create_topics(self._servers, self._brokers, [stream])
         await write(self._servers, stream, rounds=None)
 
 
 async def _insist(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-    """Begin again whenever it fails: what one dead broker holds up then holds up nothing else."""
+    """Run `work`, and restart it after every Kafka or network error.
+
+    Each task retries on its own, so a dead broker blocks only the tasks that need it.
+    """
     from aiokafka.errors import KafkaError
 
     while True:
@@ -107,12 +116,16 @@ async def _insist(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
 
 
 def write_burst(bootstrap_servers: str, brokers: int) -> int:
-    """Make the topics and write some hundred records; returns how many."""
+    """Create the sample topics, produce about a thousand records and commit group offsets.
+
+    Return the number of records, counting a transaction as one. Raises SandboxError if that fails.
+    """
     from aiokafka.errors import KafkaError
 
     rounds = _RECORDS_IN_A_BURST // len(WRITTEN)
 
     async def once() -> None:
+        """Create the topics, produce the records and commit the sample groups' offsets."""
         await _create_topics(bootstrap_servers, brokers, STREAMS)
         await asyncio.gather(
             *(write(bootstrap_servers, stream, rounds=rounds, pause_s=0) for stream in WRITTEN)
@@ -130,7 +143,7 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
 
 
 async def write(servers: str, stream: Stream, *, rounds: int | None, pause_s: float = _PAUSE_S) -> None:
-    """One record, or one transaction, a round; None: until cancelled."""
+    """Produce one record or transaction per round. Run until cancelled if `rounds` is None."""
     async with _producer(servers, stream) as producer:
         for number in itertools.count() if rounds is None else range(rounds):
             await _write_one(producer, stream, number)
@@ -138,7 +151,7 @@ async def write(servers: str, stream: Stream, *, rounds: int | None, pause_s: fl
 
 
 async def _create_topics(servers: str, brokers: int, streams: Sequence[Stream]) -> None:
-    """Make the topics that are not there; returns when each can be written."""
+    """Create the missing topics, and wait until each has a partition with a leader."""
     from aiokafka.admin import AIOKafkaAdminClient
 
     admin = AIOKafkaAdminClient(bootstrap_servers=servers, client_id="ktui-sandbox")
@@ -155,7 +168,10 @@ async def _create_topics(servers: str, brokers: int, streams: Sequence[Stream]) 
 
 
 async def _not_ready(admin: Any, streams: Sequence[Stream]) -> list[Stream]:
-    """Asks for all topics: a question that names one may create it."""
+    """Return the sample topics that are missing or have no partition leader.
+
+    This describes all topics, because a request that names a topic may create it.
+    """
     described = await admin.describe_topics()
     led = {
         topic["topic"]: sum(partition["leader"] >= 0 for partition in topic["partitions"])
@@ -166,6 +182,7 @@ async def _not_ready(admin: Any, streams: Sequence[Stream]) -> list[Stream]:
 
 
 def _new_topic(stream: Stream, brokers: int) -> Any:
+    """Build the `NewTopic` for a sample topic, capping its replicas and min ISR at the number of brokers."""
     from aiokafka.admin import NewTopic
 
     return NewTopic(
@@ -177,6 +194,7 @@ def _new_topic(stream: Stream, brokers: int) -> Any:
 
 
 def _producer(servers: str, stream: Stream) -> Any:
+    """Create an aiokafka producer with the topic's compression and transaction settings."""
     from aiokafka import AIOKafkaProducer
 
     return AIOKafkaProducer(
@@ -190,7 +208,7 @@ def _producer(servers: str, stream: Stream) -> Any:
 
 
 async def _write_one(producer: Any, stream: Stream, number: int) -> None:
-    """One record, or one transaction of two; every fifth transaction is aborted."""
+    """Produce one record, or one transaction of two records. Every fifth transaction is aborted."""
     if not stream.is_transactional:
         await producer.send_and_wait(**_record(stream, number))
         return
@@ -204,6 +222,7 @@ async def _write_one(producer: Any, stream: Stream, number: int) -> None:
 
 
 def _record(stream: Stream, number: int) -> dict[str, Any]:
+    """Return the producer arguments for the sample order with this sequence number."""
     customer = f"c{40 + number * 7 % 10}"
     status = "failed" if number % 4 == 0 else "paid"
     value = {
@@ -221,12 +240,13 @@ def _record(stream: Stream, number: int) -> dict[str, Any]:
 
 
 def _headers(stream: Stream, number: int) -> Iterator[tuple[str, bytes]]:
+    """Yield a `source` header, and a `trace-id` header for every third record."""
     yield "source", b"ktui-sandbox"
     if number % 3 == 0:
         yield "trace-id", f"{stream.topic}-{number:08x}".encode()
 
 
 async def _let_end() -> None:
-    """Wait for the cancelled tasks of this loop."""
+    """Wait for all other tasks on this event loop to finish after they have been cancelled."""
     others = [task for task in asyncio.all_tasks() if task is not asyncio.current_task()]
     await asyncio.gather(*others, return_exceptions=True)

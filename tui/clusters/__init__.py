@@ -1,6 +1,7 @@
-"""All clusters on one screen, the worst first.
+"""The screen that lists all clusters, worst first.
 
-Each cluster has the feed that a console has, on a thread of its own and at a tenth of the pace (`watched.py`): one that
-hangs holds up no other, and the console that is opened on it takes the feed over with all that it has collected. Each
-picture is boiled down to a `Glance` (`glance.py`), of which pure functions make the lines (`page.py`).
+Each cluster has the same feed as a console, on its own thread and at a tenth of the polling rate
+(`watched.py`). A cluster that hangs therefore blocks no other, and a console that is opened on a cluster takes
+over its feed with all the collected data. Each cluster state is reduced to a `Glance` (`summary.py`), from
+which pure functions build the lines (`page.py`). Start reading at `app.py`.
 """

@@ -1,4 +1,4 @@
-"""The screen of all clusters; its result is what is to be done next."""
+"""The Textual app that lists all clusters, and exits with the action to take next."""
 
 from __future__ import annotations
 
@@ -58,17 +58,21 @@ _FEW_HINTS: Final = ("enter", "n", "o", "/", "r", "?", "q")
 
 @frozen
 class OpenCluster:
+    """A request to open the console for the named cluster."""
+
     name: str
 
 
 @frozen
 class EditProfile:
+    """A request to open the named profile in an editor."""
+
     name: str
 
 
 @frozen
 class ChooseOther:
-    """A cluster that is not in the list."""
+    """A request to choose a cluster that is not in the list."""
 
 
 Next = OpenCluster | EditProfile | ChooseOther | KeepCluster | UseTarget
@@ -76,22 +80,22 @@ Next = OpenCluster | EditProfile | ChooseOther | KeepCluster | UseTarget
 
 @dataclass
 class ListPlace:
-    """The selection, filter and order, which are kept while a console is open."""
+    """The selection, filter, sort order and scroll position of the list. They persist while a console is open."""
 
     times: Times = field(default_factory=Times)
     chosen: str | None = None
-    """None: the first, whichever that is by now."""
+    """The name of the selected cluster, or None to select whichever is first."""
     filter: str = ""
     order: str = ""
     scroll: Scroll = field(default_factory=Scroll)
 
 
 class _News(Message):
-    """A cluster is better or worse than it was."""
+    """A message that a cluster's health has changed."""
 
 
 class ClustersApp(SpeakingApp, ThemedApp[Next]):
-    """Its result is None when it was left."""
+    """The app that lists all clusters. It exits with the next action, or with None if the user quits."""
 
     TITLE = "ktui"
     ENABLE_COMMAND_PALETTE = False
@@ -133,7 +137,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         has_way_back: bool = False,
         sentence: str = "",
     ) -> None:
-        """`sentence`: why what was chosen last could not be done."""
+        """Create the app. `sentence` is an error message that explains why the previous action failed."""
         super().__init__(look or ConsoleLook())
         self._known = known
         self._place = place
@@ -164,16 +168,19 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         if self._heartbeat is not None:
             self._heartbeat.stop()
 
-    # What is shown
+    # Rendering
 
     def _wake(self) -> None:
-        """On any thread."""
+        """Schedule a refresh of the list, unless one is pending. This is safe to call from any thread."""
         if not self._is_woken:
             self._is_woken = True
             self.post_message(_News())
 
     def tick(self) -> None:
-        """A second has passed. What is better or worse is shown at once; the figures of many may wait a little."""
+        """Refresh the list if that is due. This is called once per second.
+
+        A long list updates its figures less often, but health changes always appear immediately.
+        """
         if abs(time.time() - self._facts.now) + 0.5 >= min(
             len(self._facts.everything) / _DRAWN_A_SECOND, _LATEST_S
         ):
@@ -182,12 +189,14 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
     @on(_News)
     @on(ClusterBoard.Resized)
     def _look(self) -> None:
+        """Collect the current summary of every cluster and redraw the list."""
         self._is_woken = False
         now = time.time()
         self._facts = replace(self._facts, everything=self._known.glances(now), now=now)
         self._arrange()
 
     def _arrange(self) -> None:
+        """Filter and sort the summaries, then update the board and the key hints."""
         place, facts = self._place, replace(self._facts, times=self._place.times)
         shown = sorted((one for one in facts.everything if self._fits(one)), key=_ORDERS[place.order])
         names = [one.name for one in shown]
@@ -208,30 +217,36 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         self._key_bar.show([hint for hint in _HINTS if has_room or hint[0] in _FEW_HINTS])
 
     def _fits(self, glance: Glance) -> bool:
+        """Return whether every word of the filter occurs in the cluster's name, environment or status."""
         if not self._place.filter:
             return True
         told = f"{glance.name} {glance.environment or ''} {self._verdict(glance)}".casefold()
         return all(word in told for word in self._place.filter.casefold().split())
 
     def _verdict(self, glance: Glance) -> str:
+        """Return a cluster's status as plain, untruncated text."""
         return plain(verdict(glance, self._place.times, self._facts.now, _ANY_WIDTH))
 
     def _console_key(self, command: str) -> str:
+        """Return the label of the key that runs `command` in a console."""
         return key_text(BY_NAME[command], self._known.config.keymap)
 
     # Keys
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Disable the list's key bindings while a dialog or an input bar is open."""
         is_busy = len(self.screen_stack) > 1 or self._filter_bar.is_open or self._command_bar.is_open
         return not is_busy or action in ("interrupt", "focus_next", "focus_previous")
 
     def action_move(self, step: int) -> None:
+        """Move the selection by `step` rows, stopping at either end of the list."""
         names = [one.name for one in self._facts.shown]
         if self._facts.selected is not None:
             self._place.chosen = names[min(max(names.index(self._facts.selected) + step, 0), len(names) - 1)]
             self._arrange()
 
     def action_first(self) -> None:
+        """Select the first cluster, and keep the first one selected when the order changes."""
         self._place.chosen = None
         self._arrange()
 
@@ -243,20 +258,24 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
 
     @on(ClusterBoard.Clicked)
     def _clicked(self, event: ClusterBoard.Clicked) -> None:
+        """Select the clicked cluster, and open it on a double click."""
         self._place.chosen = event.cluster
         self._arrange()
         if event.is_double:
             self.action_open()
 
     def action_open(self) -> None:
+        """Open the console for the selected cluster."""
         if self._facts.selected is not None:
             self._open(self._facts.selected)
 
     def _open(self, name: str) -> None:
+        """Exit the list with a request to open the named cluster."""
         self._place.chosen = name
         self.exit(OpenCluster(name))
 
     def action_go_back(self) -> None:
+        """Clear the filter if there is one. Otherwise return to the previous console, if any."""
         if self._place.filter:
             self._place.filter = ""
             self._arrange()
@@ -264,6 +283,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
             self.exit(KeepCluster())
 
     def action_new(self) -> None:
+        """Show the form that creates a profile for a new cluster."""
         from ktui.tui.connect.form import ConnectForm
 
         config = self._known.config
@@ -271,6 +291,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         self.push_screen(form, lambda values: self.exit(form.choice) if values is not None else None)
 
     def action_edit(self) -> None:
+        """Exit the list with a request to edit the selected cluster's profile."""
         name = self._facts.selected
         if name in self._known.config.profiles:
             self.exit(EditProfile(str(name)))
@@ -278,6 +299,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
             self.refuse(f"{name} has no profile. Press n to create one.")
 
     def action_hide(self) -> None:
+        """Hide the selected cluster until ktui exits."""
         name = self._facts.selected
         if name is not None:
             self._known.hide(name)
@@ -289,20 +311,26 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
             self._look()
 
     def action_others(self) -> None:
+        """Exit the list with a request to choose a cluster that is not listed."""
         self.exit(ChooseOther())
 
     def action_sort(self) -> None:
+        """Switch to the next sort order."""
         orders = list(_ORDERS)
         self._place.order = orders[(orders.index(self._place.order) + 1) % len(orders)]
         self._arrange()
 
     def action_ask_again(self) -> None:
-        """Only one login is tried again: many profiles may share an account, which too many refusals lock."""
+        """Refresh all clusters, and retry authentication for the selected one only.
+
+        Many profiles may share an account, which too many failed attempts would lock.
+        """
         for name, cluster in self._known.by_name.items():
             cluster.ask_again(with_login=name == self._facts.selected)
         self.remark("Refreshing all clusters.")
 
     def action_copy(self) -> None:
+        """Copy the listed clusters and their status to the clipboard as text."""
         facts = self._facts
         names = max((text_width(safe(one.name)) for one in facts.shown), default=0)
         lines = [
@@ -314,6 +342,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         self.remark("Copied the list.")
 
     def action_utc(self) -> None:
+        """Toggle between local time and UTC."""
         self._place.times = self._place.times.toggled()
         self._arrange()
 
@@ -321,36 +350,44 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         self.push_screen(clusters_help())
 
     def action_leave(self) -> None:
+        """Quit ktui with exit code 0."""
         self.leave(0)
 
     def action_interrupt(self) -> None:
+        """Quit ktui with the exit code for Ctrl+C."""
         self.leave(terminal.INTERRUPTED_CODE)
 
     def leave(self, code: int) -> None:
+        """Quit with this exit code, and force the process to end if the shutdown takes too long."""
         if not self.is_headless:
             terminal.end_at_latest(code)
         self.exit(None, return_code=code)
 
-    # What is typed
+    # Text input
 
     def action_filter(self) -> None:
+        """Open the filter bar."""
         self._filter_bar.open(self._place.filter)
 
     @on(FilterBar.FilterChanged)
     def _filter_changed(self, event: FilterBar.FilterChanged) -> None:
+        """Apply the filter as it is typed."""
         self._place.filter = event.text
         self._arrange()
 
     @on(FilterBar.FilterClosed)
     def _filter_closed(self, event: FilterBar.FilterClosed) -> None:
+        """Keep the filter if it was confirmed, and clear it otherwise."""
         self._place.filter = event.bar.text if event.kept else ""
         self._arrange()
 
     def action_go(self) -> None:
+        """Open the command bar, in which a cluster can be opened by name."""
         self._command_bar.open()
 
     @on(CommandBar.CommandEntered)
     def _go(self, event: CommandBar.CommandEntered) -> None:
+        """Open the cluster whose name or unique prefix was entered, or quit on `q` or `quit`."""
         names = self._known.by_name
         found = (
             [event.text] if event.text in names else [name for name in names if name.startswith(event.text)]

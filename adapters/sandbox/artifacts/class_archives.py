@@ -1,9 +1,10 @@
-"""Class archives: what a server loaded, kept so that the next ones start in half the time.
+"""JVM class data archives, which cache the classes that a server loads and halve the startup time of later servers.
 
-The first node of a role records while it runs and writes when it is stopped cleanly; the finished file moves into the
-user's cache under a name that stands for Java, jars and flags. Such an archive lies on top of one of the runtime's own
-classes; a Java that comes without that one gets it made here, in a second. Java checks archives itself, and does
-without one that does not fit.
+The first node of each role records its classes, and writes the archive when it stops cleanly. The file then
+moves to the user's cache, under a name derived from the Java build, the jars and the flags.
+
+Such an archive builds on a base archive of the runtime's own classes. If the runtime ships without one, this
+module creates it, which takes about a second. Java validates archives itself and ignores any that do not match.
 """
 
 from __future__ import annotations
@@ -27,9 +28,10 @@ _BASE_TIMEOUT_S: Final = 60.0
 def archive_flags(
     java: Java, command: Sequence[str], temporary: Path, *, may_record: bool
 ) -> tuple[str, ...]:
-    """Flags that use the archive for this command, or record one into `temporary`; none when neither can be.
+    """Return the JVM flags that use the cached class archive for `command`, or that record one into `temporary`.
 
-    `command` is the Java program, its flags, and the name of what runs.
+    The result is empty if no archive can be used or recorded. `command` consists of the Java program, its flags
+    and the name of what it runs.
     """
     base = _base_of(java, command)
     kept = _folder() / f"{command[-1]}-{_fingerprint(java, command)}.archive"
@@ -43,12 +45,12 @@ def archive_flags(
 
 
 def is_recording(temporary: Path) -> bool:
-    """Whether the server with this temporary folder writes an archive when it stops."""
+    """Return whether the server with this temporary directory will write a class archive when it stops."""
     return (temporary / _NAME_FILE).exists()
 
 
 def keep_recorded(temporary: Path) -> None:
-    """Move what a server wrote that stopped cleanly into the cache; nothing when it wrote nothing."""
+    """Move the class archive of a cleanly stopped server into the cache, if the server wrote one."""
     name, recorded = temporary / _NAME_FILE, temporary / _RECORDED
     if not (name.exists() and recorded.exists()):
         return
@@ -62,7 +64,10 @@ def keep_recorded(temporary: Path) -> None:
 
 
 def _base_of(java: Java, command: Sequence[str]) -> Path | None:
-    """The archive of the runtime's own classes in the cache; None: it has one itself, or none can be made."""
+    """Return the cached archive of the runtime's own classes, creating it if necessary.
+
+    Return None if the runtime ships with one, or if none can be created.
+    """
     if (Path(java.program).resolve().parent.parent / "lib" / "server" / "classes.jsa").exists():
         return None
     flags = [word for word in command[1:-1] if word.startswith("-XX:") or word.startswith("-Xlog")]
@@ -81,8 +86,10 @@ def _base_of(java: Java, command: Sequence[str]) -> Path | None:
 
 
 def _folder() -> Path:
+    """Return the directory in which class archives are cached."""
     return Path(platformdirs.user_cache_dir("ktui")) / "classes"
 
 
 def _fingerprint(java: Java, words: Sequence[str]) -> str:
+    """Return a short hash of the Java build and the given arguments."""
     return hashlib.sha256("\0".join((java.program, java.release, *words)).encode()).hexdigest()[:16]

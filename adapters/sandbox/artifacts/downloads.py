@@ -1,4 +1,6 @@
-"""The servers' jars: from the user's cache, from a Maven folder that has them, or downloaded by jgo and checked."""
+"""Fetching and verifying the servers' jars. They come from the user's cache, a local Maven repository or a
+download by jgo.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +27,7 @@ Progress = Callable[[str], None]
 
 _DOWNLOADS_AT_ONCE: Final = 6
 _PAUSES_S: Final = (0.5, 2.0)
-"""Between the attempts."""
+"""The delays between attempts to download a jar."""
 _TIMEOUT_S: Final = 30
 _TOLD: Final = {"REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}
 _BUNDLES: Final = (
@@ -33,16 +35,20 @@ _BUNDLES: Final = (
     "/etc/pki/tls/certs/ca-bundle.crt",
     "/etc/ssl/cert.pem",
 )
-"""Where systems keep the authorities that they trust."""
+"""The paths at which operating systems store their trusted CA certificates."""
 
 
 def class_path(release: str, progress: Progress) -> tuple[Path, ...]:
-    """The checked jars of a release; what is missing is fetched."""
+    """Return the paths of a release's verified jars, downloading any that are missing."""
     return fetched(locked_jars(release), release, progress)
 
 
 def fetched(jars: Sequence[LockedJar], release: str, progress: Progress) -> tuple[Path, ...]:
-    """Where these jars are, of whatever is called `release`. Two processes at once fetch them once."""
+    """Return the cached paths of `jars`, downloading any that are missing.
+
+    `release` is the name used in progress messages. A lock prevents concurrent processes from downloading a jar
+    twice.
+    """
     folder = cache_folder()
     if _missing(jars, folder):
         folder.mkdir(parents=True, exist_ok=True)
@@ -54,12 +60,15 @@ def fetched(jars: Sequence[LockedJar], release: str, progress: Progress) -> tupl
 
 
 def cache_folder() -> Path:
-    """Where the user's jars are kept, in Maven's layout."""
+    """Return the user's jar cache directory, which has Maven's layout."""
     return Path(platformdirs.user_cache_dir("ktui")) / "jars"
 
 
 def trust_what_the_system_trusts(environment: MutableMapping[str, str]) -> None:
-    """The resolver's HTTP library has a list of authorities of its own; the administrator's counts here."""
+    """Point `REQUESTS_CA_BUNDLE` at the system's CA bundle, unless a bundle is already configured.
+
+    The resolver's HTTP library would otherwise use its own CA list instead of the administrator's.
+    """
     bundles = (ssl.get_default_verify_paths().cafile, *_BUNDLES)
     there = next((bundle for bundle in bundles if bundle and Path(bundle).is_file()), None)
     if there is not None and not _TOLD & environment.keys():
@@ -67,10 +76,12 @@ def trust_what_the_system_trusts(environment: MutableMapping[str, str]) -> None:
 
 
 def _missing(jars: Sequence[LockedJar], folder: Path) -> list[LockedJar]:
+    """Return the jars that are absent from the cache or fail their checksum."""
     return [jar for jar in jars if not jar.is_at(folder / jar.path)]
 
 
 def _fetch(jars: Sequence[LockedJar], release: str, folder: Path, progress: Progress) -> None:
+    """Download jars into the cache concurrently, reporting progress. The first failure cancels the rest."""
     settings = _settings()
     trust_what_the_system_trusts(os.environ)
     progress(f"downloading {release}: {len(jars)} jars")
@@ -94,13 +105,13 @@ def _fetch(jars: Sequence[LockedJar], release: str, folder: Path, progress: Prog
 
 @frozen
 class _Source:
-    """Where jars come from: the resolver's repositories, and the user's Maven folder before them."""
+    """A source of jars that tries the user's local Maven repository first, then the resolver's remote repositories."""
 
     context: Any
     maven_folder: Path
 
     def take(self, jar: LockedJar) -> Path:
-        """A whole file, checked. Network errors and SandboxError otherwise."""
+        """Return the path of a verified copy of the jar. Raises a network error or SandboxError on failure."""
         nearby = self.maven_folder / jar.path
         if jar.is_at(nearby):
             return nearby
@@ -113,7 +124,7 @@ class _Source:
 
 
 def _fetch_one(jar: LockedJar, source: _Source, folder: Path) -> None:
-    """Take, check, move: the cache never holds a part of a file."""
+    """Fetch and verify one jar with retries, then move it into the cache atomically."""
     for pause_s in (*_PAUSES_S, None):
         try:
             path = source.take(jar)
@@ -131,7 +142,10 @@ def _fetch_one(jar: LockedJar, source: _Source, folder: Path) -> None:
 
 
 def _settings() -> Any:
-    """The user's own settings of the resolver: other repositories, and a local one to look into first."""
+    """Load the user's jgo settings, which list extra repositories and a local one to search first.
+
+    Raises `ExtraMissing` if jgo is not installed.
+    """
     try:
         from jgo.config import GlobalSettings
     except ImportError as error:
@@ -140,6 +154,7 @@ def _settings() -> Any:
 
 
 def _context(settings: Any, incoming: Path, counted: _Counted) -> Any:
+    """Create a jgo Maven context that downloads into `incoming` and reports its progress to `tracker`."""
     from jgo.maven import MavenContext, PythonResolver
 
     logging.getLogger("jgo").setLevel(logging.ERROR)
@@ -153,11 +168,12 @@ def _context(settings: Any, incoming: Path, counted: _Counted) -> Any:
 
 
 def _first_line(error: BaseException) -> str:
+    """Return the first line of an exception's message, or its type name if the message is empty."""
     return (str(error).splitlines() or [type(error).__name__])[0]
 
 
 class _Counted:
-    """Says how far the downloads came, once for every ten jars."""
+    """A counter of downloaded bytes and jars that reports progress after every ten jars."""
 
     def __init__(self, release: str, jars: int, progress: Progress) -> None:
         self._release = release
@@ -169,7 +185,7 @@ class _Counted:
         self._lock = threading.Lock()
 
     def file(self, _name: str, _size: int) -> _Counted:
-        """The resolver's call-back for one file; used as a context manager that yields `add`."""
+        """Return the resolver's progress callback for one file: a context manager that yields `add`."""
         return self
 
     def __enter__(self) -> Callable[[int], None]:
@@ -179,18 +195,18 @@ class _Counted:
         return None
 
     def add(self, count: int) -> None:
-        """Count bytes that arrived, and end a download that nobody waits for any more."""
+        """Count received bytes. After `stop`, raise SandboxError to abort the download."""
         if self._is_over:
             raise SandboxError("stopped")
         with self._lock:
             self._bytes += count
 
     def stop(self) -> None:
-        """End what is under way."""
+        """Abort the downloads that are in progress."""
         self._is_over = True
 
     def jar_done(self) -> None:
-        """One jar is in its place."""
+        """Count a finished jar, and report progress after every tenth."""
         self._done += 1
         if self._done % 10 == 0 and self._done < self._jars:
             self._progress(

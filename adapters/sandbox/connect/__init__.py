@@ -1,1 +1,3 @@
-"""Kafka Connect in a sandbox: its workers, and connectors to practise on."""
+"""Kafka Connect in a sandbox. `worker_properties.py` configures the workers, and `sample_connectors.py` creates
+connectors to practice on.
+"""

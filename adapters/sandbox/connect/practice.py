@@ -1,7 +1,7 @@
-"""Connectors to practise on: a source, a sink that runs, and one that fails at its first record.
+"""Sample connectors: a source, a working sink, and a sink that fails on its first record.
 
-The source writes lines of text. The sink that fails takes them for JSON, as the workers do unless they are told
-otherwise: `value.converter` mends it.
+The source writes lines of text. The failing sink parses them as JSON, which is the workers' default. Setting
+its `value.converter` fixes it.
 """
 
 from __future__ import annotations
@@ -32,7 +32,10 @@ _PAUSE_S: Final = 0.2
 
 
 def make_connectors(data_dir: Path, state: SandboxState) -> None:
-    """Those of this module, unless there are connectors. SandboxError."""
+    """Create the sample connectors and their input file, if the sandbox has workers but no connectors.
+
+    Raises SandboxError if a worker rejects a request or does not respond.
+    """
     workers = state.of_role(Role.CONNECT)
     if not workers or _ask(workers[0].port, "GET", "/connectors"):
         return
@@ -45,6 +48,7 @@ def make_connectors(data_dir: Path, state: SandboxState) -> None:
 
 
 def _connectors(folder: Path, replicas: int) -> Mapping[str, Mapping[str, str]]:
+    """Return the config of each sample connector by name."""
     return {
         SOURCE: {
             "connector.class": f"{_FILES}SourceConnector",
@@ -69,7 +73,10 @@ def _connectors(folder: Path, replicas: int) -> Mapping[str, Mapping[str, str]]:
 
 
 def _ask(port: int, method: str, path: str, sent: object = None) -> Any:
-    """Again while the workers rebalance, which they do after each new connector."""
+    """Send a REST request to a Connect worker and return the decoded JSON response.
+
+    Retry while the workers rebalance, which they do after each new connector. Raises SandboxError on failure.
+    """
     until = time.monotonic() + _PATIENCE_S
     while True:
         status, said = _ask_once(port, method, path, None if sent is None else json.dumps(sent))
@@ -82,6 +89,9 @@ def _ask(port: int, method: str, path: str, sent: object = None) -> Any:
 
 
 def _ask_once(port: int, method: str, path: str, body: str | None) -> tuple[int, str]:
+    """Send one HTTP request to a Connect worker, and return the status and body. Raises SandboxError if it does
+    not respond.
+    """
     connection = http.client.HTTPConnection(HOST, port, timeout=_TIMEOUT_S)
     try:
         connection.request(method, path, body, {"Content-Type": "application/json"})

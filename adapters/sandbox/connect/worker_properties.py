@@ -1,4 +1,4 @@
-"""What a worker of Kafka Connect is started with."""
+"""The configuration of the sandbox's Connect workers."""
 
 from __future__ import annotations
 
@@ -11,7 +11,9 @@ from ktui.adapters.sandbox.spec import HOST, Role
 from ktui.adapters.sandbox.state import Node, SandboxState
 
 RELEASE: Final = "connect-4.3.0"
-"""For brokers of every version. The connectors for files are not published for 4.4.0, and need their own release."""
+"""The Connect release for brokers of every version. It is separate because the file connectors are not
+published for 4.4.0.
+"""
 _MOST_REPLICAS: Final = 3
 _QUICK: Final = {
     "offset.flush.interval.ms": 2_000,
@@ -21,11 +23,13 @@ _QUICK: Final = {
     "scheduled.rebalance.max.delay.ms": 15_000,
     "consumer.metadata.max.age.ms": 2_000,
 }
-"""The last but one sets how long the tasks of a worker that left stay unassigned."""
+"""The timeouts that make workers react quickly. `scheduled.rebalance.max.delay.ms` is how long a departed
+worker's tasks stay unassigned.
+"""
 
 
 def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
-    """Records are JSON, unless a connector says otherwise."""
+    """Return the text of a Connect worker's properties file. Keys and values default to JSON."""
     settings: dict[str, object] = {
         "bootstrap.servers": servers_of(state, Role.BROKER),
         "group.id": "connect",
@@ -49,10 +53,10 @@ def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
 
 
 def replicas_in(state: SandboxState) -> int:
-    """Of its topics."""
+    """Return the replication factor for Connect's topics: the number of brokers, up to three."""
     return min(_MOST_REPLICAS, len(state.of_role(Role.BROKER)))
 
 
 def connectors_folder(data_dir: Path, state: SandboxState) -> Path:
-    """What connectors read and write; the same for all workers."""
+    """Return the directory of the files that connectors read and write. All workers share it."""
     return data_folder(data_dir, state.of_role(Role.CONNECT)[0])

@@ -1,1 +1,4 @@
-"""The processes of a sandbox: started on free ports, watched, told apart from others, and ended with it."""
+"""The operating system processes of a sandbox: port allocation, spawning, readiness checks, signals and cleanup.
+
+Start reading at `processes.py`. `guardian.py` stops the servers when the process that owns them exits.
+"""

@@ -1,4 +1,4 @@
-"""What signals do to a running node."""
+"""Fault injection for sandbox nodes, using signals."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _SIGNAL_TIMEOUT_S: Final = 5.0
 
 
 def node_named(state: SandboxState, name: str) -> Node:
-    """The node of this name; SandboxError lists the names there are."""
+    """Return the node with this name. Raises SandboxError, listing the valid names, if there is none."""
     for node in state.nodes:
         if node.name == name:
             return node
@@ -23,29 +23,30 @@ def node_named(state: SandboxState, name: str) -> Node:
 
 
 def life(node: Node) -> Life:
-    """What the node's process does."""
+    """Return whether the node's process is running, suspended or gone."""
     return processes.life_of(node.process)
 
 
 def kill(node: Node) -> None:
-    """SIGKILL, and gone when this returns."""
+    """Send SIGKILL to the node's process, if it has one, and wait until it has exited."""
     if node.process:
         processes.kill(node.process)
 
 
 def hang(node: Node) -> None:
-    """SIGSTOP: its connections stay open and nothing answers."""
+    """Suspend the node with SIGSTOP. Its connections stay open, but it stops responding."""
     process = _running(node)
     processes.send(process, signal.SIGSTOP)
     processes.wait_until_suspended(process, _SIGNAL_TIMEOUT_S)
 
 
 def resume(node: Node) -> None:
-    """SIGCONT; nothing happens to one that runs."""
+    """Resume a suspended node with SIGCONT. A running node is not affected."""
     processes.send(_running(node), signal.SIGCONT)
 
 
 def _running(node: Node) -> Process:
+    """Return the node's process. Raises SandboxError if it has none."""
     if node.process is None or life(node) is Life.GONE:
         raise SandboxError(f"{node.name} is not running; start it with the `restart` fault")
     return node.process

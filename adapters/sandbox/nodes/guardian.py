@@ -1,7 +1,7 @@
-"""Ends the servers of a sandbox when the program that brought it up is gone, whatever ended it.
+"""A helper process that kills a sandbox's servers when the program that started them exits, for any reason.
 
-It reads a pipe that only that program holds open. Run as
-`python -m ktui.adapters.sandbox.nodes.guardian FOLDER PID STARTED`.
+It reads from a pipe that only that program holds open. Run it as `python -m
+ktui.adapters.sandbox.nodes.guardian DIRECTORY PID STARTED`.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from ktui.adapters.sandbox.state import Process, load_state
 
 
 class GuardianPipe:
-    """The near end of the pipe: keep it, and `close` it when nothing is left to end."""
+    """The owner's handle to a guardian process. Keep it while the servers run, and `close` it once they have stopped."""
 
     def __init__(self, data_dir: Path, owner: Process) -> None:
         self.owner = owner
@@ -37,7 +37,7 @@ class GuardianPipe:
             os.close(read_end)
 
     def close(self) -> None:
-        """Let the guardian go, and wait for it."""
+        """Close the pipe, and wait for the guardian process to exit."""
         if self._write_end >= 0:
             os.close(self._write_end)
             self._write_end = -1
@@ -45,7 +45,7 @@ class GuardianPipe:
 
 
 def watch(data_dir: Path, owner: Process) -> None:
-    """Wait for the end of the pipe, then kill what the owner left running."""
+    """Wait until standard input is closed, then kill the servers that `owner` left running."""
     while os.read(0, 1024):
         pass
     with contextlib.suppress(SandboxError):

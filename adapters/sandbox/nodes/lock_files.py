@@ -1,4 +1,4 @@
-"""Lock files that other processes wait for, and that are let go whatever ends the holder."""
+"""Blocking cross-process file locks, which are released however the holder exits."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 
 @contextlib.contextmanager
 def locked(path: Path, *, on_wait: Callable[[], None] | None = None) -> Iterator[None]:
-    """Hold the lock; `on_wait` is called once when somebody else holds it."""
+    """Hold an exclusive lock on `path`. If another process holds it, call `on_wait` once and wait."""
     with path.open("a", encoding="utf-8") as file:
         if not _try(file.fileno()):
             if on_wait:
@@ -20,6 +20,7 @@ def locked(path: Path, *, on_wait: Callable[[], None] | None = None) -> Iterator
 
 
 def _try(descriptor: int) -> bool:
+    """Take an exclusive lock without blocking, and return whether that succeeded."""
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:

@@ -1,7 +1,8 @@
-"""Loopback ports below the range of outgoing connections.
+"""Allocation of loopback ports below the ephemeral port range.
 
-A client's connection may take a port of that range that a killed node just left, or connect to itself on it. So the
-ports of all sandboxes of a user lie below, and a file under a lock remembers whose they are, also while a node is down.
+An outgoing connection can take an ephemeral port that a killed node has just released, or even connect to
+itself on it. Sandbox ports therefore lie below that range. A locked registry file records which of the user's
+sandboxes owns each port, even while its node is down.
 """
 
 from __future__ import annotations
@@ -26,7 +27,10 @@ _FEWEST: Final = 200
 
 
 def claim_ports(data_dir: Path, count: int, *, keeps: bool = False) -> tuple[int, ...]:
-    """Claim free neighbouring ports, as far as there are any, for a data folder; unless it `keeps` its earlier ones."""
+    """Reserve and return `count` free ports for a sandbox, adjacent where possible.
+
+    The sandbox's earlier ports are released unless `keeps` is set.
+    """
     registry = Path(platformdirs.user_state_dir("ktui")) / "sandbox" / "ports.json"
     registry.parent.mkdir(parents=True, exist_ok=True)
     with locked(registry.with_suffix(".lock")):
@@ -41,7 +45,7 @@ def claim_ports(data_dir: Path, count: int, *, keeps: bool = False) -> tuple[int
 
 
 def _claims_in_use(registry: Path) -> dict[str, list[int]]:
-    """Without the claims of folders that are gone."""
+    """Read the reserved ports by data directory, omitting sandboxes that no longer exist."""
     try:
         claims: dict[str, list[int]] = json.loads(registry.read_bytes())
     except (OSError, ValueError):
@@ -50,6 +54,7 @@ def _claims_in_use(registry: Path) -> dict[str, list[int]]:
 
 
 def _choose(count: int, taken: set[int]) -> tuple[int, ...]:
+    """Pick `count` free ports outside `taken`, scanning from a random port. Raises SandboxError if there are too few."""
     last = _last_port()
     start = random.randint(FIRST, last)
     chosen: list[int] = []
@@ -62,7 +67,7 @@ def _choose(count: int, taken: set[int]) -> tuple[int, ...]:
 
 
 def _last_port() -> int:
-    """The highest port that no outgoing connection takes, if enough of ours lie below it."""
+    """Return the highest port to allocate. It lies below the ephemeral range, unless that would leave too few ports."""
     try:
         lowest_outgoing = int(_OUTGOING_RANGE.read_text().split()[0])
     except (OSError, ValueError, IndexError):
@@ -72,6 +77,7 @@ def _last_port() -> int:
 
 
 def _is_free(port: int) -> bool:
+    """Return whether the loopback port can be bound."""
     with socket.socket(socket.AF_INET, socket.SOCK_STREAM) as probe:
         try:
             probe.bind((HOST, port))

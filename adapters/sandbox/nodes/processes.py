@@ -1,4 +1,4 @@
-"""Processes by pid and start time, so that a recycled pid is never signalled. Standard library only."""
+"""Process control by PID and start time, so that a reused PID is never signaled. It uses only the standard library."""
 
 from __future__ import annotations
 
@@ -19,16 +19,18 @@ from ktui.frozen import frozen
 TERMINATE: Final = signal.SIGTERM
 
 MARKER: Final = "-Dktui.sandbox.dir="
-"""On the command line of every server: whose it is, even when no file remembers its pid."""
+"""The JVM flag that names a server's data directory, so that the server can be found even if no file records its PID.
+"""
 AFTER_MARKER: Final = "-cp"
-"""The word that follows the marker: where `ps` shows words without their borders, the folder ends before it."""
+"""The argument that follows the marker. It delimits the directory in `ps` output, which does not separate arguments.
+"""
 
 _PROC: Final = Path("/proc")
 _POLL_S: Final = 0.02
 
 
 class Life(Enum):
-    """What a process is doing."""
+    """The state of a process: running, suspended or gone."""
 
     RUNNING = auto()
     SUSPENDED = auto()
@@ -37,12 +39,14 @@ class Life(Enum):
 
 @frozen
 class _Seen:
+    """The start time and state of a process, as the operating system reports them."""
+
     started: str
     life: Life
 
 
 def spawn(command: list[str], log: Path, environment: Mapping[str, str]) -> Process:
-    """Start a process in a session of its own, with nothing to read and its words appended to `log`."""
+    """Start a process in its own session, with no input, and with its output appended to `log`."""
     flags = os.O_WRONLY | os.O_CREAT | os.O_APPEND
     pid = os.posix_spawn(
         command[0],
@@ -61,13 +65,13 @@ def spawn(command: list[str], log: Path, environment: Mapping[str, str]) -> Proc
 
 
 def identify(pid: int) -> Process | None:
-    """The process that has this pid now; None: there is none."""
+    """Return the identity of the process that currently has this PID, or None if there is none."""
     seen = _see(pid)
     return None if seen is None else Process(pid=pid, started=seen.started)
 
 
 def life_of(process: Process | None) -> Life:
-    """What the process does; a child of ours that ended is reaped."""
+    """Return whether a process is running, suspended or gone. An exited child process is reaped."""
     if process is None:
         return Life.GONE
     with contextlib.suppress(ChildProcessError):
@@ -79,30 +83,30 @@ def life_of(process: Process | None) -> Life:
 
 
 def send(process: Process, number: signal.Signals) -> None:
-    """Signal the process if it is still the same one."""
+    """Send a signal to the process, unless it has exited or its PID has been reused."""
     if life_of(process) is not Life.GONE:
         with contextlib.suppress(ProcessLookupError):
             os.kill(process.pid, number)
 
 
 def wait_until_gone(process: Process, timeout_s: float) -> bool:
-    """Whether it ended within the time."""
+    """Wait for the process to exit, and return whether it did within the timeout."""
     return wait(lambda: life_of(process) is Life.GONE, timeout_s)
 
 
 def wait_until_suspended(process: Process, timeout_s: float) -> bool:
-    """Whether it stands still, or is gone, within the time."""
+    """Wait for the process to be suspended or to exit, and return whether it did within the timeout."""
     return wait(lambda: life_of(process) is not Life.RUNNING, timeout_s)
 
 
 def kill(process: Process) -> None:
-    """End it at once and wait until it is gone."""
+    """Send SIGKILL to the process, and wait up to ten seconds for it to exit."""
     send(process, signal.SIGKILL)
     wait_until_gone(process, 10.0)
 
 
 def servers_by_folder() -> dict[Path, list[Process]]:
-    """Every running server of any sandbox of this user, by the data folder it belongs to."""
+    """Return the server processes of all of this user's sandboxes, grouped by data directory."""
     found: dict[Path, list[Process]] = {}
     for pid, folder in _marked():
         process = identify(pid)
@@ -112,6 +116,7 @@ def servers_by_folder() -> dict[Path, list[Process]]:
 
 
 def wait(condition: Callable[[], bool], timeout_s: float) -> bool:
+    """Poll `condition` until it is true, and return whether that happened within the timeout."""
     until = time.monotonic() + timeout_s
     while not condition():
         if time.monotonic() > until:
@@ -121,10 +126,12 @@ def wait(condition: Callable[[], bool], timeout_s: float) -> bool:
 
 
 def _see(pid: int) -> _Seen | None:
+    """Return a process's start time and state from /proc or `ps`, or None if it does not exist."""
     return _see_in_proc(pid) if (_PROC / "self").exists() else _see_with_ps(pid)
 
 
 def _see_in_proc(pid: int) -> _Seen | None:
+    """Read a process's start time and state from /proc, or return None if it does not exist."""
     try:
         after_name = (_PROC / str(pid) / "stat").read_bytes().rpartition(b")")[2].split()
     except (FileNotFoundError, ProcessLookupError):
@@ -133,11 +140,13 @@ def _see_in_proc(pid: int) -> _Seen | None:
 
 
 def _see_with_ps(pid: int) -> _Seen | None:
+    """Read a process's start time and state with `ps`, or return None if it does not exist."""
     answer = _ps("-o", "state=", "-o", "lstart=", "-p", str(pid)).split(maxsplit=1)
     return _Seen(answer[1].strip(), _life_from(answer[0])) if len(answer) == 2 else None
 
 
 def _life_from(letter: str) -> Life:
+    """Convert a process state letter from /proc or `ps` to a `Life`."""
     match letter[:1]:
         case "Z" | "X" | "x":
             return Life.GONE
@@ -148,7 +157,7 @@ def _life_from(letter: str) -> Life:
 
 
 def _marked() -> Iterator[tuple[int, str]]:
-    """Pid and data folder of every process that carries the marker."""
+    """Yield the PID and data directory of each of this user's processes that has `MARKER` on its command line."""
     if not (_PROC / "self").exists():
         for line in _ps("-ww", "-U", str(os.getuid()), "-o", "pid=", "-o", "command=").splitlines():
             if match := re.match(rf"\s*(\d+) .* {re.escape(MARKER)}(.+?) {AFTER_MARKER} ", line):
@@ -167,4 +176,5 @@ def _marked() -> Iterator[tuple[int, str]]:
 
 
 def _ps(*options: str) -> str:
+    """Run `ps` with these options and return its output."""
     return subprocess.run(["ps", *options], capture_output=True, text=True, check=False).stdout

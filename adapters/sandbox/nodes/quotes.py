@@ -1,4 +1,4 @@
-"""The lines of a server's log that say why it failed."""
+"""Excerpts from a server's log that explain why it failed."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ _LONGEST: Final = 300
 
 
 def quote(log: Path, since: int = 0) -> str:
-    """The telling end of what was written after byte `since`, indented, with the file's name; empty: nothing."""
+    """Return the last error lines after byte `since` of a log, indented and followed by the log's path.
+
+    If there are no error lines, use the last lines instead.
+    """
     lines = [
         line for line in written(log, since).splitlines() if line.strip() and not _STACK_FRAME.match(line)
     ]
@@ -25,7 +28,7 @@ def quote(log: Path, since: int = 0) -> str:
 
 
 def written(log: Path, since: int = 0) -> str:
-    """The end of what was written after byte `since`."""
+    """Return up to the last 64 KiB after byte `since` of a log, or an empty string if it cannot be read."""
     try:
         with log.open("rb") as file:
             size = file.seek(0, 2)
@@ -36,7 +39,7 @@ def written(log: Path, since: int = 0) -> str:
 
 
 def size_of(log: Path) -> int:
-    """Where the next start will write."""
+    """Return the size of a log, which is where the next server's output will start, or 0 if it is missing."""
     try:
         return log.stat().st_size
     except OSError:

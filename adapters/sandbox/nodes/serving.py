@@ -1,4 +1,4 @@
-"""Whether a node serves, by the cheapest question its kind answers. Standard library only."""
+"""Readiness probes that use the cheapest request for each type of node. They use only the standard library."""
 
 from __future__ import annotations
 
@@ -11,11 +11,14 @@ from ktui.adapters.sandbox.spec import HOST
 
 _TIMEOUT_S: Final = 1.0
 _METADATA_V1_OF_NO_TOPIC: Final = struct.pack(">hhih4si", 3, 1, 1, 4, b"ktui", 0)
-"""Metadata (key 3), version 1: header v1 and an empty array of topics, which means none."""
+"""A Metadata request (key 3, version 1) with a v1 header and an empty topic array, which requests no topics."""
 
 
 def brokers_known_to(port: int) -> frozenset[int]:
-    """The ids that a broker names as its cluster's; empty: no answer, or no controller yet."""
+    """Return the broker IDs that the broker on `port` reports.
+
+    The set is empty if the broker does not respond or knows no controller yet.
+    """
     try:
         answer = ask(port, struct.pack(">i", len(_METADATA_V1_OF_NO_TOPIC)) + _METADATA_V1_OF_NO_TOPIC)
         return _brokers_in(answer)
@@ -24,7 +27,7 @@ def brokers_known_to(port: int) -> frozenset[int]:
 
 
 def accepts(port: int) -> bool:
-    """Whether something listens."""
+    """Return whether a local port accepts TCP connections."""
     try:
         with socket.create_connection((HOST, port), _TIMEOUT_S):
             return True
@@ -33,7 +36,7 @@ def accepts(port: int) -> bool:
 
 
 def zookeeper_serves(port: int) -> bool:
-    """Whether a ZooKeeper server answers and is part of a quorum."""
+    """Return whether the ZooKeeper server on `port` responds and is part of a quorum."""
     try:
         with socket.create_connection((HOST, port), _TIMEOUT_S) as connection:
             connection.sendall(b"srvr")
@@ -44,7 +47,7 @@ def zookeeper_serves(port: int) -> bool:
 
 
 def worker_serves(port: int) -> bool:
-    """Whether a worker of Kafka Connect answers, which it does once it has joined its group."""
+    """Return whether the Connect worker on `port` responds, which it does once it has joined its group."""
     connection = http.client.HTTPConnection(HOST, port, timeout=_TIMEOUT_S)
     try:
         connection.request("GET", "/connectors")
@@ -56,7 +59,10 @@ def worker_serves(port: int) -> bool:
 
 
 def ask(port: int, request: bytes) -> bytes:
-    """Send a frame to a PLAINTEXT port; the answer without its length. OSError or EOFError."""
+    """Send a Kafka request frame to a PLAINTEXT port, and return the response without its length prefix.
+
+    Raises OSError or EOFError if the connection fails.
+    """
     with socket.create_connection((HOST, port), _TIMEOUT_S) as connection:
         connection.sendall(request)
         (size,) = struct.unpack(">i", _exactly(connection, 4))
@@ -64,6 +70,7 @@ def ask(port: int, request: bytes) -> bytes:
 
 
 def _exactly(connection: socket.socket, size: int) -> bytes:
+    """Receive exactly `size` bytes. Raises EOFError if the connection closes first."""
     received = b""
     while len(received) < size:
         part = connection.recv(size - len(received))
@@ -74,7 +81,11 @@ def _exactly(connection: socket.socket, size: int) -> bytes:
 
 
 def _brokers_in(answer: bytes) -> frozenset[int]:
-    """Correlation id, brokers (id, host, port, rack), controller id, topics."""
+    """Return the broker IDs in a Metadata v1 response, or an empty set if it names no controller.
+
+    The response holds the correlation ID, the brokers (ID, host, port and rack), the controller ID and the
+    topics.
+    """
     brokers, at = [], 8
     (count,) = struct.unpack_from(">i", answer, 4)
     for _ in range(count):
@@ -87,6 +98,6 @@ def _brokers_in(answer: bytes) -> frozenset[int]:
 
 
 def _after_string(answer: bytes, at: int) -> int:
-    """Where a string ends; a length of -1 is null."""
+    """Return the position after the nullable Kafka string at `position`. A length of -1 means null."""
     (length,) = struct.unpack_from(">h", answer, at)
     return at + 2 + max(0, int(length))

@@ -1,4 +1,4 @@
-"""A certificate authority made on the fly with `openssl`, and certificates of it, good ones and bad ones."""
+"""A throwaway certificate authority that uses `openssl` to issue both valid and deliberately invalid certificates."""
 
 from __future__ import annotations
 
@@ -51,26 +51,26 @@ authorityKeyIdentifier = keyid
 
 @frozen
 class Leaf:
-    """A certificate to be made: `FILE.pem` holds the key and the chain."""
+    """The description of a certificate to issue. Its key and chain are written to `<file>.pem`."""
 
     file: str
     common_name: str
     hosts: Sequence[str] = ()
-    """Names and addresses that it is good for, as OpenSSL writes them: `DNS:localhost`."""
+    """The subject alternative names in OpenSSL's syntax, such as `DNS:localhost`."""
     first_day: int = -1
-    """Days from now; negative: before now."""
+    """The start of validity in days from now. A negative value is in the past."""
     last_day: int = 3_650
 
 
 class Authority:
-    """Lives in a folder of its own, which only its user may read."""
+    """A certificate authority that is stored in its own directory, which only its owner can read."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self.certificate = folder / "authority.pem"
 
     def make(self) -> None:
-        """A new key and a certificate of itself. SandboxError: there is no openssl, or it refuses."""
+        """Create the CA's key and self-signed certificate. Raises SandboxError if openssl is missing or fails."""
         self._folder.mkdir(parents=True, exist_ok=True, mode=0o700)
         self._write("authority.cnf", _SETTINGS)
         self._write("index.txt", "")
@@ -81,7 +81,7 @@ class Authority:
         )  # fmt: skip
 
     def issue(self, leaf: Leaf) -> Path:
-        """Make the leaf's key and certificate; the file of both."""
+        """Issue a key and certificate, and return the path of the PEM file that holds the key and the chain."""
         now = datetime.now(UTC)
         first, last = (_written(now + timedelta(days=days)) for days in (leaf.first_day, leaf.last_day))
         names = f"subjectAltName = {','.join(leaf.hosts)}\n" if leaf.hosts else ""
@@ -104,6 +104,7 @@ class Authority:
         return self._folder / f"{leaf.file}.pem"
 
     def _write(self, name: str, text: str) -> None:
+        """Write a file in the CA's directory that only its owner can read."""
         path = self._folder / name
         path.unlink(missing_ok=True)
         descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -111,6 +112,7 @@ class Authority:
             file.write(text)
 
     def _run(self, *words: str) -> None:
+        """Run openssl in the CA's directory. Raises SandboxError if it is missing or fails."""
         program = shutil.which("openssl")
         if program is None:
             raise SandboxError("openssl is required to create certificates, but is not installed")
@@ -131,4 +133,5 @@ class Authority:
 
 
 def _written(moment: datetime) -> str:
+    """Format a time for openssl's `-startdate` and `-enddate` options."""
     return moment.strftime("%y%m%d%H%M%SZ")

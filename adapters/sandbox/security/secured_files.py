@@ -1,4 +1,4 @@
-"""What a secured sandbox keeps for itself and for its clients: an authority, certificates, users, properties files."""
+"""The security files of a secured sandbox: its CA, certificates, passwords and client properties."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ktui.adapters.sandbox.spec import HOST, Role, Security, Way
 from ktui.adapters.sandbox.state import SandboxState
 
 _PASSWORDS: Final = "passwords.json"
-"""Written last: the folder is whole when it is there."""
+"""The file that is written last, so its presence shows that the directory is complete."""
 _HERE: Final = (f"IP:{HOST}", "DNS:localhost")
 _LEAVES: Final = (
     Leaf("server", "server", _HERE),
@@ -39,12 +39,15 @@ _WAYS: Final = {
     "oauthbearer": "SASL",
     "guest": "SASL",
 }
-"""The name of each properties file, and the listener that it is meant for."""
+"""The listener that each client properties file connects to, by the file's name."""
 _TOKEN_LIFE_S: Final = 10 * 365 * 86_400
 
 
 def prepare(data_dir: Path, state: SandboxState) -> None:
-    """Make what a secured sandbox needs, unless it is there. SandboxError."""
+    """Create a secured sandbox's CA, certificates, passwords and client properties, unless they exist.
+
+    Raises SandboxError if the certificates cannot be created.
+    """
     folder = data_dir / FOLDER
     if state.security is Security.PLAINTEXT or (folder / _PASSWORDS).exists():
         return
@@ -61,7 +64,9 @@ def prepare(data_dir: Path, state: SandboxState) -> None:
 
 
 def passwords_of(data_dir: Path, state: SandboxState) -> dict[str, str]:
-    """By the user's name; empty for a sandbox that is not secured."""
+    """Return the passwords by user name, or an empty dict for an unsecured sandbox. Raises SandboxError if they
+    cannot be read.
+    """
     if state.security is Security.PLAINTEXT:
         return {}
     try:
@@ -72,7 +77,7 @@ def passwords_of(data_dir: Path, state: SandboxState) -> dict[str, str]:
 
 
 def ways_of(data_dir: Path, state: SandboxState) -> tuple[Way, ...]:
-    """How clients connect besides PLAINTEXT."""
+    """Return the ways in which clients can connect, other than PLAINTEXT."""
     if state.security is Security.PLAINTEXT:
         return ()
     return tuple(
@@ -82,12 +87,12 @@ def ways_of(data_dir: Path, state: SandboxState) -> tuple[Way, ...]:
 
 
 def servers_of_listener(state: SandboxState, listener: str) -> str:
-    """The `host:port,host:port` of one listener of all brokers."""
+    """Return the addresses of one listener on all brokers, as `host:port,host:port`."""
     return ",".join(f"{HOST}:{listens_on(state, node)[listener]}" for node in state.of_role(Role.BROKER))
 
 
 def unsecured_token(subject: str, life_s: float) -> str:
-    """A JSON Web Token without a signature, which Kafka's brokers take unless they are told how to check one."""
+    """Return an unsigned JSON Web Token. Kafka brokers accept these unless they are configured to validate tokens."""
     now = time.time()
     parts: tuple[Mapping[str, Any], ...] = (
         {"alg": "none"},
@@ -98,6 +103,7 @@ def unsecured_token(subject: str, life_s: float) -> str:
 
 
 def _client_settings(folder: Path, way: str, passwords: Mapping[str, str]) -> dict[str, str]:
+    """Return the client properties for a connection method such as `mtls` or `scram-sha-512`."""
     settings = {
         "security.protocol": "SSL" if way.endswith("tls") else "SASL_SSL",
         "ssl.truststore.type": "PEM",
@@ -116,6 +122,7 @@ def _client_settings(folder: Path, way: str, passwords: Mapping[str, str]) -> di
 
 
 def _login(mechanism: str, user: str, password: str) -> str:
+    """Return a client's `sasl.jaas.config` value for a SASL mechanism."""
     modules = "org.apache.kafka.common.security"
     if mechanism == "OAUTHBEARER":
         return f"{modules}.oauthbearer.OAuthBearerLoginModule required;"
@@ -124,6 +131,7 @@ def _login(mechanism: str, user: str, password: str) -> str:
 
 
 def _write(path: Path, text: str) -> None:
+    """Write an ASCII file that only its owner can read."""
     with os.fdopen(
         os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="ascii"
     ) as file:
