@@ -14,8 +14,8 @@ from ktui.frozen import frozen
 
 STATE_FILE: Final = "sandbox.json"
 FIRST_CONTROLLER: Final = 101
-_FORMAT: Final = 1
-_BEFORE_VERSIONS: Final = {Mode.KRAFT: "4.4.0", Mode.ZOOKEEPER: "3.9.2"}
+_FORMAT_VERSION: Final = 1
+_LEGACY_KAFKA_VERSIONS: Final = {Mode.KRAFT: "4.4.0", Mode.ZOOKEEPER: "3.9.2"}
 """The Kafka versions that sandboxes ran before state files recorded a version."""
 
 
@@ -91,12 +91,12 @@ class SandboxState:
 
     def spec(self, data_dir: Path) -> SandboxSpec:
         """Rebuild the spec from which this sandbox was created."""
-        keepers = self.of_role(Role.ZOOKEEPER) if self.mode is Mode.ZOOKEEPER else self.voters
+        coordinators = self.of_role(Role.ZOOKEEPER) if self.mode is Mode.ZOOKEEPER else self.voters
         return SandboxSpec(
             self.mode,
             data_dir,
             brokers=len(self.of_role(Role.BROKER)),
-            controllers=len(keepers),
+            controllers=len(coordinators),
             properties=self.properties,
             security=self.security,
             kafka_version=self.kafka_version,
@@ -115,7 +115,7 @@ def load_state(data_dir: Path) -> SandboxState | None:
     except (OSError, ValueError) as error:
         raise SandboxError(f"{path} cannot be read: {error}") from error
     try:
-        return _state_from(raw)
+        return _parse_state(raw)
     except (KeyError, TypeError, ValueError) as error:
         raise SandboxError(
             f"{path} is not a sandbox state file, or was written by another version of ktui"
@@ -126,28 +126,28 @@ def save_state(data_dir: Path, state: SandboxState) -> None:
     """Write the state file atomically."""
     path = data_dir / STATE_FILE
     partial = path.with_suffix(f".{os.getpid()}.partial")
-    partial.write_text(json.dumps({"format": _FORMAT, **asdict(state)}, indent=1), encoding="utf-8")
+    partial.write_text(json.dumps({"format": _FORMAT_VERSION, **asdict(state)}, indent=1), encoding="utf-8")
     partial.replace(path)
 
 
-def _state_from(raw: dict[str, Any]) -> SandboxState:
+def _parse_state(raw: dict[str, Any]) -> SandboxState:
     """Build the state from the file's JSON. Raises KeyError, TypeError or ValueError if it is invalid."""
-    if raw["format"] != _FORMAT:
+    if raw["format"] != _FORMAT_VERSION:
         raise ValueError(raw["format"])
     mode = Mode(raw["mode"])
     return SandboxState(
         mode=mode,
         cluster_id=raw["cluster_id"],
         security=Security(raw["security"]),
-        nodes=tuple(_node_from(node) for node in raw["nodes"]),
-        kafka_version=raw.get("kafka_version", _BEFORE_VERSIONS[mode]),
+        nodes=tuple(_parse_node(node) for node in raw["nodes"]),
+        kafka_version=raw.get("kafka_version", _LEGACY_KAFKA_VERSIONS[mode]),
         properties=dict(raw["properties"]),
         is_formatted=raw["is_formatted"],
-        owner=_process_from(raw["owner"]),
+        owner=_parse_process(raw["owner"]),
     )
 
 
-def _node_from(raw: dict[str, Any]) -> Node:
+def _parse_node(raw: dict[str, Any]) -> Node:
     """Build a node from its JSON object in the state file."""
     return Node(
         name=raw["name"],
@@ -158,11 +158,11 @@ def _node_from(raw: dict[str, Any]) -> Node:
         listener_ports=tuple(raw.get("listener_ports", ())),
         controller_port=raw.get("controller_port"),
         directory_id=raw["directory_id"],
-        process=_process_from(raw["process"]),
+        process=_parse_process(raw["process"]),
         is_wanted=raw["is_wanted"],
     )
 
 
-def _process_from(raw: dict[str, Any] | None) -> Process | None:
+def _parse_process(raw: dict[str, Any] | None) -> Process | None:
     """Build a process identity from its JSON object in the state file, or return None for null."""
     return None if raw is None else Process(pid=raw["pid"], started=raw["started"])

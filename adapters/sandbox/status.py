@@ -24,8 +24,8 @@ def status_of(data_dir: Path, mode: Mode, state: SandboxState | None) -> Sandbox
             bootstrap_controllers=None,
             zookeeper=None,
         )
-    nodes = tuple(_status_of_node(node) for node in state.nodes)
-    is_left_alone = state.owner is not None and processes.life_of(state.owner) is Life.GONE
+    nodes = tuple(_inspect_node(node) for node in state.nodes)
+    has_owner_exited = state.owner is not None and processes.life_of(state.owner) is Life.GONE
     return SandboxStatus(
         mode=state.mode,
         data_dir=data_dir,
@@ -36,7 +36,7 @@ def status_of(data_dir: Path, mode: Mode, state: SandboxState | None) -> Sandbox
         ways=ways_of(data_dir, state),
         kafka_connect=_worker_url(nodes),
         kafka_version=state.kafka_version,
-        is_orphaned=is_left_alone and any(node.pid is not None for node in nodes),
+        is_orphaned=has_owner_exited and any(node.pid is not None for node in nodes),
     )
 
 
@@ -50,7 +50,7 @@ def _worker_url(nodes: Sequence[NodeStatus]) -> str | None:
     return None if chosen is None else f"http://{chosen.host}:{chosen.port}"
 
 
-def _status_of_node(node: Node) -> NodeStatus:
+def _inspect_node(node: Node) -> NodeStatus:
     """Check a node's process and return the node's status."""
     life = processes.life_of(node.process)
     return NodeStatus(
@@ -60,12 +60,12 @@ def _status_of_node(node: Node) -> NodeStatus:
         host=HOST,
         port=node.port,
         pid=node.process.pid if node.process and life is not Life.GONE else None,
-        state=_state_of(node, life),
+        state=_node_state(node, life),
         controller_port=node.controller_port,
     )
 
 
-def _state_of(node: Node, life: Life) -> NodeState:
+def _node_state(node: Node, life: Life) -> NodeState:
     """Map a process state to a node state. A node without a process counts as killed if it should be running."""
     match life:
         case Life.RUNNING:

@@ -24,8 +24,8 @@ from ktui.adapters.sandbox.security.secured_files import passwords_of
 from ktui.adapters.sandbox.spec import HOST, Mode, Role
 from ktui.adapters.sandbox.state import Node, SandboxState
 
-_METADATA: Final = "__cluster_metadata-0"
-_BOOTSTRAP: Final = "bootstrap.checkpoint"
+_METADATA_DIR: Final = "__cluster_metadata-0"
+_BOOTSTRAP_FILE: Final = "bootstrap.checkpoint"
 _FORMAT_TIMEOUT_S: Final = 120
 
 
@@ -58,13 +58,17 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
     if has_dynamic_quorum(state.kafka_version):
         _run_format(runtime, data_dir, state, first, (first, *others))
         for node in others:
-            shutil.copytree(data_folder(data_dir, first) / _METADATA, data_folder(data_dir, node) / _METADATA)
+            shutil.copytree(
+                data_folder(data_dir, first) / _METADATA_DIR, data_folder(data_dir, node) / _METADATA_DIR
+            )
     else:
         _run_format(runtime, data_dir, state, first, ())
         for node in others:
-            shutil.copy(data_folder(data_dir, first) / _BOOTSTRAP, data_folder(data_dir, node) / _BOOTSTRAP)
+            shutil.copy(
+                data_folder(data_dir, first) / _BOOTSTRAP_FILE, data_folder(data_dir, node) / _BOOTSTRAP_FILE
+            )
     for node in {*others, *state.of_role(Role.BROKER)} - {first}:
-        _write_meta(data_dir, state, node)
+        _write_meta_properties(data_dir, state, node)
 
 
 def cluster_id_of(data_dir: Path, state: SandboxState) -> str:
@@ -105,7 +109,7 @@ def _run_format(
         *([f"--initial-controllers={initial}"] if voters else []),
     ]
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             command,
             env=server_environment(),
             capture_output=True,
@@ -115,12 +119,12 @@ def _run_format(
         )
     except (OSError, subprocess.TimeoutExpired) as error:
         raise SandboxError(f"cannot format the storage of {node.name}: {error}") from error
-    if done.returncode != 0:
-        said = (done.stderr or done.stdout).strip()
-        raise SandboxError(f"cannot format the storage of {node.name}:\n{said}")
+    if result.returncode != 0:
+        output = (result.stderr or result.stdout).strip()
+        raise SandboxError(f"cannot format the storage of {node.name}:\n{output}")
 
 
-def _write_meta(data_dir: Path, state: SandboxState, node: Node) -> None:
+def _write_meta_properties(data_dir: Path, state: SandboxState, node: Node) -> None:
     """Write a KRaft node's `meta.properties` file."""
     meta = {
         "version": "1",

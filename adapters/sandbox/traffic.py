@@ -28,7 +28,7 @@ _TIMEOUT_S: Final = 30.0
 _PAUSE_S: Final = 0.5
 _RETRY_S: Final = 2.0
 _TOPIC_PAUSE_S: Final = 0.2
-_RECORDS_IN_A_BURST: Final = 1_000
+_BURST_RECORDS: Final = 1_000
 _ABORT_EVERY: Final = 5
 
 
@@ -73,7 +73,7 @@ class Traffic:
     def start(self) -> None:
         """Start the traffic in the background and return immediately."""
         self._thread.start()
-        self._work = asyncio.run_coroutine_threadsafe(self._flow(), self._loop)
+        self._work = asyncio.run_coroutine_threadsafe(self._run(), self._loop)
 
     def stop(self) -> None:
         """Stop the traffic within a few seconds, even if the cluster is unresponsive."""
@@ -82,26 +82,26 @@ class Traffic:
             return
         self._work.cancel()
         with contextlib.suppress(TimeoutError):
-            asyncio.run_coroutine_threadsafe(_let_end(), self._loop).result(timeout=3.0)
+            asyncio.run_coroutine_threadsafe(_wait_for_other_tasks(), self._loop).result(timeout=3.0)
         self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join(timeout=1.0)
         if not self._thread.is_alive():
             self._loop.close()
 
-    async def _flow(self) -> None:
+    async def _run(self) -> None:
         """Create the sample topics, then run all producers and consumers until cancelled."""
-        await _insist(lambda: _create_topics(self._servers, self._brokers, STREAMS))
-        writers = [_insist(partial(self._keep_writing, stream)) for stream in WRITTEN]
-        readers = [_insist(partial(keep_reading, self._servers, reader)) for reader in READERS]
-        await asyncio.gather(*writers, *readers)
+        await _retry_forever(lambda: _create_topics(self._servers, self._brokers, STREAMS))
+        producers = [_retry_forever(partial(self._produce_forever, stream)) for stream in WRITTEN]
+        consumers = [_retry_forever(partial(keep_reading, self._servers, reader)) for reader in READERS]
+        await asyncio.gather(*producers, *consumers)
 
-    async def _keep_writing(self, stream: Stream) -> None:
+    async def _produce_forever(self, stream: Stream) -> None:
         """Produce to a topic until cancelled. Create the topic first, in case it has been deleted."""
         await _create_topics(self._servers, self._brokers, [stream])
         await write(self._servers, stream, rounds=None)
 
 
-async def _insist(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+async def _retry_forever(work: Callable[[], Coroutine[Any, Any, None]]) -> None:
     """Run `work`, and restart it after every Kafka or network error.
 
     Each task retries on its own, so a dead broker blocks only the tasks that need it.
@@ -122,9 +122,9 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
     """
     from aiokafka.errors import KafkaError
 
-    rounds = _RECORDS_IN_A_BURST // len(WRITTEN)
+    rounds = _BURST_RECORDS // len(WRITTEN)
 
-    async def once() -> None:
+    async def run_burst() -> None:
         """Create the topics, produce the records and commit the sample groups' offsets."""
         await _create_topics(bootstrap_servers, brokers, STREAMS)
         await asyncio.gather(
@@ -134,7 +134,7 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
             await commit_part(bootstrap_servers, reader)
 
     try:
-        asyncio.run(asyncio.wait_for(once(), 3 * _TIMEOUT_S))
+        asyncio.run(asyncio.wait_for(run_burst(), 3 * _TIMEOUT_S))
     except (KafkaError, OSError, TimeoutError) as error:
         raise SandboxError(
             f"the sandbox is running, but its sample traffic could not be produced: {error}"
@@ -144,9 +144,9 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
 
 async def write(servers: str, stream: Stream, *, rounds: int | None, pause_s: float = _PAUSE_S) -> None:
     """Produce one record or transaction per round. Run until cancelled if `rounds` is None."""
-    async with _producer(servers, stream) as producer:
+    async with _create_producer(servers, stream) as producer:
         for number in itertools.count() if rounds is None else range(rounds):
-            await _write_one(producer, stream, number)
+            await _produce_round(producer, stream, number)
             await asyncio.sleep(pause_s)
 
 
@@ -158,7 +158,7 @@ async def _create_topics(servers: str, brokers: int, streams: Sequence[Stream]) 
     await admin.start()
     try:
         async with asyncio.timeout(_TIMEOUT_S):
-            while missing := await _not_ready(admin, streams):
+            while missing := await _find_unready_topics(admin, streams):
                 await admin.create_topics(
                     [_new_topic(stream, brokers) for stream in missing], timeout_ms=5_000
                 )
@@ -167,18 +167,18 @@ async def _create_topics(servers: str, brokers: int, streams: Sequence[Stream]) 
         await admin.close()
 
 
-async def _not_ready(admin: Any, streams: Sequence[Stream]) -> list[Stream]:
+async def _find_unready_topics(admin: Any, streams: Sequence[Stream]) -> list[Stream]:
     """Return the sample topics that are missing or have no partition leader.
 
     This describes all topics, because a request that names a topic may create it.
     """
     described = await admin.describe_topics()
-    led = {
+    leader_counts = {
         topic["topic"]: sum(partition["leader"] >= 0 for partition in topic["partitions"])
         for topic in described
         if not topic["error_code"]
     }
-    return [stream for stream in streams if led.get(stream.topic, 0) < 1]
+    return [stream for stream in streams if leader_counts.get(stream.topic, 0) < 1]
 
 
 def _new_topic(stream: Stream, brokers: int) -> Any:
@@ -193,7 +193,7 @@ def _new_topic(stream: Stream, brokers: int) -> Any:
     )
 
 
-def _producer(servers: str, stream: Stream) -> Any:
+def _create_producer(servers: str, stream: Stream) -> Any:
     """Create an aiokafka producer with the topic's compression and transaction settings."""
     from aiokafka import AIOKafkaProducer
 
@@ -207,21 +207,21 @@ def _producer(servers: str, stream: Stream) -> Any:
     )
 
 
-async def _write_one(producer: Any, stream: Stream, number: int) -> None:
+async def _produce_round(producer: Any, stream: Stream, number: int) -> None:
     """Produce one record, or one transaction of two records. Every fifth transaction is aborted."""
     if not stream.is_transactional:
-        await producer.send_and_wait(**_record(stream, number))
+        await producer.send_and_wait(**_sample_record(stream, number))
         return
     await producer.begin_transaction()
     for part in range(2):
-        await producer.send_and_wait(**_record(stream, 2 * number + part))
+        await producer.send_and_wait(**_sample_record(stream, 2 * number + part))
     if number % _ABORT_EVERY == _ABORT_EVERY - 1:
         await producer.abort_transaction()
     else:
         await producer.commit_transaction()
 
 
-def _record(stream: Stream, number: int) -> dict[str, Any]:
+def _sample_record(stream: Stream, number: int) -> dict[str, Any]:
     """Return the producer arguments for the sample order with this sequence number."""
     customer = f"c{40 + number * 7 % 10}"
     status = "failed" if number % 4 == 0 else "paid"
@@ -235,18 +235,18 @@ def _record(stream: Stream, number: int) -> dict[str, Any]:
         "topic": stream.topic,
         "key": customer.encode() if stream.has_keys else None,
         "value": json.dumps(value).encode(),
-        "headers": list(_headers(stream, number)),
+        "headers": list(_sample_headers(stream, number)),
     }
 
 
-def _headers(stream: Stream, number: int) -> Iterator[tuple[str, bytes]]:
+def _sample_headers(stream: Stream, number: int) -> Iterator[tuple[str, bytes]]:
     """Yield a `source` header, and a `trace-id` header for every third record."""
     yield "source", b"ktui-sandbox"
     if number % 3 == 0:
         yield "trace-id", f"{stream.topic}-{number:08x}".encode()
 
 
-async def _let_end() -> None:
+async def _wait_for_other_tasks() -> None:
     """Wait for all other tasks on this event loop to finish after they have been cancelled."""
     others = [task for task in asyncio.all_tasks() if task is not asyncio.current_task()]
     await asyncio.gather(*others, return_exceptions=True)

@@ -36,12 +36,12 @@ from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import fit, text_width
 
-_ANY_WIDTH: Final = 1_000
-_PAGE: Final = 10
-_DRAWN_A_SECOND: Final = 5
-_LATEST_S: Final = 4.0
-_QUIT: Final = ("q", "quit")
-_ORDERS: Final[Mapping[str, Callable[[Glance], Any]]] = {
+_UNLIMITED: Final = 1_000
+_PAGE_STEP: Final = 10
+_CLUSTERS_DRAWN_PER_S: Final = 5
+_MAX_REDRAW_INTERVAL_S: Final = 4.0
+_QUIT_COMMANDS: Final = ("q", "quit")
+_SORT_KEYS: Final[Mapping[str, Callable[[Glance], Any]]] = {
     "": worst_first,
     "by name": lambda glance: glance.name,
     "busiest first": lambda glance: (
@@ -53,7 +53,7 @@ _HINTS: Final = (
     ("enter", "open"), ("n", "new cluster"), ("e", "edit profile"), ("x", "hide"), ("o", "others"), ("/", "filter"),
     ("s", "sort"), ("r", "refresh"), ("y", "copy as text"), (":", "go"), ("?", "help"), ("q", "quit"),
 )  # fmt: skip
-_FEW_HINTS: Final = ("enter", "n", "o", "/", "r", "?", "q")
+_ESSENTIAL_HINTS: Final = ("enter", "n", "o", "/", "r", "?", "q")
 
 
 @frozen
@@ -108,10 +108,10 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         Binding("ctrl+c", "interrupt", priority=True),
         Binding("up,k", "move(-1)"),
         Binding("down,j", "move(1)"),
-        Binding("pageup", f"move({-_PAGE})"),
-        Binding("pagedown", f"move({_PAGE})"),
+        Binding("pageup", f"move({-_PAGE_STEP})"),
+        Binding("pagedown", f"move({_PAGE_STEP})"),
         Binding("home,g", "first"),
-        Binding("end,G", f"move({_ANY_WIDTH})"),
+        Binding("end,G", f"move({_UNLIMITED})"),
         Binding("enter", "open"),
         Binding("escape", "go_back"),
         Binding("n", "new"),
@@ -140,16 +140,16 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         """Create the app. `sentence` is an error message that explains why the previous action failed."""
         super().__init__(look or ConsoleLook())
         self._known = known
-        self._place = place
+        self._list_state = place
         self._has_way_back = has_way_back
-        self._sentence = sentence
+        self._error_message = sentence
         self._facts = Facts((), (), None, 0.0, place.times, self._console_key)
-        self._is_woken = False
+        self._is_refresh_pending = False
         self._heartbeat: Heartbeat | None = None
         self._board = ClusterBoard()
         self._filter_bar = FilterBar()
         self._command_bar = CommandBar(
-            lambda begun: [name for name in known.by_name if name.startswith(begun)]
+            lambda prefix: [name for name in known.by_name if name.startswith(prefix)]
         )
         self._key_bar = KeyBar()
 
@@ -157,11 +157,11 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         yield from (self._board, self._filter_bar, self._command_bar, self._key_bar)
 
     def on_mount(self) -> None:
-        self._known.on_news = self._wake
+        self._known.on_news = self._request_refresh
         self._heartbeat = Heartbeat(self, PictureGap())
-        self._look()
-        if self._sentence:
-            self.refuse(self._sentence)
+        self._refresh_summaries()
+        if self._error_message:
+            self.refuse(self._error_message)
 
     def on_unmount(self) -> None:
         self._known.on_news = lambda: None
@@ -170,10 +170,10 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
 
     # Rendering
 
-    def _wake(self) -> None:
+    def _request_refresh(self) -> None:
         """Schedule a refresh of the list, unless one is pending. This is safe to call from any thread."""
-        if not self._is_woken:
-            self._is_woken = True
+        if not self._is_refresh_pending:
+            self._is_refresh_pending = True
             self.post_message(_News())
 
     def tick(self) -> None:
@@ -182,50 +182,53 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         A long list updates its figures less often, but health changes always appear immediately.
         """
         if abs(time.time() - self._facts.now) + 0.5 >= min(
-            len(self._facts.everything) / _DRAWN_A_SECOND, _LATEST_S
+            len(self._facts.everything) / _CLUSTERS_DRAWN_PER_S, _MAX_REDRAW_INTERVAL_S
         ):
-            self._look()
+            self._refresh_summaries()
 
     @on(_News)
     @on(ClusterBoard.Resized)
-    def _look(self) -> None:
+    def _refresh_summaries(self) -> None:
         """Collect the current summary of every cluster and redraw the list."""
-        self._is_woken = False
+        self._is_refresh_pending = False
         now = time.time()
         self._facts = replace(self._facts, everything=self._known.glances(now), now=now)
-        self._arrange()
+        self._redraw()
 
-    def _arrange(self) -> None:
+    def _redraw(self) -> None:
         """Filter and sort the summaries, then update the board and the key hints."""
-        place, facts = self._place, replace(self._facts, times=self._place.times)
-        shown = sorted((one for one in facts.everything if self._fits(one)), key=_ORDERS[place.order])
-        names = [one.name for one in shown]
-        selected = place.chosen if place.chosen in names else next(iter(names), None)
-        left_out = len(self._known.left_out)
+        list_state, facts = self._list_state, replace(self._facts, times=self._list_state.times)
+        shown = sorted(
+            (summary for summary in facts.everything if self._matches_filter(summary)),
+            key=_SORT_KEYS[list_state.order],
+        )
+        names = [summary.name for summary in shown]
+        selected = list_state.chosen if list_state.chosen in names else next(iter(names), None)
+        hidden_count = len(self._known.left_out)
         remarks = (
-            place.filter and f"/{safe(place.filter)}",
-            place.order,
-            left_out and f"{left_out} hidden",
+            list_state.filter and f"/{safe(list_state.filter)}",
+            list_state.order,
+            hidden_count and f"{hidden_count} hidden",
         )
         self._facts = replace(
-            facts, shown=shown, selected=selected, remarks=[str(one) for one in remarks if one]
+            facts, shown=shown, selected=selected, remarks=[str(remark) for remark in remarks if remark]
         )
         width, height = self._board.size
         if width and height:
-            self._board.show(page(self._facts, width, height, place.scroll), selected)
-        has_room = width >= sum(len(key) + len(words) + 3 for key, words in _HINTS)
-        self._key_bar.show([hint for hint in _HINTS if has_room or hint[0] in _FEW_HINTS])
+            self._board.show(page(self._facts, width, height, list_state.scroll), selected)
+        has_room = width >= sum(len(key) + len(label) + 3 for key, label in _HINTS)
+        self._key_bar.show([hint for hint in _HINTS if has_room or hint[0] in _ESSENTIAL_HINTS])
 
-    def _fits(self, glance: Glance) -> bool:
+    def _matches_filter(self, summary: Glance) -> bool:
         """Return whether every word of the filter occurs in the cluster's name, environment or status."""
-        if not self._place.filter:
+        if not self._list_state.filter:
             return True
-        told = f"{glance.name} {glance.environment or ''} {self._verdict(glance)}".casefold()
-        return all(word in told for word in self._place.filter.casefold().split())
+        text = f"{summary.name} {summary.environment or ''} {self._status_text(summary)}".casefold()
+        return all(word in text for word in self._list_state.filter.casefold().split())
 
-    def _verdict(self, glance: Glance) -> str:
+    def _status_text(self, summary: Glance) -> str:
         """Return a cluster's status as plain, untruncated text."""
-        return plain(verdict(glance, self._place.times, self._facts.now, _ANY_WIDTH))
+        return plain(verdict(summary, self._list_state.times, self._facts.now, _UNLIMITED))
 
     def _console_key(self, command: str) -> str:
         """Return the label of the key that runs `command` in a console."""
@@ -240,15 +243,17 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
 
     def action_move(self, step: int) -> None:
         """Move the selection by `step` rows, stopping at either end of the list."""
-        names = [one.name for one in self._facts.shown]
+        names = [summary.name for summary in self._facts.shown]
         if self._facts.selected is not None:
-            self._place.chosen = names[min(max(names.index(self._facts.selected) + step, 0), len(names) - 1)]
-            self._arrange()
+            self._list_state.chosen = names[
+                min(max(names.index(self._facts.selected) + step, 0), len(names) - 1)
+            ]
+            self._redraw()
 
     def action_first(self) -> None:
         """Select the first cluster, and keep the first one selected when the order changes."""
-        self._place.chosen = None
-        self._arrange()
+        self._list_state.chosen = None
+        self._redraw()
 
     def on_mouse_scroll_down(self) -> None:
         self.action_move(1)
@@ -257,28 +262,28 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         self.action_move(-1)
 
     @on(ClusterBoard.Clicked)
-    def _clicked(self, event: ClusterBoard.Clicked) -> None:
+    def _handle_click(self, event: ClusterBoard.Clicked) -> None:
         """Select the clicked cluster, and open it on a double click."""
-        self._place.chosen = event.cluster
-        self._arrange()
+        self._list_state.chosen = event.cluster
+        self._redraw()
         if event.is_double:
             self.action_open()
 
     def action_open(self) -> None:
         """Open the console for the selected cluster."""
         if self._facts.selected is not None:
-            self._open(self._facts.selected)
+            self._open_cluster(self._facts.selected)
 
-    def _open(self, name: str) -> None:
+    def _open_cluster(self, name: str) -> None:
         """Exit the list with a request to open the named cluster."""
-        self._place.chosen = name
+        self._list_state.chosen = name
         self.exit(OpenCluster(name))
 
     def action_go_back(self) -> None:
         """Clear the filter if there is one. Otherwise return to the previous console, if any."""
-        if self._place.filter:
-            self._place.filter = ""
-            self._arrange()
+        if self._list_state.filter:
+            self._list_state.filter = ""
+            self._redraw()
         elif self._has_way_back:
             self.exit(KeepCluster())
 
@@ -304,11 +309,9 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         if name is not None:
             self._known.hide(name)
             has_profile = name in self._known.config.profiles
-            for_good = (
-                " To hide it permanently, set all_clusters = false in its profile." if has_profile else ""
-            )
-            self.remark(f"{name} is hidden until ktui exits.{for_good}")
-            self._look()
+            hint = " To hide it permanently, set all_clusters = false in its profile." if has_profile else ""
+            self.remark(f"{name} is hidden until ktui exits.{hint}")
+            self._refresh_summaries()
 
     def action_others(self) -> None:
         """Exit the list with a request to choose a cluster that is not listed."""
@@ -316,9 +319,9 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
 
     def action_sort(self) -> None:
         """Switch to the next sort order."""
-        orders = list(_ORDERS)
-        self._place.order = orders[(orders.index(self._place.order) + 1) % len(orders)]
-        self._arrange()
+        orders = list(_SORT_KEYS)
+        self._list_state.order = orders[(orders.index(self._list_state.order) + 1) % len(orders)]
+        self._redraw()
 
     def action_ask_again(self) -> None:
         """Refresh all clusters, and retry authentication for the selected one only.
@@ -332,19 +335,19 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
     def action_copy(self) -> None:
         """Copy the listed clusters and their status to the clipboard as text."""
         facts = self._facts
-        names = max((text_width(safe(one.name)) for one in facts.shown), default=0)
+        name_width = max((text_width(safe(summary.name)) for summary in facts.shown), default=0)
         lines = [
-            f"{SIGNS[one.health].text} {fit(safe(one.name), names)}  "
-            + ": ".join(filter(None, (self._verdict(one), meaning(one))))
-            for one in facts.shown
+            f"{SIGNS[summary.health].text} {fit(safe(summary.name), name_width)}  "
+            + ": ".join(filter(None, (self._status_text(summary), meaning(summary))))
+            for summary in facts.shown
         ]
         self.copy_to_clipboard("\n".join((facts.times.full(facts.now), *lines)))
         self.remark("Copied the list.")
 
     def action_utc(self) -> None:
         """Toggle between local time and UTC."""
-        self._place.times = self._place.times.toggled()
-        self._arrange()
+        self._list_state.times = self._list_state.times.toggled()
+        self._redraw()
 
     def action_help(self) -> None:
         self.push_screen(clusters_help())
@@ -367,35 +370,35 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
 
     def action_filter(self) -> None:
         """Open the filter bar."""
-        self._filter_bar.open(self._place.filter)
+        self._filter_bar.open(self._list_state.filter)
 
     @on(FilterBar.FilterChanged)
-    def _filter_changed(self, event: FilterBar.FilterChanged) -> None:
+    def _handle_filter_changed(self, event: FilterBar.FilterChanged) -> None:
         """Apply the filter as it is typed."""
-        self._place.filter = event.text
-        self._arrange()
+        self._list_state.filter = event.text
+        self._redraw()
 
     @on(FilterBar.FilterClosed)
-    def _filter_closed(self, event: FilterBar.FilterClosed) -> None:
+    def _handle_filter_closed(self, event: FilterBar.FilterClosed) -> None:
         """Keep the filter if it was confirmed, and clear it otherwise."""
-        self._place.filter = event.bar.text if event.kept else ""
-        self._arrange()
+        self._list_state.filter = event.bar.text if event.kept else ""
+        self._redraw()
 
     def action_go(self) -> None:
         """Open the command bar, in which a cluster can be opened by name."""
         self._command_bar.open()
 
     @on(CommandBar.CommandEntered)
-    def _go(self, event: CommandBar.CommandEntered) -> None:
+    def _handle_command(self, event: CommandBar.CommandEntered) -> None:
         """Open the cluster whose name or unique prefix was entered, or quit on `q` or `quit`."""
         names = self._known.by_name
         found = (
             [event.text] if event.text in names else [name for name in names if name.startswith(event.text)]
         )
-        if event.text in _QUIT and event.text not in names:
+        if event.text in _QUIT_COMMANDS and event.text not in names:
             self.leave(0)
         elif len(found) == 1:
-            self._open(found[0])
+            self._open_cluster(found[0])
         elif found:
             self.refuse(f"Did you mean {' or '.join(found[:5])}?")
         else:

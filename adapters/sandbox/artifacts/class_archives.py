@@ -21,7 +21,7 @@ import platformdirs
 from ktui.adapters.sandbox.artifacts.java import Java
 
 _NAME_FILE: Final = "archive-name"
-_RECORDED: Final = "recorded.archive"
+_RECORDED_FILE: Final = "recorded.archive"
 _BASE_TIMEOUT_S: Final = 60.0
 
 
@@ -33,15 +33,15 @@ def archive_flags(
     The result is empty if no archive can be used or recorded. `command` consists of the Java program, its flags
     and the name of what it runs.
     """
-    base = _base_of(java, command)
-    kept = _folder() / f"{command[-1]}-{_fingerprint(java, command)}.archive"
-    if kept.exists():
-        return (f"-XX:SharedArchiveFile={f'{base}{os.pathsep}{kept}' if base else kept}",)
+    base = _ensure_base_archive(java, command)
+    cached = _cache_dir() / f"{command[-1]}-{_fingerprint(java, command)}.archive"
+    if cached.exists():
+        return (f"-XX:SharedArchiveFile={f'{base}{os.pathsep}{cached}' if base else cached}",)
     flags = (f"-XX:SharedArchiveFile={base}",) if base else ()
     if not may_record:
         return flags
-    (temporary / _NAME_FILE).write_text(kept.name, encoding="utf-8")
-    return (*flags, f"-XX:ArchiveClassesAtExit={temporary / _RECORDED}")
+    (temporary / _NAME_FILE).write_text(cached.name, encoding="utf-8")
+    return (*flags, f"-XX:ArchiveClassesAtExit={temporary / _RECORDED_FILE}")
 
 
 def is_recording(temporary: Path) -> bool:
@@ -51,27 +51,29 @@ def is_recording(temporary: Path) -> bool:
 
 def keep_recorded(temporary: Path) -> None:
     """Move the class archive of a cleanly stopped server into the cache, if the server wrote one."""
-    name, recorded = temporary / _NAME_FILE, temporary / _RECORDED
+    name, recorded = temporary / _NAME_FILE, temporary / _RECORDED_FILE
     if not (name.exists() and recorded.exists()):
         return
-    kept = _folder() / name.read_text(encoding="utf-8")
-    kept.parent.mkdir(parents=True, exist_ok=True)
-    partial = kept.with_suffix(f".{os.getpid()}")
+    cached = _cache_dir() / name.read_text(encoding="utf-8")
+    cached.parent.mkdir(parents=True, exist_ok=True)
+    partial = cached.with_suffix(f".{os.getpid()}")
     partial.write_bytes(recorded.read_bytes())
-    partial.replace(kept)
+    partial.replace(cached)
     recorded.unlink()
     name.unlink()
 
 
-def _base_of(java: Java, command: Sequence[str]) -> Path | None:
+def _ensure_base_archive(java: Java, command: Sequence[str]) -> Path | None:
     """Return the cached archive of the runtime's own classes, creating it if necessary.
 
     Return None if the runtime ships with one, or if none can be created.
     """
     if (Path(java.program).resolve().parent.parent / "lib" / "server" / "classes.jsa").exists():
         return None
-    flags = [word for word in command[1:-1] if word.startswith("-XX:") or word.startswith("-Xlog")]
-    base = _folder() / f"java-{_fingerprint(java, flags)}.archive"
+    flags = [
+        argument for argument in command[1:-1] if argument.startswith("-XX:") or argument.startswith("-Xlog")
+    ]
+    base = _cache_dir() / f"java-{_fingerprint(java, flags)}.archive"
     if not base.exists():
         base.parent.mkdir(parents=True, exist_ok=True)
         partial = base.with_suffix(f".{os.getpid()}")
@@ -85,11 +87,11 @@ def _base_of(java: Java, command: Sequence[str]) -> Path | None:
     return base
 
 
-def _folder() -> Path:
+def _cache_dir() -> Path:
     """Return the directory in which class archives are cached."""
     return Path(platformdirs.user_cache_dir("ktui")) / "classes"
 
 
-def _fingerprint(java: Java, words: Sequence[str]) -> str:
+def _fingerprint(java: Java, arguments: Sequence[str]) -> str:
     """Return a short hash of the Java build and the given arguments."""
-    return hashlib.sha256("\0".join((java.program, java.release, *words)).encode()).hexdigest()[:16]
+    return hashlib.sha256("\0".join((java.program, java.release, *arguments)).encode()).hexdigest()[:16]

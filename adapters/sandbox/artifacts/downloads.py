@@ -25,12 +25,12 @@ from ktui.frozen import frozen
 
 Progress = Callable[[str], None]
 
-_DOWNLOADS_AT_ONCE: Final = 6
-_PAUSES_S: Final = (0.5, 2.0)
+_MAX_CONCURRENT_DOWNLOADS: Final = 6
+_RETRY_DELAYS_S: Final = (0.5, 2.0)
 """The delays between attempts to download a jar."""
 _TIMEOUT_S: Final = 30
-_TOLD: Final = {"REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}
-_BUNDLES: Final = (
+_CA_BUNDLE_ENV_VARS: Final = {"REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}
+_SYSTEM_CA_BUNDLES: Final = (
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
     "/etc/ssl/cert.pem",
@@ -50,12 +50,12 @@ def fetched(jars: Sequence[LockedJar], release: str, progress: Progress) -> tupl
     twice.
     """
     folder = cache_folder()
-    if _missing(jars, folder):
+    if _missing_jars(jars, folder):
         folder.mkdir(parents=True, exist_ok=True)
         with locked(folder / ".lock"):
-            missing = _missing(jars, folder)
+            missing = _missing_jars(jars, folder)
             if missing:
-                _fetch(missing, release, folder, progress)
+                _download_jars(missing, release, folder, progress)
     return tuple(folder / jar.path for jar in jars)
 
 
@@ -69,42 +69,44 @@ def trust_what_the_system_trusts(environment: MutableMapping[str, str]) -> None:
 
     The resolver's HTTP library would otherwise use its own CA list instead of the administrator's.
     """
-    bundles = (ssl.get_default_verify_paths().cafile, *_BUNDLES)
-    there = next((bundle for bundle in bundles if bundle and Path(bundle).is_file()), None)
-    if there is not None and not _TOLD & environment.keys():
-        environment["REQUESTS_CA_BUNDLE"] = there
+    bundles = (ssl.get_default_verify_paths().cafile, *_SYSTEM_CA_BUNDLES)
+    system_bundle = next((bundle for bundle in bundles if bundle and Path(bundle).is_file()), None)
+    if system_bundle is not None and not _CA_BUNDLE_ENV_VARS & environment.keys():
+        environment["REQUESTS_CA_BUNDLE"] = system_bundle
 
 
-def _missing(jars: Sequence[LockedJar], folder: Path) -> list[LockedJar]:
+def _missing_jars(jars: Sequence[LockedJar], folder: Path) -> list[LockedJar]:
     """Return the jars that are absent from the cache or fail their checksum."""
     return [jar for jar in jars if not jar.is_at(folder / jar.path)]
 
 
-def _fetch(jars: Sequence[LockedJar], release: str, folder: Path, progress: Progress) -> None:
+def _download_jars(jars: Sequence[LockedJar], release: str, folder: Path, progress: Progress) -> None:
     """Download jars into the cache concurrently, reporting progress. The first failure cancels the rest."""
-    settings = _settings()
+    settings = _load_jgo_settings()
     trust_what_the_system_trusts(os.environ)
     progress(f"downloading {release}: {len(jars)} jars")
     with (
         tempfile.TemporaryDirectory(dir=folder, prefix=".incoming-") as incoming,
-        ThreadPoolExecutor(_DOWNLOADS_AT_ONCE) as pool,
+        ThreadPoolExecutor(_MAX_CONCURRENT_DOWNLOADS) as pool,
     ):
-        counted = _Counted(release, len(jars), progress)
-        source = _Source(_context(settings, Path(incoming), counted), Path(settings.repo_cache))
-        work = [pool.submit(_fetch_one, jar, source, folder) for jar in jars]
+        tracker = _DownloadTracker(release, len(jars), progress)
+        source = _JarSource(
+            _create_maven_context(settings, Path(incoming), tracker), Path(settings.repo_cache)
+        )
+        futures = [pool.submit(_download_jar, jar, source, folder) for jar in jars]
         try:
-            for done in work:
-                done.result()
-                counted.jar_done()
+            for future in futures:
+                future.result()
+                tracker.jar_done()
         finally:
-            counted.stop()
-            for other in work:
+            tracker.stop()
+            for other in futures:
                 other.cancel()
     progress(f"{release} is downloaded and verified: {folder}")
 
 
 @frozen
-class _Source:
+class _JarSource:
     """A source of jars that tries the user's local Maven repository first, then the resolver's remote repositories."""
 
     context: Any
@@ -112,9 +114,9 @@ class _Source:
 
     def take(self, jar: LockedJar) -> Path:
         """Return the path of a verified copy of the jar. Raises a network error or SandboxError on failure."""
-        nearby = self.maven_folder / jar.path
-        if jar.is_at(nearby):
-            return nearby
+        local_path = self.maven_folder / jar.path
+        if jar.is_at(local_path):
+            return local_path
         artifact = self.context.project(jar.group, jar.artifact).at_version(jar.version).artifact()
         artifact.cached_path.unlink(missing_ok=True)
         path: Path = artifact.resolve()
@@ -123,9 +125,9 @@ class _Source:
         return path
 
 
-def _fetch_one(jar: LockedJar, source: _Source, folder: Path) -> None:
+def _download_jar(jar: LockedJar, source: _JarSource, folder: Path) -> None:
     """Fetch and verify one jar with retries, then move it into the cache atomically."""
-    for pause_s in (*_PAUSES_S, None):
+    for pause_s in (*_RETRY_DELAYS_S, None):
         try:
             path = source.take(jar)
         except (OSError, RuntimeError, SandboxError) as error:
@@ -141,7 +143,7 @@ def _fetch_one(jar: LockedJar, source: _Source, folder: Path) -> None:
         return
 
 
-def _settings() -> Any:
+def _load_jgo_settings() -> Any:
     """Load the user's jgo settings, which list extra repositories and a local one to search first.
 
     Raises `ExtraMissing` if jgo is not installed.
@@ -153,13 +155,13 @@ def _settings() -> Any:
     return GlobalSettings.load()
 
 
-def _context(settings: Any, incoming: Path, counted: _Counted) -> Any:
+def _create_maven_context(settings: Any, incoming: Path, tracker: _DownloadTracker) -> Any:
     """Create a jgo Maven context that downloads into `incoming` and reports its progress to `tracker`."""
     from jgo.maven import MavenContext, PythonResolver
 
     logging.getLogger("jgo").setLevel(logging.ERROR)
     context = MavenContext(
-        resolver=PythonResolver(progress_callback=counted.file),
+        resolver=PythonResolver(progress_callback=tracker.file),
         repo_cache=incoming,
         timeout=_TIMEOUT_S,
     )
@@ -172,7 +174,7 @@ def _first_line(error: BaseException) -> str:
     return (str(error).splitlines() or [type(error).__name__])[0]
 
 
-class _Counted:
+class _DownloadTracker:
     """A counter of downloaded bytes and jars that reports progress after every ten jars."""
 
     def __init__(self, release: str, jars: int, progress: Progress) -> None:
@@ -181,10 +183,10 @@ class _Counted:
         self._progress = progress
         self._done = 0
         self._bytes = 0
-        self._is_over = False
+        self._is_stopped = False
         self._lock = threading.Lock()
 
-    def file(self, _name: str, _size: int) -> _Counted:
+    def file(self, _name: str, _size: int) -> _DownloadTracker:
         """Return the resolver's progress callback for one file: a context manager that yields `add`."""
         return self
 
@@ -196,14 +198,14 @@ class _Counted:
 
     def add(self, count: int) -> None:
         """Count received bytes. After `stop`, raise SandboxError to abort the download."""
-        if self._is_over:
+        if self._is_stopped:
             raise SandboxError("stopped")
         with self._lock:
             self._bytes += count
 
     def stop(self) -> None:
         """Abort the downloads that are in progress."""
-        self._is_over = True
+        self._is_stopped = True
 
     def jar_done(self) -> None:
         """Count a finished jar, and report progress after every tenth."""

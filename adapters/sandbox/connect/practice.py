@@ -22,12 +22,12 @@ TOPIC: Final = "shipments"
 SOURCE: Final = "shipments-from-file"
 SINK: Final = "shipments-to-file"
 FAILING_SINK: Final = "shipments-to-warehouse"
-_FILES: Final = "org.apache.kafka.connect.file.FileStream"
-_TEXT: Final = "org.apache.kafka.connect.storage.StringConverter"
-_PLACES: Final = ("Oslo", "Porto", "Gdansk", "Lyon")
-_LINES: Final = 40
+_FILE_STREAM_PREFIX: Final = "org.apache.kafka.connect.file.FileStream"
+_STRING_CONVERTER: Final = "org.apache.kafka.connect.storage.StringConverter"
+_CITIES: Final = ("Oslo", "Porto", "Gdansk", "Lyon")
+_LINE_COUNT: Final = 40
 _TIMEOUT_S: Final = 10.0
-_PATIENCE_S: Final = 60.0
+_REBALANCE_TIMEOUT_S: Final = 60.0
 _PAUSE_S: Final = 0.2
 
 
@@ -37,66 +37,70 @@ def make_connectors(data_dir: Path, state: SandboxState) -> None:
     Raises SandboxError if a worker rejects a request or does not respond.
     """
     workers = state.of_role(Role.CONNECT)
-    if not workers or _ask(workers[0].port, "GET", "/connectors"):
+    if not workers or _request(workers[0].port, "GET", "/connectors"):
         return
-    folder = connectors_folder(data_dir, state)
-    folder.mkdir(parents=True, exist_ok=True)
-    lines = (f"shipment {1_000 + number} to {_PLACES[number % len(_PLACES)]}\n" for number in range(_LINES))
-    (folder / "shipments.txt").write_text("".join(lines), encoding="ascii")
-    for name, config in _connectors(folder, replicas_in(state)).items():
-        _ask(workers[0].port, "PUT", f"/connectors/{name}/config", config)
+    directory = connectors_folder(data_dir, state)
+    directory.mkdir(parents=True, exist_ok=True)
+    lines = (
+        f"shipment {1_000 + number} to {_CITIES[number % len(_CITIES)]}\n" for number in range(_LINE_COUNT)
+    )
+    (directory / "shipments.txt").write_text("".join(lines), encoding="ascii")
+    for name, config in _connector_configs(directory, replicas_in(state)).items():
+        _request(workers[0].port, "PUT", f"/connectors/{name}/config", config)
 
 
-def _connectors(folder: Path, replicas: int) -> Mapping[str, Mapping[str, str]]:
+def _connector_configs(directory: Path, replicas: int) -> Mapping[str, Mapping[str, str]]:
     """Return the config of each sample connector by name."""
     return {
         SOURCE: {
-            "connector.class": f"{_FILES}SourceConnector",
-            "file": str(folder / "shipments.txt"),
+            "connector.class": f"{_FILE_STREAM_PREFIX}SourceConnector",
+            "file": str(directory / "shipments.txt"),
             "topic": TOPIC,
-            "value.converter": _TEXT,
+            "value.converter": _STRING_CONVERTER,
             "topic.creation.default.partitions": "1",
             "topic.creation.default.replication.factor": str(replicas),
         },
         SINK: {
-            "connector.class": f"{_FILES}SinkConnector",
-            "file": str(folder / "shipped.txt"),
+            "connector.class": f"{_FILE_STREAM_PREFIX}SinkConnector",
+            "file": str(directory / "shipped.txt"),
             "topics": TOPIC,
-            "value.converter": _TEXT,
+            "value.converter": _STRING_CONVERTER,
         },
         FAILING_SINK: {
-            "connector.class": f"{_FILES}SinkConnector",
-            "file": str(folder / "warehouse.txt"),
+            "connector.class": f"{_FILE_STREAM_PREFIX}SinkConnector",
+            "file": str(directory / "warehouse.txt"),
             "topics": TOPIC,
         },
     }
 
 
-def _ask(port: int, method: str, path: str, sent: object = None) -> Any:
+def _request(port: int, method: str, path: str, payload: object = None) -> Any:
     """Send a REST request to a Connect worker and return the decoded JSON response.
 
     Retry while the workers rebalance, which they do after each new connector. Raises SandboxError on failure.
     """
-    until = time.monotonic() + _PATIENCE_S
+    deadline = time.monotonic() + _REBALANCE_TIMEOUT_S
     while True:
-        status, said = _ask_once(port, method, path, None if sent is None else json.dumps(sent))
+        status, response_body = _request_once(
+            port, method, path, None if payload is None else json.dumps(payload)
+        )
         if status < http.client.BAD_REQUEST:
-            return json.loads(said)
-        is_rebalancing = status == http.client.CONFLICT or "rebalance" in said
-        if not is_rebalancing or time.monotonic() > until:
-            raise SandboxError(f"the Connect worker rejected {method} {path}: {said}")
+            return json.loads(response_body)
+        is_rebalancing = status == http.client.CONFLICT or "rebalance" in response_body
+        if not is_rebalancing or time.monotonic() > deadline:
+            raise SandboxError(f"the Connect worker rejected {method} {path}: {response_body}")
         time.sleep(_PAUSE_S)
 
 
-def _ask_once(port: int, method: str, path: str, body: str | None) -> tuple[int, str]:
+def _request_once(port: int, method: str, path: str, body: str | None) -> tuple[int, str]:
     """Send one HTTP request to a Connect worker, and return the status and body. Raises SandboxError if it does
     not respond.
     """
     connection = http.client.HTTPConnection(HOST, port, timeout=_TIMEOUT_S)
     try:
         connection.request(method, path, body, {"Content-Type": "application/json"})
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
+        response = connection.getresponse()
+        return response.status, response.read().decode()
     except (OSError, http.client.HTTPException) as error:
         raise SandboxError(f"the Connect worker on port {port} is not responding: {error}") from error
     finally:

@@ -14,8 +14,8 @@ RELEASE: Final = "connect-4.3.0"
 """The Connect release for brokers of every version. It is separate because the file connectors are not
 published for 4.4.0.
 """
-_MOST_REPLICAS: Final = 3
-_QUICK: Final = {
+_MAX_REPLICAS: Final = 3
+_SHORT_TIMEOUTS: Final = {
     "offset.flush.interval.ms": 2_000,
     "task.shutdown.graceful.timeout.ms": 2_000,
     "session.timeout.ms": 6_000,
@@ -41,7 +41,7 @@ def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
         "config.providers": "file",
         "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
         "config.providers.file.param.allowed.paths": connectors_folder(data_dir, state),
-        **_QUICK,
+        **_SHORT_TIMEOUTS,
     }
     for kind in ("offset", "config", "status"):
         settings[f"{kind}.storage.topic"] = f"connect-{kind}"
@@ -54,7 +54,7 @@ def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:
 
 def replicas_in(state: SandboxState) -> int:
     """Return the replication factor for Connect's topics: the number of brokers, up to three."""
-    return min(_MOST_REPLICAS, len(state.of_role(Role.BROKER)))
+    return min(_MAX_REPLICAS, len(state.of_role(Role.BROKER)))
 
 
 def connectors_folder(data_dir: Path, state: SandboxState) -> Path:

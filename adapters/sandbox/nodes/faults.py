@@ -35,17 +35,17 @@ def kill(node: Node) -> None:
 
 def hang(node: Node) -> None:
     """Suspend the node with SIGSTOP. Its connections stay open, but it stops responding."""
-    process = _running(node)
+    process = _require_process(node)
     processes.send(process, signal.SIGSTOP)
     processes.wait_until_suspended(process, _SIGNAL_TIMEOUT_S)
 
 
 def resume(node: Node) -> None:
     """Resume a suspended node with SIGCONT. A running node is not affected."""
-    processes.send(_running(node), signal.SIGCONT)
+    processes.send(_require_process(node), signal.SIGCONT)
 
 
-def _running(node: Node) -> Process:
+def _require_process(node: Node) -> Process:
     """Return the node's process. Raises SandboxError if it has none."""
     if node.process is None or life(node) is Life.GONE:
         raise SandboxError(f"{node.name} is not running; start it with the `restart` fault")

@@ -22,8 +22,8 @@ from ktui.adapters.sandbox.state import STATE_FILE
 
 FIRST: Final = 20_000
 LAST: Final = 29_999
-_OUTGOING_RANGE: Final = Path("/proc/sys/net/ipv4/ip_local_port_range")
-_FEWEST: Final = 200
+_EPHEMERAL_RANGE_FILE: Final = Path("/proc/sys/net/ipv4/ip_local_port_range")
+_MIN_RANGE_SIZE: Final = 200
 
 
 def claim_ports(data_dir: Path, count: int, *, keeps: bool = False) -> tuple[int, ...]:
@@ -34,26 +34,28 @@ def claim_ports(data_dir: Path, count: int, *, keeps: bool = False) -> tuple[int
     registry = Path(platformdirs.user_state_dir("ktui")) / "sandbox" / "ports.json"
     registry.parent.mkdir(parents=True, exist_ok=True)
     with locked(registry.with_suffix(".lock")):
-        claims = _claims_in_use(registry)
+        claims = _read_claims(registry)
         before = claims.get(str(data_dir), []) if keeps else []
         claims[str(data_dir)] = before
         taken = {port for ports in claims.values() for port in ports}
-        chosen = _choose(count, taken)
+        chosen = _choose_free_ports(count, taken)
         claims[str(data_dir)] = [*before, *chosen]
         registry.write_text(json.dumps(claims), encoding="utf-8")
     return chosen
 
 
-def _claims_in_use(registry: Path) -> dict[str, list[int]]:
+def _read_claims(registry: Path) -> dict[str, list[int]]:
     """Read the reserved ports by data directory, omitting sandboxes that no longer exist."""
     try:
         claims: dict[str, list[int]] = json.loads(registry.read_bytes())
     except (OSError, ValueError):
         return {}
-    return {folder: ports for folder, ports in claims.items() if (Path(folder) / STATE_FILE).exists()}
+    return {
+        directory: ports for directory, ports in claims.items() if (Path(directory) / STATE_FILE).exists()
+    }
 
 
-def _choose(count: int, taken: set[int]) -> tuple[int, ...]:
+def _choose_free_ports(count: int, taken: set[int]) -> tuple[int, ...]:
     """Pick `count` free ports outside `taken`, scanning from a random port. Raises SandboxError if there are too few."""
     last = _last_port()
     start = random.randint(FIRST, last)
@@ -69,11 +71,11 @@ def _choose(count: int, taken: set[int]) -> tuple[int, ...]:
 def _last_port() -> int:
     """Return the highest port to allocate. It lies below the ephemeral range, unless that would leave too few ports."""
     try:
-        lowest_outgoing = int(_OUTGOING_RANGE.read_text().split()[0])
+        first_ephemeral = int(_EPHEMERAL_RANGE_FILE.read_text().split()[0])
     except (OSError, ValueError, IndexError):
         return LAST
-    last = min(LAST, lowest_outgoing - 1)
-    return last if last - FIRST >= _FEWEST else LAST
+    last = min(LAST, first_ephemeral - 1)
+    return last if last - FIRST >= _MIN_RANGE_SIZE else LAST
 
 
 def _is_free(port: int) -> bool:

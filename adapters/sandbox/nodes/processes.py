@@ -26,7 +26,7 @@ AFTER_MARKER: Final = "-cp"
 """
 
 _PROC: Final = Path("/proc")
-_POLL_S: Final = 0.02
+_POLL_INTERVAL_S: Final = 0.02
 
 
 class Life(Enum):
@@ -38,7 +38,7 @@ class Life(Enum):
 
 
 @frozen
-class _Seen:
+class _ProcessInfo:
     """The start time and state of a process, as the operating system reports them."""
 
     started: str
@@ -66,8 +66,8 @@ def spawn(command: list[str], log: Path, environment: Mapping[str, str]) -> Proc
 
 def identify(pid: int) -> Process | None:
     """Return the identity of the process that currently has this PID, or None if there is none."""
-    seen = _see(pid)
-    return None if seen is None else Process(pid=pid, started=seen.started)
+    info = _read_process_info(pid)
+    return None if info is None else Process(pid=pid, started=info.started)
 
 
 def life_of(process: Process | None) -> Life:
@@ -76,10 +76,10 @@ def life_of(process: Process | None) -> Life:
         return Life.GONE
     with contextlib.suppress(ChildProcessError):
         os.waitpid(process.pid, os.WNOHANG)
-    seen = _see(process.pid)
-    if seen is None or seen.started != process.started:
+    info = _read_process_info(process.pid)
+    if info is None or info.started != process.started:
         return Life.GONE
-    return seen.life
+    return info.life
 
 
 def send(process: Process, number: signal.Signals) -> None:
@@ -108,44 +108,44 @@ def kill(process: Process) -> None:
 def servers_by_folder() -> dict[Path, list[Process]]:
     """Return the server processes of all of this user's sandboxes, grouped by data directory."""
     found: dict[Path, list[Process]] = {}
-    for pid, folder in _marked():
+    for pid, directory in _find_marked_processes():
         process = identify(pid)
         if process and life_of(process) is not Life.GONE:
-            found.setdefault(Path(folder), []).append(process)
+            found.setdefault(Path(directory), []).append(process)
     return found
 
 
 def wait(condition: Callable[[], bool], timeout_s: float) -> bool:
     """Poll `condition` until it is true, and return whether that happened within the timeout."""
-    until = time.monotonic() + timeout_s
+    deadline = time.monotonic() + timeout_s
     while not condition():
-        if time.monotonic() > until:
+        if time.monotonic() > deadline:
             return False
-        time.sleep(_POLL_S)
+        time.sleep(_POLL_INTERVAL_S)
     return True
 
 
-def _see(pid: int) -> _Seen | None:
+def _read_process_info(pid: int) -> _ProcessInfo | None:
     """Return a process's start time and state from /proc or `ps`, or None if it does not exist."""
-    return _see_in_proc(pid) if (_PROC / "self").exists() else _see_with_ps(pid)
+    return _read_info_from_proc(pid) if (_PROC / "self").exists() else _read_info_from_ps(pid)
 
 
-def _see_in_proc(pid: int) -> _Seen | None:
+def _read_info_from_proc(pid: int) -> _ProcessInfo | None:
     """Read a process's start time and state from /proc, or return None if it does not exist."""
     try:
         after_name = (_PROC / str(pid) / "stat").read_bytes().rpartition(b")")[2].split()
     except (FileNotFoundError, ProcessLookupError):
         return None
-    return _Seen(after_name[19].decode(), _life_from(after_name[0].decode()))
+    return _ProcessInfo(after_name[19].decode(), _parse_state_code(after_name[0].decode()))
 
 
-def _see_with_ps(pid: int) -> _Seen | None:
+def _read_info_from_ps(pid: int) -> _ProcessInfo | None:
     """Read a process's start time and state with `ps`, or return None if it does not exist."""
-    answer = _ps("-o", "state=", "-o", "lstart=", "-p", str(pid)).split(maxsplit=1)
-    return _Seen(answer[1].strip(), _life_from(answer[0])) if len(answer) == 2 else None
+    columns = _run_ps("-o", "state=", "-o", "lstart=", "-p", str(pid)).split(maxsplit=1)
+    return _ProcessInfo(columns[1].strip(), _parse_state_code(columns[0])) if len(columns) == 2 else None
 
 
-def _life_from(letter: str) -> Life:
+def _parse_state_code(letter: str) -> Life:
     """Convert a process state letter from /proc or `ps` to a `Life`."""
     match letter[:1]:
         case "Z" | "X" | "x":
@@ -156,10 +156,10 @@ def _life_from(letter: str) -> Life:
             return Life.RUNNING
 
 
-def _marked() -> Iterator[tuple[int, str]]:
+def _find_marked_processes() -> Iterator[tuple[int, str]]:
     """Yield the PID and data directory of each of this user's processes that has `MARKER` on its command line."""
     if not (_PROC / "self").exists():
-        for line in _ps("-ww", "-U", str(os.getuid()), "-o", "pid=", "-o", "command=").splitlines():
+        for line in _run_ps("-ww", "-U", str(os.getuid()), "-o", "pid=", "-o", "command=").splitlines():
             if match := re.match(rf"\s*(\d+) .* {re.escape(MARKER)}(.+?) {AFTER_MARKER} ", line):
                 yield int(match[1]), match[2]
         return
@@ -167,14 +167,14 @@ def _marked() -> Iterator[tuple[int, str]]:
         if entry.name.isdigit():
             with contextlib.suppress(OSError):
                 if entry.stat().st_uid == os.getuid():
-                    words = os.fsdecode((entry / "cmdline").read_bytes()).split("\0")
+                    arguments = os.fsdecode((entry / "cmdline").read_bytes()).split("\0")
                     yield from (
-                        (int(entry.name), word.removeprefix(MARKER))
-                        for word in words
-                        if word.startswith(MARKER)
+                        (int(entry.name), argument.removeprefix(MARKER))
+                        for argument in arguments
+                        if argument.startswith(MARKER)
                     )
 
 
-def _ps(*options: str) -> str:
+def _run_ps(*options: str) -> str:
     """Run `ps` with these options and return its output."""
     return subprocess.run(["ps", *options], capture_output=True, text=True, check=False).stdout

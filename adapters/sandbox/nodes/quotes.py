@@ -6,12 +6,12 @@ import re
 from pathlib import Path
 from typing import Final
 
-_TELLING: Final = re.compile(r"\b(ERROR|FATAL)\b|Exception\b|Error\b|Caused by")
+_ERROR_PATTERN: Final = re.compile(r"\b(ERROR|FATAL)\b|Exception\b|Error\b|Caused by")
 _STACK_FRAME: Final = re.compile(r"^\s+(at |\.\.\. \d+ more)")
-_LAST_BYTES: Final = 64 * 1024
-_TELLING_LINES: Final = 6
-_OTHER_LINES: Final = 10
-_LONGEST: Final = 300
+_TAIL_BYTES: Final = 64 * 1024
+_MAX_ERROR_LINES: Final = 6
+_MAX_FALLBACK_LINES: Final = 10
+_MAX_LINE_LENGTH: Final = 300
 
 
 def quote(log: Path, since: int = 0) -> str:
@@ -22,9 +22,11 @@ def quote(log: Path, since: int = 0) -> str:
     lines = [
         line for line in written(log, since).splitlines() if line.strip() and not _STACK_FRAME.match(line)
     ]
-    telling = list(dict.fromkeys(line for line in lines if _TELLING.search(line)))[-_TELLING_LINES:]
-    chosen = telling or lines[-_OTHER_LINES:]
-    return "".join(f"\n    {line[:_LONGEST]}" for line in chosen) + f"\n    (full log: {log})"
+    error_lines = list(dict.fromkeys(line for line in lines if _ERROR_PATTERN.search(line)))[
+        -_MAX_ERROR_LINES:
+    ]
+    chosen = error_lines or lines[-_MAX_FALLBACK_LINES:]
+    return "".join(f"\n    {line[:_MAX_LINE_LENGTH]}" for line in chosen) + f"\n    (full log: {log})"
 
 
 def written(log: Path, since: int = 0) -> str:
@@ -32,7 +34,7 @@ def written(log: Path, since: int = 0) -> str:
     try:
         with log.open("rb") as file:
             size = file.seek(0, 2)
-            file.seek(max(since, size - _LAST_BYTES))
+            file.seek(max(since, size - _TAIL_BYTES))
             return file.read().decode("utf-8", "replace")
     except OSError:
         return ""

@@ -10,7 +10,7 @@ from typing import Final
 from ktui.adapters.sandbox.spec import HOST
 
 _TIMEOUT_S: Final = 1.0
-_METADATA_V1_OF_NO_TOPIC: Final = struct.pack(">hhih4si", 3, 1, 1, 4, b"ktui", 0)
+_EMPTY_METADATA_REQUEST: Final = struct.pack(">hhih4si", 3, 1, 1, 4, b"ktui", 0)
 """A Metadata request (key 3, version 1) with a v1 header and an empty topic array, which requests no topics."""
 
 
@@ -20,8 +20,8 @@ def brokers_known_to(port: int) -> frozenset[int]:
     The set is empty if the broker does not respond or knows no controller yet.
     """
     try:
-        answer = ask(port, struct.pack(">i", len(_METADATA_V1_OF_NO_TOPIC)) + _METADATA_V1_OF_NO_TOPIC)
-        return _brokers_in(answer)
+        response = ask(port, struct.pack(">i", len(_EMPTY_METADATA_REQUEST)) + _EMPTY_METADATA_REQUEST)
+        return _parse_broker_ids(response)
     except (OSError, struct.error, EOFError):
         return frozenset()
 
@@ -40,10 +40,10 @@ def zookeeper_serves(port: int) -> bool:
     try:
         with socket.create_connection((HOST, port), _TIMEOUT_S) as connection:
             connection.sendall(b"srvr")
-            said = b"".join(iter(lambda: connection.recv(4096), b""))
+            response = b"".join(iter(lambda: connection.recv(4096), b""))
     except OSError:
         return False
-    return b"Mode: " in said
+    return b"Mode: " in response
 
 
 def worker_serves(port: int) -> bool:
@@ -65,11 +65,11 @@ def ask(port: int, request: bytes) -> bytes:
     """
     with socket.create_connection((HOST, port), _TIMEOUT_S) as connection:
         connection.sendall(request)
-        (size,) = struct.unpack(">i", _exactly(connection, 4))
-        return _exactly(connection, size)
+        (size,) = struct.unpack(">i", _recv_exactly(connection, 4))
+        return _recv_exactly(connection, size)
 
 
-def _exactly(connection: socket.socket, size: int) -> bytes:
+def _recv_exactly(connection: socket.socket, size: int) -> bytes:
     """Receive exactly `size` bytes. Raises EOFError if the connection closes first."""
     received = b""
     while len(received) < size:
@@ -80,24 +80,24 @@ def _exactly(connection: socket.socket, size: int) -> bytes:
     return received
 
 
-def _brokers_in(answer: bytes) -> frozenset[int]:
+def _parse_broker_ids(response: bytes) -> frozenset[int]:
     """Return the broker IDs in a Metadata v1 response, or an empty set if it names no controller.
 
     The response holds the correlation ID, the brokers (ID, host, port and rack), the controller ID and the
     topics.
     """
-    brokers, at = [], 8
-    (count,) = struct.unpack_from(">i", answer, 4)
+    brokers, position = [], 8
+    (count,) = struct.unpack_from(">i", response, 4)
     for _ in range(count):
-        (broker,) = struct.unpack_from(">i", answer, at)
+        (broker,) = struct.unpack_from(">i", response, position)
         brokers.append(broker)
-        at = _after_string(answer, at + 4) + 4
-        at = _after_string(answer, at)
-    (controller,) = struct.unpack_from(">i", answer, at)
+        position = _skip_string(response, position + 4) + 4
+        position = _skip_string(response, position)
+    (controller,) = struct.unpack_from(">i", response, position)
     return frozenset(brokers) if controller >= 0 else frozenset()
 
 
-def _after_string(answer: bytes, at: int) -> int:
+def _skip_string(response: bytes, position: int) -> int:
     """Return the position after the nullable Kafka string at `position`. A length of -1 means null."""
-    (length,) = struct.unpack_from(">h", answer, at)
-    return at + 2 + max(0, int(length))
+    (length,) = struct.unpack_from(">h", response, position)
+    return position + 2 + max(0, int(length))

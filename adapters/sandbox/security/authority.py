@@ -14,8 +14,8 @@ from ktui.adapters.sandbox.errors import SandboxError
 from ktui.frozen import frozen
 
 TIMEOUT_S: Final = 30
-_CURVE: Final = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
-_SETTINGS: Final = """\
+_KEY_OPTIONS: Final = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
+_OPENSSL_CONFIG: Final = """\
 [req]
 distinguished_name = name
 prompt = no
@@ -41,7 +41,7 @@ unique_subject = no
 [any]
 commonName = supplied
 """
-_LEAF: Final = """\
+_LEAF_EXTENSIONS: Final = """\
 basicConstraints = CA:false
 keyUsage = critical, digitalSignature
 extendedKeyUsage = serverAuth, clientAuth
@@ -66,60 +66,62 @@ class Authority:
     """A certificate authority that is stored in its own directory, which only its owner can read."""
 
     def __init__(self, folder: Path) -> None:
-        self._folder = folder
+        self._directory = folder
         self.certificate = folder / "authority.pem"
 
     def make(self) -> None:
         """Create the CA's key and self-signed certificate. Raises SandboxError if openssl is missing or fails."""
-        self._folder.mkdir(parents=True, exist_ok=True, mode=0o700)
-        self._write("authority.cnf", _SETTINGS)
-        self._write("index.txt", "")
-        self._write("serial", "1000\n")
-        self._run(
-            "req", "-x509", *_CURVE, "-config", "authority.cnf", "-extensions", "authority",
+        self._directory.mkdir(parents=True, exist_ok=True, mode=0o700)
+        self._write_private_file("authority.cnf", _OPENSSL_CONFIG)
+        self._write_private_file("index.txt", "")
+        self._write_private_file("serial", "1000\n")
+        self._run_openssl(
+            "req", "-x509", *_KEY_OPTIONS, "-config", "authority.cnf", "-extensions", "authority",
             "-days", "3650", "-keyout", "authority.key", "-out", "authority.pem",
         )  # fmt: skip
 
     def issue(self, leaf: Leaf) -> Path:
         """Issue a key and certificate, and return the path of the PEM file that holds the key and the chain."""
         now = datetime.now(UTC)
-        first, last = (_written(now + timedelta(days=days)) for days in (leaf.first_day, leaf.last_day))
+        first, last = (
+            _format_openssl_date(now + timedelta(days=days)) for days in (leaf.first_day, leaf.last_day)
+        )
         names = f"subjectAltName = {','.join(leaf.hosts)}\n" if leaf.hosts else ""
-        self._write("leaf.cnf", _LEAF + names)
-        self._run(
-            "req", "-new", *_CURVE, "-config", "authority.cnf", "-subj", f"/CN={leaf.common_name}",
+        self._write_private_file("leaf.cnf", _LEAF_EXTENSIONS + names)
+        self._run_openssl(
+            "req", "-new", *_KEY_OPTIONS, "-config", "authority.cnf", "-subj", f"/CN={leaf.common_name}",
             "-keyout", "leaf.key", "-out", "leaf.csr",
         )  # fmt: skip
-        self._run(
+        self._run_openssl(
             "ca", "-batch", "-notext", "-config", "authority.cnf", "-extfile", "leaf.cnf",
             "-startdate", first, "-enddate", last, "-in", "leaf.csr", "-out", "leaf.crt",
         )  # fmt: skip
         parts = [
-            (self._folder / name).read_text(encoding="ascii")
+            (self._directory / name).read_text(encoding="ascii")
             for name in ("leaf.key", "leaf.crt", "authority.pem")
         ]
-        self._write(f"{leaf.file}.pem", "".join(parts))
+        self._write_private_file(f"{leaf.file}.pem", "".join(parts))
         for name in ("leaf.key", "leaf.csr", "leaf.crt", "leaf.cnf"):
-            (self._folder / name).unlink()
-        return self._folder / f"{leaf.file}.pem"
+            (self._directory / name).unlink()
+        return self._directory / f"{leaf.file}.pem"
 
-    def _write(self, name: str, text: str) -> None:
+    def _write_private_file(self, name: str, text: str) -> None:
         """Write a file in the CA's directory that only its owner can read."""
-        path = self._folder / name
+        path = self._directory / name
         path.unlink(missing_ok=True)
         descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         with os.fdopen(descriptor, "w", encoding="ascii") as file:
             file.write(text)
 
-    def _run(self, *words: str) -> None:
+    def _run_openssl(self, *arguments: str) -> None:
         """Run openssl in the CA's directory. Raises SandboxError if it is missing or fails."""
         program = shutil.which("openssl")
         if program is None:
             raise SandboxError("openssl is required to create certificates, but is not installed")
         try:
-            done = subprocess.run(
-                [program, *words],
-                cwd=self._folder,
+            result = subprocess.run(
+                [program, *arguments],
+                cwd=self._directory,
                 stdin=subprocess.DEVNULL,
                 capture_output=True,
                 text=True,
@@ -127,11 +129,11 @@ class Authority:
                 check=False,
             )
         except (OSError, subprocess.TimeoutExpired) as error:
-            raise SandboxError(f"openssl {words[0]} could not be run: {error}") from error
-        if done.returncode != 0:
-            raise SandboxError(f"openssl {words[0]} failed:\n{done.stderr.strip()}")
+            raise SandboxError(f"openssl {arguments[0]} could not be run: {error}") from error
+        if result.returncode != 0:
+            raise SandboxError(f"openssl {arguments[0]} failed:\n{result.stderr.strip()}")
 
 
-def _written(moment: datetime) -> str:
+def _format_openssl_date(timestamp: datetime) -> str:
     """Format a time for openssl's `-startdate` and `-enddate` options."""
-    return moment.strftime("%y%m%d%H%M%SZ")
+    return timestamp.strftime("%y%m%d%H%M%SZ")

@@ -19,18 +19,18 @@ from ktui.adapters.sandbox.security.authority import Authority, Leaf
 from ktui.adapters.sandbox.spec import HOST, Role, Security, Way
 from ktui.adapters.sandbox.state import SandboxState
 
-_PASSWORDS: Final = "passwords.json"
+_PASSWORDS_FILE: Final = "passwords.json"
 """The file that is written last, so its presence shows that the directory is complete."""
-_HERE: Final = (f"IP:{HOST}", "DNS:localhost")
-_LEAVES: Final = (
-    Leaf("server", "server", _HERE),
-    Leaf("ending", "server", _HERE, first_day=-60, last_day=5),
-    Leaf("expired", "server", _HERE, first_day=-60, last_day=-2),
+_LOCAL_HOSTS: Final = (f"IP:{HOST}", "DNS:localhost")
+_CERTIFICATES: Final = (
+    Leaf("server", "server", _LOCAL_HOSTS),
+    Leaf("ending", "server", _LOCAL_HOSTS, first_day=-60, last_day=5),
+    Leaf("expired", "server", _LOCAL_HOSTS, first_day=-60, last_day=-2),
     Leaf("misnamed", "elsewhere.example", ("DNS:elsewhere.example",)),
     Leaf("client", ADMIN),
     Leaf("client-expired", ADMIN, first_day=-60, last_day=-2),
 )
-_WAYS: Final = {
+_LISTENER_BY_METHOD: Final = {
     "tls": "TLS",
     "mtls": "MTLS",
     "plain": "SASL",
@@ -40,7 +40,7 @@ _WAYS: Final = {
     "guest": "SASL",
 }
 """The listener that each client properties file connects to, by the file's name."""
-_TOKEN_LIFE_S: Final = 10 * 365 * 86_400
+_TOKEN_LIFETIME_S: Final = 10 * 365 * 86_400
 
 
 def prepare(data_dir: Path, state: SandboxState) -> None:
@@ -48,19 +48,22 @@ def prepare(data_dir: Path, state: SandboxState) -> None:
 
     Raises SandboxError if the certificates cannot be created.
     """
-    folder = data_dir / FOLDER
-    if state.security is Security.PLAINTEXT or (folder / _PASSWORDS).exists():
+    directory = data_dir / FOLDER
+    if state.security is Security.PLAINTEXT or (directory / _PASSWORDS_FILE).exists():
         return
-    shutil.rmtree(folder, ignore_errors=True)
-    authority = Authority(folder)
+    shutil.rmtree(directory, ignore_errors=True)
+    authority = Authority(directory)
     authority.make()
-    for leaf in _LEAVES:
+    for leaf in _CERTIFICATES:
         authority.issue(leaf)
     passwords = {name: secrets.token_urlsafe(12) for name in (ADMIN, GUEST)}
-    _write(folder / f"{ADMIN}.jwt", unsecured_token(ADMIN, _TOKEN_LIFE_S))
-    for way in _WAYS:
-        _write(folder / f"{way}.properties", properties_text(_client_settings(folder, way, passwords)))
-    _write(folder / _PASSWORDS, json.dumps(passwords))
+    _write_private_file(directory / f"{ADMIN}.jwt", unsecured_token(ADMIN, _TOKEN_LIFETIME_S))
+    for method in _LISTENER_BY_METHOD:
+        _write_private_file(
+            directory / f"{method}.properties",
+            properties_text(_client_settings(directory, method, passwords)),
+        )
+    _write_private_file(directory / _PASSWORDS_FILE, json.dumps(passwords))
 
 
 def passwords_of(data_dir: Path, state: SandboxState) -> dict[str, str]:
@@ -70,7 +73,7 @@ def passwords_of(data_dir: Path, state: SandboxState) -> dict[str, str]:
     if state.security is Security.PLAINTEXT:
         return {}
     try:
-        passwords: dict[str, str] = json.loads((data_dir / FOLDER / _PASSWORDS).read_bytes())
+        passwords: dict[str, str] = json.loads((data_dir / FOLDER / _PASSWORDS_FILE).read_bytes())
     except (OSError, ValueError) as error:
         raise SandboxError(f"the passwords of the sandbox in {data_dir} cannot be read: {error}") from error
     return passwords
@@ -82,7 +85,7 @@ def ways_of(data_dir: Path, state: SandboxState) -> tuple[Way, ...]:
         return ()
     return tuple(
         Way(name, servers_of_listener(state, listener), data_dir / FOLDER / f"{name}.properties")
-        for name, listener in _WAYS.items()
+        for name, listener in _LISTENER_BY_METHOD.items()
     )
 
 
@@ -102,26 +105,29 @@ def unsecured_token(subject: str, life_s: float) -> str:
     return ".".join((*encoded, ""))
 
 
-def _client_settings(folder: Path, way: str, passwords: Mapping[str, str]) -> dict[str, str]:
+def _client_settings(directory: Path, method: str, passwords: Mapping[str, str]) -> dict[str, str]:
     """Return the client properties for a connection method such as `mtls` or `scram-sha-512`."""
     settings = {
-        "security.protocol": "SSL" if way.endswith("tls") else "SASL_SSL",
+        "security.protocol": "SSL" if method.endswith("tls") else "SASL_SSL",
         "ssl.truststore.type": "PEM",
-        "ssl.truststore.location": str(folder / "authority.pem"),
+        "ssl.truststore.location": str(directory / "authority.pem"),
     }
-    if way == "mtls":
-        settings |= {"ssl.keystore.type": "PEM", "ssl.keystore.location": str(folder / "client.pem")}
+    if method == "mtls":
+        settings |= {"ssl.keystore.type": "PEM", "ssl.keystore.location": str(directory / "client.pem")}
     if settings["security.protocol"] == "SSL":
         return settings
-    user = GUEST if way == GUEST else ADMIN
-    mechanism = "PLAIN" if way == GUEST else next(name for name in MECHANISMS if name.lower() == way)
-    settings |= {"sasl.mechanism": mechanism, "sasl.jaas.config": _login(mechanism, user, passwords[user])}
+    user = GUEST if method == GUEST else ADMIN
+    mechanism = "PLAIN" if method == GUEST else next(name for name in MECHANISMS if name.lower() == method)
+    settings |= {
+        "sasl.mechanism": mechanism,
+        "sasl.jaas.config": _jaas_config(mechanism, user, passwords[user]),
+    }
     if mechanism == "OAUTHBEARER":
-        settings["sasl.oauthbearer.token.endpoint.url"] = (folder / f"{ADMIN}.jwt").as_uri()
+        settings["sasl.oauthbearer.token.endpoint.url"] = (directory / f"{ADMIN}.jwt").as_uri()
     return settings
 
 
-def _login(mechanism: str, user: str, password: str) -> str:
+def _jaas_config(mechanism: str, user: str, password: str) -> str:
     """Return a client's `sasl.jaas.config` value for a SASL mechanism."""
     modules = "org.apache.kafka.common.security"
     if mechanism == "OAUTHBEARER":
@@ -130,7 +136,7 @@ def _login(mechanism: str, user: str, password: str) -> str:
     return f'{modules}.{module} required username="{user}" password="{password}";'
 
 
-def _write(path: Path, text: str) -> None:
+def _write_private_file(path: Path, text: str) -> None:
     """Write an ASCII file that only its owner can read."""
     with os.fdopen(
         os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w", encoding="ascii"

@@ -87,7 +87,7 @@ def settings(repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyP
     monkeypatch.setenv("M2_REPO", str(tmp_path / "m2"))
     monkeypatch.setenv("NO_PROXY", "127.0.0.1")
     monkeypatch.setattr(jars, "locked_jars", lambda release: JARS)
-    monkeypatch.setattr(jars, "_PAUSES_S", (0.0, 0.0))
+    monkeypatch.setattr(jars, "_RETRY_DELAYS_S", (0.0, 0.0))
     return file
 
 

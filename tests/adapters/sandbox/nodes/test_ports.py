@@ -28,7 +28,7 @@ def test_ports_lie_below_those_of_outgoing_connections(tmp_path: Path) -> None:
 def test_two_sandboxes_share_no_port_also_while_neither_listens(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(ports, "LAST", ports.FIRST + ports._FEWEST)
+    monkeypatch.setattr(ports, "LAST", ports.FIRST + ports._MIN_RANGE_SIZE)
     a, b = sandbox_folder(tmp_path, "a"), sandbox_folder(tmp_path, "b")
     of_a, of_b = ports.claim_ports(a, 80), ports.claim_ports(b, 80)
     assert not set(of_a) & set(of_b)
@@ -50,7 +50,7 @@ def test_a_port_that_somebody_listens_on_is_left_out(tmp_path: Path, monkeypatch
         taken = other.getsockname()[1]
         monkeypatch.setattr(ports, "FIRST", taken)
         monkeypatch.setattr(ports, "LAST", taken)
-        monkeypatch.setattr(ports, "_OUTGOING_RANGE", tmp_path / "nothing")
+        monkeypatch.setattr(ports, "_EPHEMERAL_RANGE_FILE", tmp_path / "nothing")
         with pytest.raises(SandboxError, match="cannot find 1 free ports"):
             ports.claim_ports(tmp_path, 1)
 
@@ -63,5 +63,5 @@ def test_the_range_ends_where_outgoing_connections_begin(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, text: str, last: int
 ) -> None:
     (tmp_path / "range").write_text(text)
-    monkeypatch.setattr(ports, "_OUTGOING_RANGE", tmp_path / "range")
+    monkeypatch.setattr(ports, "_EPHEMERAL_RANGE_FILE", tmp_path / "range")
     assert ports._last_port() == last

@@ -23,6 +23,6 @@ def test_a_request_that_times_out_is_repeated(monkeypatch):
 
 def test_it_gives_up_if_no_broker_ever_responds(monkeypatch):
     monkeypatch.setattr(scram, "ask", Mock(side_effect=TimeoutError))
-    monkeypatch.setattr(scram, "_RETRY_S", 0.01)
+    monkeypatch.setattr(scram, "_RETRY_TIMEOUT_S", 0.01)
     with pytest.raises(SandboxError, match="no broker accepted the passwords"):
         scram.make_users([1], {"ann": "secret"})
