@@ -70,9 +70,9 @@ class Lived(Live):
         self.pictures: deque[ClusterSnapshot] = deque(maxlen=50)
         super().__init__(of)
 
-    def _play_next_step(self, picture: ClusterPicture) -> None:
+    def _take(self, picture: ClusterPicture) -> None:
         self.pictures.append(picture.snapshot)
-        super()._play_next_step(picture)
+        super()._take(picture)
 
 
 def until(fact: Callable[[], bool], within_s: float = SERVER_PATIENCE_S) -> None:
