@@ -1,4 +1,4 @@
-"""The widget that shows the page, and sends only the lines that look different."""
+"""The widget that displays the cluster list."""
 
 from __future__ import annotations
 
@@ -18,15 +18,19 @@ from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
 class ClusterBoard(Widget):
+    """A widget that displays the lines of the cluster list, and repaints only those that change."""
+
     ALLOW_SELECT = False
     DEFAULT_CSS = "ClusterBoard { height: 1fr; background: $background; color: $foreground; }\n" + tone_css(
         "ClusterBoard"
     )
 
     class Resized(Message):
-        """The page has to be made for another size."""
+        """A message that the page must be rebuilt for a new size."""
 
     class Clicked(Message):
+        """A message that a cluster's row was clicked or double-clicked."""
+
         def __init__(self, cluster: str, *, is_double: bool) -> None:
             super().__init__()
             self.cluster = cluster
@@ -37,9 +41,10 @@ class ClusterBoard(Widget):
         self._tones = ToneStyles(self)
         self._page: Sequence[PageLine] = ()
         self._lines: list[tuple[Line, bool]] = []
-        """Each with whether it is selected."""
+        """The displayed lines, each with whether it is selected."""
 
     def show(self, page: Sequence[PageLine], selected: str | None) -> None:
+        """Display a page with the `selected` cluster highlighted, and repaint the changed lines."""
         before, self._page = self._lines, page
         self._lines = [(line, cluster is not None and cluster == selected) for line, cluster in page]
         rows = range(max(len(before), len(page)))
@@ -56,6 +61,7 @@ class ClusterBoard(Widget):
         )
 
     def notify_style_update(self) -> None:
+        """Drop the cached tone styles when the theme changes."""
         super().notify_style_update()
         self._tones.forget()
 

@@ -1,4 +1,7 @@
-"""The last day of a cluster as a bar: in each cell the worst that anybody saw, and well only if all was seen."""
+"""A bar that shows a cluster's health over the last 24 hours.
+
+Each cell shows the worst state that was observed. It shows healthy only if its whole period was observed.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ _CELLS: Final = {
     State.AMBER: Run("━", Tone.WARN),
     State.RED: Run("━", Tone.BAD),
 }
-"""Of several in one cell the last one counts. None: nobody looked."""
+"""The cell for each state. If several states share a cell, the one listed last wins. None means not observed."""
 _WEIGHT: Final = {state: weight for weight, state in enumerate(_CELLS)}
 LEGEND: Final[Line] = (
     _CELLS[State.RED], Run(" problem   ", Tone.MUTED), _CELLS[State.WELL],
@@ -30,7 +33,10 @@ _LABEL_CELLS: Final = 9
 
 
 def day_bar(glance: Glance, now: float, width: int) -> Line:
-    """Cells begin at fixed times, so that the bar moves by a whole one or not at all."""
+    """Render the last 24 hours of a cluster's health as a bar of `width` cells.
+
+    Cells start at fixed times, so the bar moves by a whole cell or not at all.
+    """
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1
     states: list[State | None] = [None] * width
@@ -39,7 +45,7 @@ def day_bar(glance: Glance, now: float, width: int) -> Line:
         begin, end = max(since, now - DAY_S), min(until, now)
         for cell in range(max(0, int(begin // step_s) - first), int(end // step_s) - first + 1):
             states[cell] = max(states[cell], state, key=_WEIGHT.__getitem__)
-            if state is State.WELL:  # What both witnesses saw counts once.
+            if state is State.WELL:  # Count time that both histories cover only once.
                 opens = (first + cell) * step_s
                 well_s[cell] += max(0.0, min(end, opens + step_s) - max(begin, opens, well_until))
         well_until = max(well_until, end) if state is State.WELL else well_until
@@ -52,17 +58,20 @@ def day_bar(glance: Glance, now: float, width: int) -> Line:
 
 
 def _stretches(glance: Glance, now: float) -> Iterator[tuple[float, float, State]]:
+    """Yield `(start, end, state)` for the histories of `ktui watch` and of this list, and for the current worst
+    problem.
+    """
     for day in (glance.watcher, glance.day):
         current = day.current(now)
         yield from ((one.since, now if one is current else one.until, one.state) for one in day.stretches)
-    # The cluster itself may know that it began before anybody looked.
+    # The cluster may report that a problem began before either history did.
     worst = glance.worst
     if worst is not None and worst.since is not None:
         yield worst.since, now, State.RED if worst.severity is Severity.RED else State.AMBER
 
 
 def hours(times: Times, now: float, width: int) -> str:
-    """The time of day below such a bar."""
+    """Return the line of time labels that goes below a day bar of this width."""
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1
     every = next(count for count in (3, 6, 12, 24) if count * 3600 / step_s >= _LABEL_CELLS or count == 24)

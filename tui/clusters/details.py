@@ -1,4 +1,4 @@
-"""The panels below the table: more of the selected cluster, and what to do about the others."""
+"""The panels below the table, with details of the selected cluster and next steps for the others."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ from ktui.widgets.text.fitting import fit, text_width, wrap_line
 def cluster_panel(
     glance: Glance, times: Times, now: float, key: KeyOf, *, size: tuple[int, int], day: Line
 ) -> Panel:
-    """`size`: cells and rows for its text. `day`: its bar, where that stands nowhere else."""
+    """Build the panel with the selected cluster's figures, problems, recent events and next step.
+
+    `size` is the width and height available for text. `day` is the 24-hour bar, if it is not shown elsewhere.
+    """
     width, rows = size
     about = ", ".join(filter(None, (safe(glance.environment or ""), glance.guard)))
     head = (Run(safe(glance.name), Tone.TITLE), Run(f"   {about}" if about else "", Tone.ACCENT))
@@ -40,7 +43,7 @@ def cluster_panel(
 
 
 def _figures(glance: Glance) -> Line:
-    """Those that a narrow table leaves out."""
+    """Return a line with the figures that a narrow table omits: quorum, partitions, disk and Kafka version."""
     told = figures(glance)
     runs: list[Run] = []
     for name in ("quorum", "partitions", "disk"):
@@ -49,7 +52,9 @@ def _figures(glance: Glance) -> Line:
 
 
 def _wrong(glance: Glance, most: int) -> list[Line]:
-    """Besides the worst, which its row names."""
+    """Return up to `limit` lines for unknown checks and for all problems except the worst, which the cluster's
+    row shows.
+    """
     lines = [_problem(problem) for problem in glance.problems.wrong[1 : 1 + most]]
     if glance.problems.not_known:
         lines.append((Run(f"Unknown: {gaps(glance.problems)}", Tone.MUTED),))
@@ -57,11 +62,13 @@ def _wrong(glance: Glance, most: int) -> list[Line]:
 
 
 def _problem(problem: Problem) -> Line:
+    """Return a line with a problem's severity symbol, title and impact."""
     named = Run(f"{SEVERITY_SIGN[problem.severity]} {what(problem)}", SEVERITY_TONE[problem.severity])
     return named, Run(f"   {short_effect(problem.effect)}")
 
 
 def _happened(glance: Glance, times: Times, now: float, most: int) -> Iterator[Line]:
+    """Yield a line for each of the cluster's last `limit` event groups, or a note that there were no events."""
     timeline = glance.picture.timeline
     if most > 0 and not timeline.stories and timeline.since is not None:
         yield (Run(f"No events since {times.short(timeline.since, now)}.", Tone.MUTED),)
@@ -72,7 +79,7 @@ def _happened(glance: Glance, times: Times, now: float, most: int) -> Iterator[L
 
 
 def _step(glance: Glance, key: KeyOf) -> Line:
-    """What helps, said to somebody who is not in its console yet."""
+    """Return the suggested next step for a cluster, including the keys that open its console, or an empty line."""
     worst = glance.worst
     if glance.told is not None:
         return ()
@@ -90,6 +97,7 @@ def _step(glance: Glance, key: KeyOf) -> Line:
 
 
 def others_panel(others: Sequence[Glance], key: KeyOf, *, size: tuple[int, int], has_watcher: bool) -> Panel:
+    """Build the panel with the next step for each of the other clusters, and general hints if they fit."""
     width, rows = size
     steps = [(safe(one.name), step) for one in others if (step := _step(one, key))]
     names = min(max((text_width(name) for name, _ in steps), default=0), width // 4)

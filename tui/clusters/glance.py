@@ -1,4 +1,4 @@
-"""How one cluster is, as far as a list of many says it: frozen data, made of a picture."""
+"""The immutable summary of one cluster that the cluster list shows, and the functions that derive its health."""
 
 from __future__ import annotations
 
@@ -15,23 +15,25 @@ from ktui.frozen import frozen
 OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
 NEEDS_LOGIN: Final = "authentication required"
 FIRST_LOOK_S: Final = 15.0
-"""How long a cluster that has begun to answer is asked at the pace of a console, at most."""
+"""The longest time for which a cluster that has started to respond is polled as often as in a console."""
 FOUND_OUT_S: Final = 180.0
-"""After this long the list knows as much of groups as a watcher: a stuck one takes a minute or two to show."""
+"""The time after which the list knows as much about groups as `ktui watch`. A stuck group takes a minute or two
+to detect.
+"""
 
 
 class Health(IntEnum):
-    """In the order of the list."""
+    """The overall health of a cluster, in the order of the list: worst first."""
 
     RED = 0
     AMBER = 1
     SILENT = 2
-    """It does not answer, or does not let us in: nothing is known of it now."""
+    """The cluster does not respond or rejects authentication, so its current state is unknown."""
     BAD_PROFILE = 3
     NEEDS_LOGIN = 4
     CONNECTING = 5
     PARTLY_KNOWN = 6
-    """Nothing is wrong with what could be looked at."""
+    """No problems were found, but some checks were not possible."""
     WELL = 7
 
 
@@ -42,52 +44,58 @@ STATES: Final = {
     Health.PARTLY_KNOWN: State.PARTLY_KNOWN,
     Health.WELL: State.WELL,
 }
-"""As a day keeps it."""
+"""The state that the 24-hour history stores for each health value."""
 
 
 @frozen
 class Glance:
+    """The health, latest state and history of one cluster, as shown in the cluster list."""
+
     name: str
     health: Health = Health.CONNECTING
     environment: str | None = None
     guard: str = ""
-    """What stands between a key and a change there, in words."""
+    """A label for the cluster's write protection, such as `read-only`."""
     picture: ClusterPicture = field(default_factory=ClusterPicture)
-    """The last that was known; the present only where `is_answering`."""
+    """The last known cluster state. It is current only if `is_answering` is set."""
     problems: ProblemsView = field(default_factory=lambda: ClusterPicture().problems)
-    """Those that were put off are marked."""
+    """The cluster's problems, with the snoozed ones marked."""
     is_answering: bool = False
     trouble: str = ""
-    """What keeps us from looking, in a few words: `no answer`."""
+    """A short label for why the cluster cannot be checked, such as `not responding`."""
     reason: str = ""
-    """The same in a sentence."""
+    """The full explanation of `trouble`."""
     day: Day = field(default_factory=Day)
-    """As we saw it."""
+    """The health history that this process has observed."""
     watcher: Day = field(default_factory=Day)
-    """As `ktui watch` saw it."""
+    """The health history that `ktui watch` has recorded."""
     told: Stretch | None = None
-    """What the watcher says is wrong, where we cannot see that ourselves, or not yet."""
+    """A problem that `ktui watch` reports and that this process cannot see, or not yet."""
     hour: tuple[float | None, ...] = ()
-    """Messages a second, a value for each minute, the newest last."""
+    """The messages per second for each minute of the last hour, oldest first."""
 
     @property
     def worst(self) -> Problem | None:
+        """Return the worst problem, or None if there is none or the cluster is not responding."""
         return self.problems.worst if self.is_answering else None
 
     @property
     def needs_attention(self) -> bool:
+        """Return whether the cluster's health is critical or warning."""
         return self.health <= Health.AMBER
 
 
 def health_of(problems: ProblemsView) -> Health:
-    """Of a cluster that answers."""
+    """Return the health of a responding cluster, given its problems."""
     if problems.worst is not None:
         return Health.RED if problems.worst.severity is Severity.RED else Health.AMBER
     return Health.PARTLY_KNOWN if problems.not_known else Health.WELL
 
 
 def with_watcher(glance: Glance, watcher: Day, now: float) -> Glance:
-    """With the watcher's day, and with its word where it knows of worse than we can yet."""
+    """Add the `ktui watch` history to a summary, and adopt its problem if that is worse than this process can
+    see yet.
+    """
     glance, told = replace(glance, watcher=watcher), watcher.current(now)
     if told is None or told.state not in (State.RED, State.AMBER) or told.key in glance.problems.by_key:
         return glance
@@ -103,7 +111,10 @@ def with_watcher(glance: Glance, watcher: Day, now: float) -> Glance:
 
 
 def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
-    """Since when it is as it is, by the best witness, and whether it may have been so before."""
+    """Return when the current health state began, or None, and whether it may have begun earlier.
+
+    The time comes from the best source: the problem itself or one of the two histories.
+    """
     if glance.told is not None:
         return began(glance.watcher, now, glance.told.state, glance.told.key) or (None, True)
     worst, state = glance.worst, STATES.get(glance.health)
@@ -113,7 +124,7 @@ def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
     found = [] if worst is None or worst.since is None else [(worst.since, True)]
     found += filter(None, (began(day, now, state, key) for day in (glance.day, glance.watcher)))
     if worst is None and state is State.WELL:
-        # One of the two may have seen what the other missed.
+        # Either history may contain a problem that the other missed.
         ill = (one for day in (glance.day, glance.watcher) for one in day.stretches[-2:])
         ended = max((one.until for one in ill if one.state in (State.RED, State.AMBER)), default=0.0)
         found = [(since, is_open) if since >= ended else (ended, False) for since, is_open in found]
@@ -121,9 +132,10 @@ def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
 
 
 def began(day: Day, now: float, state: State | None, key: str | None) -> tuple[float, bool] | None:
-    """Since when a day says so, and whether it may have been so before; None: it says something else.
+    """Return when a history entered `state`, and whether the state may have begun earlier.
 
-    A problem may have been there behind a worse one, or while the first answers were still coming in.
+    Return None if the history's current state or problem key is different. A problem may have been hidden by a
+    worse one, or may have existed while the first responses were still arriving.
     """
     last = day.current(now)
     if last is None or last.state is not state or key not in (None, last.key):
@@ -136,6 +148,9 @@ def began(day: Day, now: float, state: State | None, key: str | None) -> tuple[f
 
 
 def worst_first(glance: Glance) -> tuple[int, int, str]:
-    """Of those that are as bad, the one where most partitions stand still; else by name, so that rows keep still."""
+    """Return a sort key that orders clusters by health, then by most unavailable partitions.
+
+    Ties are ordered by name, so that rows do not move around.
+    """
     effect = None if glance.worst is None else glance.worst.effect
     return glance.health, 0 if effect is None else -(effect.offline + effect.refuse_writes), glance.name

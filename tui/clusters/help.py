@@ -1,4 +1,4 @@
-"""What the list of all clusters says, and its keys."""
+"""The help dialog of the cluster list."""
 
 from __future__ import annotations
 
@@ -31,6 +31,7 @@ _KEYS: Final = {
 
 
 def clusters_help() -> Notice:
+    """Build the dialog that explains the list's health symbols and keys."""
     signs = (line(SIGNS[health], f"      {words}") for health, words in _MEANINGS.items())
     keys = (line(Run(f"{key:<7}", Tone.KEY), words) for key, words in _KEYS.items())
     return Notice("Help", "All clusters, worst first. This list is read-only.", (*signs, (), *keys))

@@ -1,4 +1,4 @@
-"""The clusters of the list: the profiles of `config.toml`, and those that were opened by an address."""
+"""The clusters in the list: the profiles in `config.toml`, and any clusters that were opened by address."""
 
 from __future__ import annotations
 
@@ -15,29 +15,32 @@ from ktui.tui.profiles.profile import Profile
 
 
 class KnownClusters:
-    """Lives as long as the program, through the list and the consoles that are opened from it."""
+    """The registry of monitored clusters. It lives as long as the program, across the list and the consoles
+    opened from it.
+    """
 
     def __init__(self, config: Config, *, is_read_only: bool = False) -> None:
-        """`is_read_only`: as `--read-only` says, the one option that is about all of them."""
+        """Create an empty registry. `is_read_only` is `--read-only`, the only option that applies to all clusters."""
         self.config = config
         self.by_name: dict[str, WatchedCluster] = {}
         self.on_news: Callable[[], None] = lambda: None
-        """Is called on any thread when one is better or worse than it was."""
+        """The callback for a change in any cluster's health. It can be called on any thread."""
         self._is_read_only = is_read_only
         self._hidden: set[str] = set()
         self._passing: set[str] = set()
-        """Those that stay only until another one is opened."""
+        """The clusters that stay in the list only until another cluster is opened."""
 
     @property
     def left_out(self) -> list[str]:
-        """Profiles that are not asked."""
+        """Return the names of the profiles that are not being polled."""
         return [name for name in self.config.profiles if name not in self.by_name]
 
     def glances(self, now: float) -> list[Glance]:
+        """Return the current summary of every cluster."""
         return [cluster.glance(now) for cluster in self.by_name.values()]
 
     def follow(self, config: Config) -> None:
-        """Begin to ask what is new in the file or has changed there, and stop asking what is gone."""
+        """Start polling the profiles that are new or changed in `config`, and stop polling those that were removed."""
         self.config = config
         for name, cluster in list(self.by_name.items()):
             now = self._profile(name)
@@ -48,22 +51,26 @@ class KnownClusters:
                 self._add(name, self._profile(name)).open()
 
     def add(self, config: Config, target: ConnectionConfig) -> None:
-        """A profile that was just made, with the password that was typed for it."""
+        """Start polling a newly created profile, using `target`, which holds the password that the user entered."""
         self.config, name = config, str(target.name)
         self._add(name, self._profile(name)).ask(Feed(target))
 
     def hide(self, name: str) -> None:
-        """For as long as the program runs."""
+        """Stop polling a cluster, and hide it until the program exits."""
         self._hidden.add(name)
         self._remove(name)
 
     def feed_of(self, target: ConnectionConfig) -> Feed | None:
-        """The one that asks this very target."""
+        """Return the feed whose connection config equals `target`, or None."""
         feeds = filter(None, (cluster.feed for cluster in self.by_name.values()))
         return next((one for one in feeds if one.cluster.target == target), None)
 
     def lend(self, feed: Feed, address: str, *, has_options: bool = False) -> WatchedCluster:
-        """A console is opened on this feed. `has_options`: some were typed for it, which end with the visit."""
+        """Hand a feed over to a console and return its cluster, adding the cluster to the list if necessary.
+
+        `has_options` means that command-line options were given for this cluster. They apply only to this
+        visit.
+        """
         cluster = next((one for one in self.by_name.values() if one.feed is feed), None)
         if cluster is None:
             target = feed.cluster.target
@@ -83,7 +90,7 @@ class KnownClusters:
         return cluster
 
     def stop(self, limit_s: float = 1.0) -> None:
-        """All at once."""
+        """Close all clusters in parallel, waiting up to `limit_s` seconds for each."""
         closing = [
             threading.Thread(target=cluster.close, args=(limit_s,), daemon=True)
             for cluster in self.by_name.values()
@@ -94,29 +101,37 @@ class KnownClusters:
             thread.join()
 
     def _profile(self, name: str) -> Profile | None:
+        """Return the named profile with `--read-only` applied, or None if it does not exist."""
         profile = self.config.profiles.get(name)
         return replace(profile, is_read_only=True) if profile and self._is_read_only else profile
 
     def _add(self, name: str, profile: Profile | None) -> WatchedCluster:
+        """Register and return a new cluster without opening it, and update every cluster's count of the list."""
         cluster = self.by_name[name] = WatchedCluster(name, profile, self._tell)
         for each in self.by_name.values():
             each.among = len(self.by_name)
         return cluster
 
     def _tell(self) -> None:
+        """Call the current `on_news` callback."""
         self.on_news()
 
     def _remove(self, name: str) -> None:
+        """Remove a cluster from the list and close its feed."""
         self._passing.discard(name)
         self.by_name.pop(name).close()
 
 
 def _addresses(where: Profile | ConnectionConfig) -> tuple[object, ...]:
+    """Return the broker, controller and ZooKeeper addresses of a profile or connection config."""
     return where.bootstrap_servers, where.bootstrap_controllers, where.zookeeper
 
 
 def _settings(profile: Profile) -> tuple[object, ...]:
-    """Without the text of the whole file, which its tables hold to name lines."""
+    """Return a profile's settings in a form that can be compared across reloads.
+
+    This omits the text of the whole file, which the profile's tables keep in order to report line numbers.
+    """
     tables = (profile.client, profile.controller_client, *profile.alerts)
     bare = replace(profile, client=None, controller_client=None, alerts=())
     return bare, *(table and table.values for table in tables)

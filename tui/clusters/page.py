@@ -1,4 +1,4 @@
-"""The whole screen as lines, for any size: the table, the last day, and the panels."""
+"""The layout of the cluster list as lines for any screen size: the table, the 24-hour bars and the panels."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, cut_start, fit, fit_line
 
 TOP: Final = 3
-"""The title, a blank line, and the titles of the columns."""
+"""The number of rows above the table: the title, a blank line and the column headings."""
 WIDE: Final = 120
 LEAST_PANEL: Final = 6
 MOST_PANEL: Final = 10
@@ -34,29 +34,31 @@ _DAY_LABEL: Final = "last 24h  "
 
 @frozen
 class Facts:
-    """All that the page is made of."""
+    """All the data from which the cluster list is rendered."""
 
     everything: Sequence[Glance]
     shown: Sequence[Glance]
-    """Those that the filter leaves, in their order."""
+    """The clusters that match the filter, in display order."""
     selected: str | None
     now: float
     times: Times
     key: KeyOf
-    """The keys of a console."""
+    """A function that returns the console's key for a command."""
     remarks: Sequence[str] = ()
-    """Beside the title: the filter, the order, what is left out."""
+    """The notes next to the title: the filter, the sort order and the number of hidden clusters."""
 
 
 class PageLine(NamedTuple):
+    """One rendered line of the cluster list."""
+
     line: Line = ()
     cluster: str | None = None
-    """The one whose row it is."""
+    """The name of the cluster whose row this line belongs to, if any."""
 
 
 @dataclass
 class Scroll:
-    """The first line of the table that is in sight."""
+    """The index of the first visible line of the table."""
 
     top: int = 0
 
@@ -84,6 +86,7 @@ def page(facts: Facts, width: int, height: int, scroll: Scroll) -> list[PageLine
 def _table(
     facts: Facts, names: int, width: int, *, with_day: bool
 ) -> tuple[list[PageLine], tuple[Placed, ...]]:
+    """Return the table's lines and its column layout. An empty table gets a placeholder line."""
     placed = rows.columns(names, width, with_day=with_day)
     table = [
         PageLine(line, glance.name)
@@ -95,7 +98,10 @@ def _table(
 
 
 def _in_sight(table: list[PageLine], selected: str | None, room: int, scroll: Scroll) -> list[PageLine]:
-    """With all lines of the selected one; the last line tells of those that are out of sight."""
+    """Return the table lines that fit in `height`, scrolling so that the selected cluster is fully visible.
+
+    If the table does not fit, the last line counts the clusters above and below.
+    """
     if len(table) <= room:
         scroll.top = 0
         return table
@@ -112,7 +118,7 @@ def _in_sight(table: list[PageLine], selected: str | None, room: int, scroll: Sc
 
 
 def _title(facts: Facts, width: int) -> Line:
-    """The counts are of all clusters, whatever the filter says."""
+    """Return the title line with the health counts and the time. The counts ignore the filter."""
     everything = facts.everything
     left: Line = (Run(counted(len(everything), "cluster"), Tone.TITLE),)
     left += tuple(Run(f"   {remark}", Tone.MUTED) for remark in facts.remarks)
@@ -131,6 +137,7 @@ def _title(facts: Facts, width: int) -> Line:
 
 
 def _days(facts: Facts, names: int, width: int) -> Iterator[Line]:
+    """Yield the "Last 24 hours" section: a heading, a bar for each cluster and the hour labels."""
     cells = max(1, width - rows.GUTTER - names - 3)
     yield ()
     yield _head(
@@ -144,6 +151,7 @@ def _days(facts: Facts, names: int, width: int) -> Iterator[Line]:
 
 
 def _panels(facts: Facts, width: int, height: int, *, with_day: bool) -> list[Line]:
+    """Render the selected cluster's panel and, on a wide screen, the panel of the other clusters next to it."""
     glance = next((one for one in facts.shown if one.name == facts.selected), None)
     if glance is None:
         return []
@@ -167,11 +175,13 @@ def _panels(facts: Facts, width: int, height: int, *, with_day: bool) -> list[Li
 
 
 def _head(placed: PlacedPanel) -> Line:
+    """Return the top line of a panel, with its title."""
     start, title, rest = head_line(placed)
     return (*start, Run(" "), *title, Run(" "), *rest)
 
 
 def _drawn(placed: PlacedPanel) -> Iterator[Line]:
+    """Yield the lines of a panel: its heading, its rows and, if it is boxed, its borders."""
     side = (Run("│", placed.panel.tone),) if placed.is_boxed else ()
     yield _head(placed)
     for row in range(placed.row_count):

@@ -1,4 +1,4 @@
-"""The table of all clusters: its columns, and one or two lines for each cluster."""
+"""The table of all clusters: its columns, and the one or two lines for each cluster."""
 
 from __future__ import annotations
 
@@ -24,18 +24,22 @@ from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone
 from ktui.widgets.text.fitting import cut_start, fit_line, text_width
 
 GUTTER: Final = 3
-"""The mark of the selected one, the sign, and a blank."""
+"""The width of the left margin, which holds the selection mark, the health symbol and a space."""
 DAY_CELLS: Final = 24
 _SPARK_CELLS: Final = 15
 _NOT_KNOWN: Final = Run(UNKNOWN, Tone.MUTED)
 
 
 def name_width(glances: Sequence[Glance], width: int) -> int:
+    """Return the width of the longest cluster name, capped at a fifth of the screen width."""
     return min(max((text_width(safe(one.name)) for one in glances), default=0), width // 5)
 
 
 def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
-    """`with_day`: where there is no room for the days below the table."""
+    """Lay out the table's columns for a screen width. `names` is the width of the cluster names.
+
+    `with_day` adds a column for the 24-hour bar, for screens that have no space for the bars below the table.
+    """
     specs = (
         ColumnSpec("name", "", names + 1),
         ColumnSpec("verdict", "", 40, grow=True, min_width=32, max_width=64),
@@ -53,13 +57,17 @@ def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
 
 
 def header(placed: Sequence[Placed]) -> Line:
+    """Return the line of column headings."""
     return Run(" " * GUTTER), *_line(
         placed, {one.spec.key: Run(one.spec.title, Tone.MUTED) for one in placed}
     )
 
 
 def cluster_lines(glance: Glance, placed: Sequence[Placed], times: Times, now: float) -> list[Line]:
-    """The first cell of each is left for the mark of the selected one."""
+    """Return a cluster's table row, and a second line with an explanation if there is one.
+
+    The first cell of each line is reserved for the selection mark.
+    """
     widths = {one.spec.key: one.width for one in placed}
     cells: dict[str, Cell] = {
         **figures(glance),
@@ -78,17 +86,20 @@ def cluster_lines(glance: Glance, placed: Sequence[Placed], times: Times, now: f
 
 
 def _line(placed: Sequence[Placed], cells: Mapping[str, Cell]) -> Line:
+    """Fit each cell to its column and join the cells into one line."""
     runs: list[Run] = []
     for one in placed:
         cell = cells[one.spec.key]
         if one.spec.title.startswith(" ") and isinstance(cell, Run) and cell.text != one.spec.title:
-            cell = Run(f" {cell.text}", cell.tone)  # Words stand off from the number before them.
+            cell = Run(f" {cell.text}", cell.tone)  # Separate text from the number before it.
         runs += (*fit_line(cell, one.width, one.spec.align), Run(" "))
     return tuple(runs[:-1])
 
 
 def figures(glance: Glance) -> Mapping[str, Run]:
-    """By the key of their column. Of a cluster that does not answer only what it is stays known."""
+    """Return a cluster's statistics cells by column key. If it is not responding, only its Kafka version and
+    mode are shown.
+    """
     snapshot = glance.picture.snapshot
     if not glance.is_answering:
         unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _NOT_KNOWN)
@@ -108,6 +119,7 @@ def figures(glance: Glance) -> Mapping[str, Run]:
 
 
 def _quorum(snapshot: ClusterSnapshot) -> Run:
+    """Return the cell that shows how many KRaft voters are caught up, or "lost" if there is no controller."""
     if snapshot.has_no_controller:
         return Run("lost", Tone.BAD)
     if snapshot.mode is Mode.ZOOKEEPER:
@@ -119,6 +131,7 @@ def _quorum(snapshot: ClusterSnapshot) -> Run:
 
 
 def _partitions(snapshot: ClusterSnapshot) -> Run:
+    """Return the cell with the partition count, and with the number of unhealthy partitions if there are any."""
     if not snapshot.knows_topics:
         return _NOT_KNOWN
     health, count = snapshot.topics.health, number(snapshot.topics.partition_count)
@@ -132,6 +145,7 @@ def _partitions(snapshot: ClusterSnapshot) -> Run:
 
 
 def _groups(glance: Glance) -> Run:
+    """Return the cell with the consumer group count, and with the number of groups that have problems."""
     groups, wrong = glance.picture.groups, glance.problems.of(*OF_GROUPS)
     count = number(len(groups.by_name))
     if wrong:
@@ -145,11 +159,12 @@ def _groups(glance: Glance) -> Run:
 
 
 def _some_of(some: int, severity: Severity, count: str) -> Run:
+    """Return a cell such as "3 ▲ of 120", in the color of the severity."""
     return Run(f"{number(some)} {SEVERITY_SIGN[severity]} of {count}", SEVERITY_TONE[severity])
 
 
 def _disk(glance: Glance) -> Run:
-    """The fullest."""
+    """Return the cell with the usage of the cluster's fullest log directory as a percentage."""
     used = [
         1 - one.usable_bytes / one.total_bytes
         for of_broker in glance.picture.snapshot.sizes.directories.values()
@@ -165,6 +180,7 @@ def _disk(glance: Glance) -> Run:
 
 
 def _kafka(snapshot: ClusterSnapshot) -> Run:
+    """Return the cell with the brokers' Kafka version and the metadata mode."""
     if snapshot.mode is Mode.UNKNOWN:
         return _NOT_KNOWN
     versions = {broker.version for broker in snapshot.brokers if broker.version}

@@ -1,4 +1,4 @@
-"""One cluster of the list: its feed, asked slowly while no console is open on it, and what it has shown so far."""
+"""One monitored cluster in the list: its feed, which polls slowly while no console is open on it, and its history."""
 
 from __future__ import annotations
 
@@ -43,14 +43,14 @@ from ktui.tui.text.header import silence
 log = logging.getLogger(__name__)
 
 PERIOD_S: Final = 10.0
-"""How often the list asks what a console asks every second."""
+"""The list's polling interval for data that a console polls every second."""
 CONNECTORS_PACE: Final = 5.0
 GROUPS_ROUND_S: Final = 3.0
-"""For each cluster of the list: reading groups is most of what the list costs."""
+"""The length of a group poll cycle for each cluster in the list. Reading groups is most of the list's cost."""
 FIRST_GROUPS: Final = 200
-"""How many groups are read at the first look; the others are read in turn."""
+"""The number of groups that are read during the initial poll. The others are read in rotation."""
 PATIENCE_S: Final = 3.0
-"""A cluster that has not answered by then is shown as silent, long before a request times out."""
+"""The time after which a cluster is shown as not responding, long before its requests time out."""
 MINUTES: Final = 60
 NO_ANSWER: Final = "not responding"
 REFUSES_LOGIN: Final = "authentication failed"
@@ -58,17 +58,20 @@ _AWAY: Final = (Health.SILENT, Health.NEEDS_LOGIN)
 
 
 class WatchedCluster:
-    """Used by the thread of the terminal; `_take` runs on that of the feed."""
+    """A cluster that is monitored in the background for the list, and whose feed a console can borrow.
+
+    The UI thread uses it, except that `_handle_state` runs on the feed's thread.
+    """
 
     def __init__(
         self, name: str, profile: Profile | None, on_news: Callable[[], None] = lambda: None
     ) -> None:
-        """`on_news` is called on any thread when the cluster is better or worse than it was."""
+        """Create the cluster without connecting. `on_news` is called on any thread when its health changes."""
         self.name = name
         self.profile = profile
         self.feed: Feed | None = None
         self.among = 1
-        """How many clusters the list has."""
+        """The number of clusters in the list."""
         self._on_news = on_news
         self._seen = Glance(name)
         self._failure: AdapterError | None = None
@@ -83,10 +86,12 @@ class WatchedCluster:
         self._watcher_read_at: float | None = None
         self._turning = threading.Lock()
         self._openings = 0
-        """An opening that ends after a later one began, or after `close`, is thrown away."""
+        """A counter of connection attempts. An attempt is discarded if it finishes after a newer one starts, or
+        after `close`.
+        """
 
     def open(self) -> None:
-        """By its profile, on a thread of its own, and without a question to anybody."""
+        """Connect with the cluster's profile on a background thread, without prompting the user."""
         if self.profile is not None:
             self._openings += 1
             self._failure, self._began_at = None, time.monotonic()
@@ -95,11 +100,12 @@ class WatchedCluster:
             threading.Thread(target=work, name=f"open {self.name}", daemon=True).start()
 
     def _open(self, profile: Profile, opening: int) -> None:
+        """Create and start the feed unless a newer attempt has begun. Save any error for display."""
         try:
             feed = Feed(unattended_target(profile))
         except AdapterError as error:
             self._failure = error
-        except Exception as error:  # On this thread it would be printed over the screen.
+        except Exception as error:  # An uncaught error on this thread would print over the screen.
             log.exception("%s could not be opened", self.name)
             self._failure = AdapterError(f"unexpected {type(error).__name__}; see the log")
         else:
@@ -109,17 +115,18 @@ class WatchedCluster:
         self._on_news()
 
     def ask(self, feed: Feed) -> None:
-        """Start this feed and follow it."""
+        """Attach to a feed and start it."""
         self._follow(feed)
         feed.start(lambda picture: None)
 
     def _follow(self, feed: Feed) -> None:
+        """Make `feed` this cluster's feed, and subscribe to its states."""
         self.feed, self._failure, self._began_at = feed, None, time.monotonic()
         self._answered_at, self._is_slow, self._wanted = None, False, NOTHING
         feed.witness = partial(self._take, feed)
 
         async def keep_the_day(cluster: Cluster) -> None:
-            """Of a cluster that is silent no picture comes."""
+            """Update the history periodically, because an unresponsive cluster publishes no new states."""
             while True:
                 await asyncio.sleep(WRITTEN_S)
                 self._take(feed, cluster.pictures.picture)
@@ -127,7 +134,7 @@ class WatchedCluster:
         feed.submit(keep_the_day)
 
     def lend(self, feed: Feed) -> None:
-        """A console is opened on this feed, which may be a new one."""
+        """Hand a feed over to a console, which polls at the full rate. A new feed replaces the current one."""
         with self._turning:
             self._is_lent = True
         if feed is not self.feed:
@@ -139,12 +146,13 @@ class WatchedCluster:
             feed.pace(1.0)
 
             async def as_usual(cluster: Cluster) -> None:
+                """Restore the console's poll cycle for groups."""
                 _read_groups_in(cluster, LEAST_ROUND_S)
 
             feed.submit(as_usual)
 
     def take_back(self) -> None:
-        """The console was left: nothing is in sight any more, and what was unlocked there is locked again."""
+        """Take the feed back from a closed console: clear its visible topics and groups, and lock changes again."""
         feed = self.feed
         assert feed is not None
         target = feed.cluster.target
@@ -160,12 +168,16 @@ class WatchedCluster:
         feed.start(lambda picture: None)
 
         async def take_newest(cluster: Cluster) -> None:
+            """Update the summary from the latest cluster state."""
             self._take(feed, cluster.pictures.picture)
 
         feed.submit(take_newest)
 
     def ask_again(self, *, with_login: bool) -> None:
-        """`with_login`: also one that was refused, or whose secret could not be had."""
+        """Poll the cluster now.
+
+        With `with_login`, also retry authentication that was rejected, or whose secret could not be obtained.
+        """
         if (feed := self.feed) is not None:
             if with_login:
                 feed.wish()
@@ -174,15 +186,17 @@ class WatchedCluster:
             self.open()
 
     def close(self, limit_s: float = 0.0) -> None:
+        """Stop the feed, waiting up to `limit_s` seconds, and discard any connection attempt in progress."""
         with self._turning:
             self._openings += 1
             feed, self.feed = self.feed, None
         if feed is not None:
             feed.stop(limit_s)
 
-    # What the feed tells
+    # Feed updates
 
     def _take(self, feed: Feed, picture: ClusterPicture) -> None:
+        """Update the summary and history from a new cluster state, adjust the polling rate and report health changes."""
         if feed is not self.feed:
             return
         now, before = time.time(), self._seen
@@ -206,11 +220,16 @@ class WatchedCluster:
             self._on_news()
 
     def _was_never_let_in(self, feed: Feed) -> bool:
-        """Such a login is not tried again by itself: many profiles may share an account, which refusals lock."""
+        """Return whether authentication was rejected before the cluster ever responded, with no console open.
+
+        Such credentials are not retried automatically, because many profiles may share an account that failures
+        would lock.
+        """
         is_refused = isinstance(feed.cluster.poll.last_error(), LoginRefused)
         return is_refused and feed.heard_at() is None and self.profile is not None and not self._is_lent
 
     def _give_up(self, feed: Feed) -> None:
+        """Stop the feed after rejected authentication, and save the error for display."""
         with self._turning:
             if feed is self.feed and not self._is_lent:
                 self._failure, self.feed = feed.cluster.poll.last_error(), None
@@ -218,6 +237,7 @@ class WatchedCluster:
         self._on_news()
 
     def _hour(self, seen: Glance, now: float) -> tuple[float | None, ...]:
+        """Record the current message rate, and return the rate for each minute of the last hour."""
         minute = int(now // 60)
         rate = written(seen.picture.rates).by_applications if seen.is_answering else None
         if rate is not None:
@@ -229,7 +249,7 @@ class WatchedCluster:
         return tuple(self._minutes.get(at) for at in shown if at >= first)
 
     def _look_first(self, feed: Feed, seen: Glance) -> None:
-        """At the pace of a console and with the groups in sight, until all is known once; slowly from then on."""
+        """Poll at a console's rate and load the first groups until everything has been read once, then slow down."""
         picture, now = seen.picture, time.monotonic()
         if seen.health is Health.CONNECTING:
             return
@@ -243,10 +263,12 @@ class WatchedCluster:
             self._is_slow = True
             _slow_down(feed.cluster, self.among)
 
-    # What the list shows
+    # Summary for the list
 
     def glance(self, now: float) -> Glance:
-        """`now`: seconds since the epoch."""
+        """Return the cluster's current summary, merged with the `ktui watch` history. `now` is in seconds since
+        the epoch.
+        """
         feed, seen = self.feed, self._seen
         if feed is not None:
             seen = _judged(seen, feed)
@@ -259,6 +281,7 @@ class WatchedCluster:
         return with_watcher(seen, self._watchers_day(), now)
 
     def _guard(self) -> str:
+        """Return a label such as "read-only" or "changes locked", or an empty string if there is no protection."""
         if (feed := self.feed) is None:
             return ""
         target = feed.cluster.target
@@ -269,6 +292,7 @@ class WatchedCluster:
         return "changes UNLOCKED" if replace(target, allows_writes=False).is_locked else ""
 
     def _watchers_day(self) -> Day:
+        """Return the 24-hour history that `ktui watch` recorded, rereading it periodically."""
         now = time.monotonic()
         is_due = self._watcher_read_at is None or now - self._watcher_read_at >= WRITTEN_S / 3
         if self.profile is not None and is_due:
@@ -277,7 +301,9 @@ class WatchedCluster:
 
     @property
     def target(self) -> ConnectionConfig | None:
-        """With which a console can be opened at once; None: somebody has to log in first."""
+        """Return the connection config with which a console can open immediately, or None if the user must log
+        in first.
+        """
         if (feed := self.feed) is None:
             return None
         is_refused = isinstance(feed.cluster.poll.last_error(), LoginRefused)
@@ -285,7 +311,11 @@ class WatchedCluster:
 
 
 def _slow_down(cluster: Cluster, among: int) -> None:
-    """On the feed's thread. Groups that look well take turns as those of one large cluster do; late ones as ever."""
+    """Switch a cluster to the list's slow polling. Call this on the feed's thread.
+
+    Healthy groups are polled in rotation, as if all clusters were one large cluster. Lagging groups are polled
+    as usual.
+    """
     cluster.set_pace(PERIOD_S)
     cluster.groups.pace = 1.0
     _read_groups_in(cluster, min(max(GROUPS_ROUND_S * among, LEAST_ROUND_S), ROUND_S))
@@ -294,11 +324,13 @@ def _slow_down(cluster: Cluster, among: int) -> None:
 
 
 def _read_groups_in(cluster: Cluster, round_s: float) -> None:
+    """Set the minimum duration of one poll cycle over the cluster's groups."""
     cluster.groups.rounds.least_s = round_s
     cluster.groups.idle_step_s = IDLE_STEP_S * round_s / LEAST_ROUND_S
 
 
 def _not_read(groups: GroupsView) -> Wanted:
+    """Return what the initial poll still needs: the group list, or those of the first groups that have not been read."""
     if not groups.is_listed:
         return Wanted(has_list=True)
     first = islice(groups.by_name, FIRST_GROUPS)
@@ -306,7 +338,7 @@ def _not_read(groups: GroupsView) -> Wanted:
 
 
 def _judged(seen: Glance, feed: Feed) -> Glance:
-    """By its picture, and by whether that is still the present."""
+    """Return the summary with its health derived from its problems and from whether the feed is still responding."""
     snapshot, via = seen.picture.snapshot, feed.cluster.target.via
     error, heard_at = feed.cluster.poll.last_error(), feed.heard_at()
     if error is not None and via is not None and via.needs_person:
@@ -316,7 +348,7 @@ def _judged(seen: Glance, feed: Feed) -> Glance:
         if isinstance(error, LoginRefused | WrongCluster):
             trouble = REFUSES_LOGIN if isinstance(error, LoginRefused) else "wrong cluster"
         return _silent(seen, feed.last_error() or str(error), trouble)
-    if snapshot.is_unanswered:  # It answers again, and the picture of that is being made.
+    if snapshot.is_unanswered:  # The cluster responds again, but its new state is not ready yet.
         return replace(seen, is_answering=False)
     if (fault := snapshot.listener_fault) is not None:
         return _silent(seen, fault.reason, what(next(unreachable(snapshot))))
@@ -329,10 +361,14 @@ def _judged(seen: Glance, feed: Feed) -> Glance:
 
 
 def _silent(seen: Glance, reason: str, trouble: str = NO_ANSWER) -> Glance:
+    """Return the summary marked as not responding, with the given reason."""
     return replace(seen, health=Health.SILENT, is_answering=False, trouble=trouble, reason=reason)
 
 
 def _not_opened(seen: Glance, error: AdapterError) -> Glance:
+    """Return the summary marked as failed authentication, required authentication or an invalid profile,
+    depending on `error`.
+    """
     if isinstance(error, LoginRefused):
         return _silent(seen, with_advice(error), REFUSES_LOGIN)
     is_login = isinstance(error, NeedsLogin)

@@ -1,4 +1,4 @@
-"""A cluster in one verdict: what, since when, and what it means."""
+"""The text of a cluster's status in the list: its state, how long that has lasted, and its impact."""
 
 from __future__ import annotations
 
@@ -27,11 +27,14 @@ SIGNS: Final = {
 }
 LOGS_IN: Final = "press enter to log in"
 _WORTH_TELLING_S: Final = 60.0
-"""A state that was there at the first look gets a duration only after this long."""
+"""The time for which a state that existed at the first poll must last before its duration is shown."""
 
 
 def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
-    """`broker 4 is missing for 12m`; a name in it is cut before the time is."""
+    """Return a cluster's one-line status with its duration, such as `broker 4 is missing (12m)`.
+
+    A name in the status is truncated before the duration is.
+    """
     tone, lasts = SIGNS[glance.health].tone, _lasts(glance, times, now)
     if glance.told is not None:
         return Run(safe(glance.told.summary or "problem reported"), tone), Run(lasts, tone)
@@ -52,7 +55,10 @@ def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
 
 
 def _lasts(glance: Glance, times: Times, now: float) -> str:
-    """With a + where it was so already when somebody looked first."""
+    """Return a suffix such as " for 2h" that says how long the cluster's state has lasted, or an empty string.
+
+    A `+` means that the state already existed at the first poll.
+    """
     since, is_at_least = since_of(glance, now)
     if since is None or (is_at_least and now - since < _WORTH_TELLING_S):
         return ""
@@ -65,7 +71,7 @@ def _lasts(glance: Glance, times: Times, now: float) -> str:
 
 
 def meaning(glance: Glance) -> str:
-    """The line below the verdict; empty for a cluster that is well."""
+    """Return the explanation that goes below a cluster's status, or an empty string if the cluster is healthy."""
     if glance.told is not None:
         return "reported by ktui watch" + (f"; {LOGS_IN}" if glance.trouble == NEEDS_LOGIN else "")
     if glance.worst is None:
@@ -77,7 +83,9 @@ def meaning(glance: Glance) -> str:
 
 
 def last_seen(glance: Glance, times: Times, now: float) -> str:
-    """Of a cluster that does not answer now; empty: nobody has seen it."""
+    """Return a sentence with the last known state of an unresponsive cluster, or an empty string if it was
+    never seen.
+    """
     known = [
         one for day in (glance.day, glance.watcher) for one in day.stretches if one.state is not State.BLIND
     ]
