@@ -40,32 +40,37 @@ def day_bar(glance: Glance, now: float, width: int) -> Line:
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1
     states: list[State | None] = [None] * width
-    well_s, well_until = [0.0] * width, 0.0
-    for since, until, state in sorted(_stretches(glance, now)):
+    healthy_s, healthy_until = [0.0] * width, 0.0
+    for since, until, state in sorted(_health_intervals(glance, now)):
         begin, end = max(since, now - DAY_S), min(until, now)
         for cell in range(max(0, int(begin // step_s) - first), int(end // step_s) - first + 1):
             states[cell] = max(states[cell], state, key=_WEIGHT.__getitem__)
             if state is State.WELL:  # Count time that both histories cover only once.
-                opens = (first + cell) * step_s
-                well_s[cell] += max(0.0, min(end, opens + step_s) - max(begin, opens, well_until))
-        well_until = max(well_until, end) if state is State.WELL else well_until
-    for cell, seen_s in enumerate(well_s):
-        if states[cell] is State.WELL and min(step_s, now - (first + cell) * step_s) - seen_s > GAP_S:
+                cell_start = (first + cell) * step_s
+                healthy_s[cell] += max(
+                    0.0, min(end, cell_start + step_s) - max(begin, cell_start, healthy_until)
+                )
+        healthy_until = max(healthy_until, end) if state is State.WELL else healthy_until
+    for cell, observed_s in enumerate(healthy_s):
+        if states[cell] is State.WELL and min(step_s, now - (first + cell) * step_s) - observed_s > GAP_S:
             states[cell] = State.PARTLY_KNOWN
     return tuple(
         Run(_CELLS[state].text * len(list(same)), _CELLS[state].tone) for state, same in groupby(states)
     )
 
 
-def _stretches(glance: Glance, now: float) -> Iterator[tuple[float, float, State]]:
+def _health_intervals(summary: Glance, now: float) -> Iterator[tuple[float, float, State]]:
     """Yield `(start, end, state)` for the histories of `ktui watch` and of this list, and for the current worst
     problem.
     """
-    for day in (glance.watcher, glance.day):
+    for day in (summary.watcher, summary.day):
         current = day.current(now)
-        yield from ((one.since, now if one is current else one.until, one.state) for one in day.stretches)
+        yield from (
+            (stretch.since, now if stretch is current else stretch.until, stretch.state)
+            for stretch in day.stretches
+        )
     # The cluster may report that a problem began before either history did.
-    worst = glance.worst
+    worst = summary.worst
     if worst is not None and worst.since is not None:
         yield worst.since, now, State.RED if worst.severity is Severity.RED else State.AMBER
 
@@ -74,10 +79,12 @@ def hours(times: Times, now: float, width: int) -> str:
     """Return the line of time labels that goes below a day bar of this width."""
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1
-    every = next(count for count in (3, 6, 12, 24) if count * 3600 / step_s >= _LABEL_CELLS or count == 24)
+    label_interval_h = next(
+        count for count in (3, 6, 12, 24) if count * 3600 / step_s >= _LABEL_CELLS or count == 24
+    )
     text = ""
     for cell in range(width - len("00:00") + 1):
-        before, after = (times.moment((first + at) * step_s - 0.001).hour for at in (cell, cell + 1))
-        if before // every != after // every:
-            text = f"{text:<{cell}}{after // every * every:02}:00"
+        before, after = (times.moment((first + edge) * step_s - 0.001).hour for edge in (cell, cell + 1))
+        if before // label_interval_h != after // label_interval_h:
+            text = f"{text:<{cell}}{after // label_interval_h * label_interval_h:02}:00"
     return text

@@ -30,65 +30,65 @@ def cluster_panel(
     about = ", ".join(filter(None, (safe(glance.environment or ""), glance.guard)))
     head = (Run(safe(glance.name), Tone.TITLE), Run(f"   {about}" if about else "", Tone.ACCENT))
     notes = (Run(LOGS_IN if glance.health is Health.NEEDS_LOGIN else "press enter to open", Tone.MUTED),)
-    step = _step(glance, key)
-    last = [*((day,) if day else ()), *(((Run("Next: ", Tone.TITLE), *step),) if step else ())]
-    room = max(0, rows - len(last))
+    step = _next_step_line(glance, key)
+    footer = [*((day,) if day else ()), *(((Run("Next: ", Tone.TITLE), *step),) if step else ())]
+    body_rows = max(0, rows - len(footer))
     if glance.is_answering:
-        told = [_figures(glance), *_wrong(glance, room // 2)]
-        told += _happened(glance, times, now, room - len(told))
+        body = [_figures_line(glance), *_other_problem_lines(glance, body_rows // 2)]
+        body += _recent_event_lines(glance, times, now, body_rows - len(body))
     else:
-        sentences = (safe(glance.reason), last_seen(glance, times, now))
-        told = [part for sentence in sentences if sentence for part in wrap_line((Run(sentence),), width)]
-    return Panel(head, notes, tuple(map(PanelRow, [*told[:room], *last])))
+        messages = (safe(glance.reason), last_seen(glance, times, now))
+        body = [part for message in messages if message for part in wrap_line((Run(message),), width)]
+    return Panel(head, notes, tuple(map(PanelRow, [*body[:body_rows], *footer])))
 
 
-def _figures(glance: Glance) -> Line:
+def _figures_line(summary: Glance) -> Line:
     """Return a line with the figures that a narrow table omits: quorum, partitions, disk and Kafka version."""
-    told = figures(glance)
+    cells = figures(summary)
     runs: list[Run] = []
     for name in ("quorum", "partitions", "disk"):
-        runs += (Run(f"{name} ", Tone.MUTED), told[name], Run("   "))
-    return (*runs, told["kafka"])
+        runs += (Run(f"{name} ", Tone.MUTED), cells[name], Run("   "))
+    return (*runs, cells["kafka"])
 
 
-def _wrong(glance: Glance, most: int) -> list[Line]:
+def _other_problem_lines(summary: Glance, limit: int) -> list[Line]:
     """Return up to `limit` lines for unknown checks and for all problems except the worst, which the cluster's
     row shows.
     """
-    lines = [_problem(problem) for problem in glance.problems.wrong[1 : 1 + most]]
-    if glance.problems.not_known:
-        lines.append((Run(f"Unknown: {gaps(glance.problems)}", Tone.MUTED),))
-    return lines[:most]
+    lines = [_problem_line(problem) for problem in summary.problems.wrong[1 : 1 + limit]]
+    if summary.problems.not_known:
+        lines.append((Run(f"Unknown: {gaps(summary.problems)}", Tone.MUTED),))
+    return lines[:limit]
 
 
-def _problem(problem: Problem) -> Line:
+def _problem_line(problem: Problem) -> Line:
     """Return a line with a problem's severity symbol, title and impact."""
-    named = Run(f"{SEVERITY_SIGN[problem.severity]} {what(problem)}", SEVERITY_TONE[problem.severity])
-    return named, Run(f"   {short_effect(problem.effect)}")
+    heading = Run(f"{SEVERITY_SIGN[problem.severity]} {what(problem)}", SEVERITY_TONE[problem.severity])
+    return heading, Run(f"   {short_effect(problem.effect)}")
 
 
-def _happened(glance: Glance, times: Times, now: float, most: int) -> Iterator[Line]:
+def _recent_event_lines(summary: Glance, times: Times, now: float, limit: int) -> Iterator[Line]:
     """Yield a line for each of the cluster's last `limit` event groups, or a note that there were no events."""
-    timeline = glance.picture.timeline
-    if most > 0 and not timeline.stories and timeline.since is not None:
+    timeline = summary.picture.timeline
+    if limit > 0 and not timeline.stories and timeline.since is not None:
         yield (Run(f"No events since {times.short(timeline.since, now)}.", Tone.MUTED),)
-    for story in timeline.stories[-most:] if most > 0 else ():
-        then = ", ".join(filter(None, (consequences(story), outcome(story, now))))
-        at = Run(f"{times.short(story.started_at, now):<10}", Tone.MUTED)
-        yield at, Run(title(story), story_tone(story)), Run(f"   {then}" if then else "")
+    for story in timeline.stories[-limit:] if limit > 0 else ():
+        effects = ", ".join(filter(None, (consequences(story), outcome(story, now))))
+        time_label = Run(f"{times.short(story.started_at, now):<10}", Tone.MUTED)
+        yield time_label, Run(title(story), story_tone(story)), Run(f"   {effects}" if effects else "")
 
 
-def _step(glance: Glance, key: KeyOf) -> Line:
+def _next_step_line(summary: Glance, key: KeyOf) -> Line:
     """Return the suggested next step for a cluster, including the keys that open its console, or an empty line."""
-    worst = glance.worst
-    if glance.told is not None:
+    worst = summary.worst
+    if summary.told is not None:
         return ()
     if worst is not None:
         if worst.next is Act.WAIT or next_step(worst).command is None:
             return next_phrase(worst, key)
         first = (Run("enter", Tone.KEY), Run(", then "), Run(key("problems"), Tone.KEY))
         return first if worst.next is Act.LOOK else (*first, Run(", then "), *next_phrase(worst, key))
-    if glance.health in (Health.SILENT, Health.BAD_PROFILE):
+    if summary.health in (Health.SILENT, Health.BAD_PROFILE):
         return (
             Run("r", Tone.KEY), Run(" to retry, "), Run("e", Tone.KEY), Run(" to edit the profile, "),
             Run("x", Tone.KEY), Run(" to hide"),
@@ -99,14 +99,16 @@ def _step(glance: Glance, key: KeyOf) -> Line:
 def others_panel(others: Sequence[Glance], key: KeyOf, *, size: tuple[int, int], has_watcher: bool) -> Panel:
     """Build the panel with the next step for each of the other clusters, and general hints if they fit."""
     width, rows = size
-    steps = [(safe(one.name), step) for one in others if (step := _step(one, key))]
-    names = min(max((text_width(name) for name, _ in steps), default=0), width // 4)
-    lines: list[Line] = [(Run(f"{fit(name, names)}  ", Tone.TITLE), *step) for name, step in steps][:rows]
+    steps = [(safe(summary.name), step) for summary in others if (step := _next_step_line(summary, key))]
+    name_width = min(max((text_width(name) for name, _ in steps), default=0), width // 4)
+    lines: list[Line] = [(Run(f"{fit(name, name_width)}  ", Tone.TITLE), *step) for name, step in steps][
+        :rows
+    ]
     remarks = ["Each cluster uses its own credentials. This list is read-only."]
     remarks += (
         [] if has_watcher else ["Run ktui watch to keep 24 hours of history while this list is closed."]
     )
-    said = [part for remark in remarks for part in wrap_line((Run(remark, Tone.MUTED),), width)]
-    if len(lines) + len(said) < rows:
-        lines += [*([()] if lines else []), *said]
+    hint_lines = [part for remark in remarks for part in wrap_line((Run(remark, Tone.MUTED),), width)]
+    if len(lines) + len(hint_lines) < rows:
+        lines += [*([()] if lines else []), *hint_lines]
     return Panel((Run("Other clusters", Tone.TITLE),), (), tuple(map(PanelRow, lines)))

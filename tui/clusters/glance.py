@@ -96,18 +96,22 @@ def with_watcher(glance: Glance, watcher: Day, now: float) -> Glance:
     """Add the `ktui watch` history to a summary, and adopt its problem if that is worse than this process can
     see yet.
     """
-    glance, told = replace(glance, watcher=watcher), watcher.current(now)
-    if told is None or told.state not in (State.RED, State.AMBER) or told.key in glance.problems.by_key:
+    glance, reported = replace(glance, watcher=watcher), watcher.current(now)
+    if (
+        reported is None
+        or reported.state not in (State.RED, State.AMBER)
+        or reported.key in glance.problems.by_key
+    ):
         return glance
     if glance.is_answering:
-        seen = glance.day.stretches
-        blind_until = [one.until for one in seen if one.state is State.BLIND]
-        is_early = not seen or now - max(blind_until, default=seen[0].since) < FOUND_OUT_S
-        knows_more = is_early and (told.key or "").partition(":")[0] in OF_GROUPS
+        observed = glance.day.stretches
+        outage_ends = [stretch.until for stretch in observed if stretch.state is State.BLIND]
+        is_early = not observed or now - max(outage_ends, default=observed[0].since) < FOUND_OUT_S
+        knows_more = is_early and (reported.key or "").partition(":")[0] in OF_GROUPS
     else:
         knows_more = glance.health is not Health.SILENT
-    health = Health.RED if told.state is State.RED else Health.AMBER
-    return replace(glance, health=health, told=told) if knows_more and health < glance.health else glance
+    health = Health.RED if reported.state is State.RED else Health.AMBER
+    return replace(glance, health=health, told=reported) if knows_more and health < glance.health else glance
 
 
 def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
@@ -121,14 +125,19 @@ def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
     if worst is not None and not worst.is_at_least:
         return worst.since, False
     key = None if worst is None else worst.key
-    found = [] if worst is None or worst.since is None else [(worst.since, True)]
-    found += filter(None, (began(day, now, state, key) for day in (glance.day, glance.watcher)))
+    candidates = [] if worst is None or worst.since is None else [(worst.since, True)]
+    candidates += filter(None, (began(day, now, state, key) for day in (glance.day, glance.watcher)))
     if worst is None and state is State.WELL:
         # Either history may contain a problem that the other missed.
-        ill = (one for day in (glance.day, glance.watcher) for one in day.stretches[-2:])
-        ended = max((one.until for one in ill if one.state in (State.RED, State.AMBER)), default=0.0)
-        found = [(since, is_open) if since >= ended else (ended, False) for since, is_open in found]
-    return min(found, default=(None, True))
+        recent = (stretch for day in (glance.day, glance.watcher) for stretch in day.stretches[-2:])
+        ended = max(
+            (stretch.until for stretch in recent if stretch.state in (State.RED, State.AMBER)), default=0.0
+        )
+        candidates = [
+            (since, is_lower_bound) if since >= ended else (ended, False)
+            for since, is_lower_bound in candidates
+        ]
+    return min(candidates, default=(None, True))
 
 
 def began(day: Day, now: float, state: State | None, key: str | None) -> tuple[float, bool] | None:
@@ -143,8 +152,8 @@ def began(day: Day, now: float, state: State | None, key: str | None) -> tuple[f
     before = day.stretches[-2] if len(day.stretches) > 1 else None
     if before is None or before.until < last.since:
         return last.since, True
-    was_well = before.state is State.WELL and before.until - before.since > FIRST_LOOK_S
-    return last.since, key is not None and not was_well
+    was_healthy = before.state is State.WELL and before.until - before.since > FIRST_LOOK_S
+    return last.since, key is not None and not was_healthy
 
 
 def worst_first(glance: Glance) -> tuple[int, int, str]:

@@ -32,6 +32,6 @@ _KEYS: Final = {
 
 def clusters_help() -> Notice:
     """Build the dialog that explains the list's health symbols and keys."""
-    signs = (line(SIGNS[health], f"      {words}") for health, words in _MEANINGS.items())
-    keys = (line(Run(f"{key:<7}", Tone.KEY), words) for key, words in _KEYS.items())
-    return Notice("Help", "All clusters, worst first. This list is read-only.", (*signs, (), *keys))
+    symbols = (line(SIGNS[health], f"      {description}") for health, description in _MEANINGS.items())
+    keys = (line(Run(f"{key:<7}", Tone.KEY), description) for key, description in _KEYS.items())
+    return Notice("Help", "All clusters, worst first. This list is read-only.", (*symbols, (), *keys))

@@ -27,7 +27,7 @@ class KnownClusters:
         """The callback for a change in any cluster's health. It can be called on any thread."""
         self._is_read_only = is_read_only
         self._hidden: set[str] = set()
-        self._passing: set[str] = set()
+        self._temporary: set[str] = set()
         """The clusters that stay in the list only until another cluster is opened."""
 
     @property
@@ -43,8 +43,10 @@ class KnownClusters:
         """Start polling the profiles that are new or changed in `config`, and stop polling those that were removed."""
         self.config = config
         for name, cluster in list(self.by_name.items()):
-            now = self._profile(name)
-            if cluster.profile is not None and (now is None or _settings(now) != _settings(cluster.profile)):
+            current = self._profile(name)
+            if cluster.profile is not None and (
+                current is None or _comparable_settings(current) != _comparable_settings(cluster.profile)
+            ):
                 self._remove(name)
         for name, profile in config.profiles.items():
             if profile.is_in_all_clusters and name not in self.by_name and name not in self._hidden:
@@ -63,7 +65,7 @@ class KnownClusters:
     def feed_of(self, target: ConnectionConfig) -> Feed | None:
         """Return the feed whose connection config equals `target`, or None."""
         feeds = filter(None, (cluster.feed for cluster in self.by_name.values()))
-        return next((one for one in feeds if one.cluster.target == target), None)
+        return next((feed for feed in feeds if feed.cluster.target == target), None)
 
     def lend(self, feed: Feed, address: str, *, has_options: bool = False) -> WatchedCluster:
         """Hand a feed over to a console and return its cluster, adding the cluster to the list if necessary.
@@ -71,20 +73,20 @@ class KnownClusters:
         `has_options` means that command-line options were given for this cluster. They apply only to this
         visit.
         """
-        cluster = next((one for one in self.by_name.values() if one.feed is feed), None)
+        cluster = next((candidate for candidate in self.by_name.values() if candidate.feed is feed), None)
         if cluster is None:
             target = feed.cluster.target
             profile = self._profile(target.name or "")
             if profile is not None and _addresses(profile) == _addresses(target):
                 name = profile.name
-                is_passing = has_options or not profile.is_in_all_clusters
+                is_temporary = has_options or not profile.is_in_all_clusters
             else:
                 name, profile = address if target.name is None else f"{target.name} at {address}", None
-                is_passing = target.allows_writes and has_options
-            if is_passing:
-                self._passing.add(name)
+                is_temporary = target.allows_writes and has_options
+            if is_temporary:
+                self._temporary.add(name)
             cluster = self.by_name.get(name) or self._add(name, profile)
-        for name in self._passing - {cluster.name}:
+        for name in self._temporary - {cluster.name}:
             self._remove(name)
         cluster.lend(feed)
         return cluster
@@ -107,27 +109,27 @@ class KnownClusters:
 
     def _add(self, name: str, profile: Profile | None) -> WatchedCluster:
         """Register and return a new cluster without opening it, and update every cluster's count of the list."""
-        cluster = self.by_name[name] = WatchedCluster(name, profile, self._tell)
-        for each in self.by_name.values():
-            each.among = len(self.by_name)
+        cluster = self.by_name[name] = WatchedCluster(name, profile, self._notify)
+        for other in self.by_name.values():
+            other.among = len(self.by_name)
         return cluster
 
-    def _tell(self) -> None:
+    def _notify(self) -> None:
         """Call the current `on_news` callback."""
         self.on_news()
 
     def _remove(self, name: str) -> None:
         """Remove a cluster from the list and close its feed."""
-        self._passing.discard(name)
+        self._temporary.discard(name)
         self.by_name.pop(name).close()
 
 
-def _addresses(where: Profile | ConnectionConfig) -> tuple[object, ...]:
+def _addresses(source: Profile | ConnectionConfig) -> tuple[object, ...]:
     """Return the broker, controller and ZooKeeper addresses of a profile or connection config."""
-    return where.bootstrap_servers, where.bootstrap_controllers, where.zookeeper
+    return source.bootstrap_servers, source.bootstrap_controllers, source.zookeeper
 
 
-def _settings(profile: Profile) -> tuple[object, ...]:
+def _comparable_settings(profile: Profile) -> tuple[object, ...]:
     """Return a profile's settings in a form that can be compared across reloads.
 
     This omits the text of the whole file, which the profile's tables keep in order to report line numbers.

@@ -28,7 +28,7 @@ TOP: Final = 3
 WIDE: Final = 120
 LEAST_PANEL: Final = 6
 MOST_PANEL: Final = 10
-_AROUND_DAYS: Final = 3
+_DAY_SECTION_EXTRA_ROWS: Final = 3
 _DAY_LABEL: Final = "last 24h  "
 
 
@@ -64,71 +64,74 @@ class Scroll:
 
 
 def page(facts: Facts, width: int, height: int, scroll: Scroll) -> list[PageLine]:
-    names = rows.name_width(facts.everything, width)
-    table, placed = _table(facts, names, width, with_day=False)
+    name_width = rows.name_width(facts.everything, width)
+    table, placed = _render_table(facts, name_width, width, with_day=False)
     spare = height - TOP - len(table) - 1 - LEAST_PANEL - (2 if width >= WIDE else 0)
-    has_days = bool(facts.shown) and spare >= len(facts.shown) + _AROUND_DAYS
+    has_days = bool(facts.shown) and spare >= len(facts.shown) + _DAY_SECTION_EXTRA_ROWS
     if not has_days:
-        table, placed = _table(facts, names, width, with_day=True)
+        table, placed = _render_table(facts, name_width, width, with_day=True)
     has_panel = height >= TOP + 2 * LEAST_PANEL
-    room = height - TOP - (LEAST_PANEL + 1 if has_panel else 0)
-    lines = [PageLine(_title(facts, width)), PageLine(), PageLine(rows.header(placed))]
-    lines += _in_sight(table, facts.selected, room, scroll)
+    table_height = height - TOP - (LEAST_PANEL + 1 if has_panel else 0)
+    lines = [PageLine(_title_line(facts, width)), PageLine(), PageLine(rows.header(placed))]
+    lines += _visible_lines(table, facts.selected, table_height, scroll)
     if has_days:
-        lines += map(PageLine, _days(facts, names, width))
-    has_day = has_days or any(one.spec.key == "day" for one in placed)
+        lines += map(PageLine, _day_section(facts, name_width, width))
+    has_day = has_days or any(column.spec.key == "day" for column in placed)
     if has_panel:
-        left = min(MOST_PANEL, height - len(lines) - 1)
-        lines += map(PageLine, [(), *_panels(facts, width, left, with_day=not has_day)])
+        panel_height = min(MOST_PANEL, height - len(lines) - 1)
+        lines += map(PageLine, [(), *_render_panels(facts, width, panel_height, with_day=not has_day)])
     return lines
 
 
-def _table(
-    facts: Facts, names: int, width: int, *, with_day: bool
+def _render_table(
+    facts: Facts, name_width: int, width: int, *, with_day: bool
 ) -> tuple[list[PageLine], tuple[Placed, ...]]:
     """Return the table's lines and its column layout. An empty table gets a placeholder line."""
-    placed = rows.columns(names, width, with_day=with_day)
+    placed = rows.columns(name_width, width, with_day=with_day)
     table = [
-        PageLine(line, glance.name)
-        for glance in facts.shown
-        for line in rows.cluster_lines(glance, placed, facts.times, facts.now)
+        PageLine(line, summary.name)
+        for summary in facts.shown
+        for line in rows.cluster_lines(summary, placed, facts.times, facts.now)
     ]
     empty = "No clusters match the filter." if facts.everything else "No clusters. Press n to add one."
     return table or [PageLine((Run(f"   {empty}", Tone.MUTED),))], placed
 
 
-def _in_sight(table: list[PageLine], selected: str | None, room: int, scroll: Scroll) -> list[PageLine]:
+def _visible_lines(
+    table: list[PageLine], selected: str | None, height: int, scroll: Scroll
+) -> list[PageLine]:
     """Return the table lines that fit in `height`, scrolling so that the selected cluster is fully visible.
 
     If the table does not fit, the last line counts the clusters above and below.
     """
-    if len(table) <= room:
+    if len(table) <= height:
         scroll.top = 0
         return table
-    room = max(1, room - 1)
-    own = [at for at, one in enumerate(table) if one.cluster == selected] or [0]
-    scroll.top = min(max(scroll.top, own[-1] - room + 1), own[0], len(table) - room)
-    seen = table[scroll.top : scroll.top + room]
-    here = {one.cluster for one in seen}
+    height = max(1, height - 1)
+    selected_rows = [index for index, line in enumerate(table) if line.cluster == selected] or [0]
+    scroll.top = min(max(scroll.top, selected_rows[-1] - height + 1), selected_rows[0], len(table) - height)
+    visible = table[scroll.top : scroll.top + height]
+    visible_clusters = {line.cluster for line in visible}
     above, below = (
-        {one.cluster for one in part} - here for part in (table[: scroll.top], table[scroll.top :])
+        {line.cluster for line in part} - visible_clusters
+        for part in (table[: scroll.top], table[scroll.top :])
     )
-    more = [f"{sign} {number(len(names))} more" for sign, names in (("↑", above), ("↓", below)) if names]
-    return [*seen, PageLine((Run(f"   {'   '.join(more)}", Tone.MUTED),))]
+    more = [f"{arrow} {number(len(names))} more" for arrow, names in (("↑", above), ("↓", below)) if names]
+    return [*visible, PageLine((Run(f"   {'   '.join(more)}", Tone.MUTED),))]
 
 
-def _title(facts: Facts, width: int) -> Line:
+def _title_line(facts: Facts, width: int) -> Line:
     """Return the title line with the health counts and the time. The counts ignore the filter."""
     everything = facts.everything
     left: Line = (Run(counted(len(everything), "cluster"), Tone.TITLE),)
     left += tuple(Run(f"   {remark}", Tone.MUTED) for remark in facts.remarks)
     right: list[Run] = []
-    if unwell := [one.health for one in everything if one.needs_attention]:
-        words = f"{len(unwell)} {'needs' if len(unwell) == 1 else 'need'} attention   "
-        right.append(Run(words, Tone.BAD if Health.RED in unwell else Tone.WARN))
-    if unknown := sum(Health.SILENT <= one.health <= Health.NEEDS_LOGIN for one in everything):
+    if unhealthy := [summary.health for summary in everything if summary.needs_attention]:
+        text = f"{len(unhealthy)} {'needs' if len(unhealthy) == 1 else 'need'} attention   "
+        right.append(Run(text, Tone.BAD if Health.RED in unhealthy else Tone.WARN))
+    if unknown := sum(Health.SILENT <= summary.health <= Health.NEEDS_LOGIN for summary in everything):
         right.append(Run(f"{unknown} unknown   "))
-    if everything and all(one.health is Health.WELL for one in everything):
+    if everything and all(summary.health is Health.WELL for summary in everything):
         right.append(Run("all healthy   ", Tone.GOOD))
     if width >= WIDE:
         right.append(Run(f"polled every {PERIOD_S:g}s   ", Tone.MUTED))
@@ -136,54 +139,56 @@ def _title(facts: Facts, width: int) -> Line:
     return (*fit_line(left, max(0, width - cell_width(tuple(right)) - 1)), Run(" "), *right)
 
 
-def _days(facts: Facts, names: int, width: int) -> Iterator[Line]:
+def _day_section(facts: Facts, name_width: int, width: int) -> Iterator[Line]:
     """Yield the "Last 24 hours" section: a heading, a bar for each cluster and the hour labels."""
-    cells = max(1, width - rows.GUTTER - names - 3)
+    cells = max(1, width - rows.GUTTER - name_width - 3)
     yield ()
-    yield _head(
+    yield _panel_heading(
         PlacedPanel(Panel((Run("Last 24 hours", Tone.TITLE),), LEGEND), Region(0, 0, width, 1), False)
     )
-    for glance in facts.shown:
-        tone = Tone.TITLE if glance.name == facts.selected else Tone.MUTED
-        name = fit(cut_start(safe(glance.name), names), names)
-        yield (Run(f"{'':{rows.GUTTER}}{name}  ", tone), *day_bar(glance, facts.now, cells))
-    yield (Run(" " * (rows.GUTTER + names + 2) + hours(facts.times, facts.now, cells), Tone.MUTED),)
+    for summary in facts.shown:
+        tone = Tone.TITLE if summary.name == facts.selected else Tone.MUTED
+        name = fit(cut_start(safe(summary.name), name_width), name_width)
+        yield (Run(f"{'':{rows.GUTTER}}{name}  ", tone), *day_bar(summary, facts.now, cells))
+    yield (Run(" " * (rows.GUTTER + name_width + 2) + hours(facts.times, facts.now, cells), Tone.MUTED),)
 
 
-def _panels(facts: Facts, width: int, height: int, *, with_day: bool) -> list[Line]:
+def _render_panels(facts: Facts, width: int, height: int, *, with_day: bool) -> list[Line]:
     """Render the selected cluster's panel and, on a wide screen, the panel of the other clusters next to it."""
-    glance = next((one for one in facts.shown if one.name == facts.selected), None)
-    if glance is None:
+    selected = next((summary for summary in facts.shown if summary.name == facts.selected), None)
+    if selected is None:
         return []
     is_wide = width >= WIDE
     region = Region(0, 0, width // 2 if is_wide else width, height)
     size = inner_width(region.width, is_boxed=is_wide), height - (2 if is_wide else 1)
     day: Line = ()
     if with_day:
-        day = (Run(_DAY_LABEL, Tone.MUTED), *day_bar(glance, facts.now, max(1, size[0] - len(_DAY_LABEL))))
-    own = cluster_panel(glance, facts.times, facts.now, facts.key, size=size, day=day)
+        day = (Run(_DAY_LABEL, Tone.MUTED), *day_bar(selected, facts.now, max(1, size[0] - len(_DAY_LABEL))))
+    selected_panel = cluster_panel(selected, facts.times, facts.now, facts.key, size=size, day=day)
     if not is_wide:
-        return list(_drawn(PlacedPanel(own, region, is_boxed=False)))
-    has_watcher = any(one.watcher.current(facts.now) for one in facts.everything)
-    others = [one for one in facts.shown if one is not glance]
-    also = others_panel(others, facts.key, size=size, has_watcher=has_watcher)
-    beside = PlacedPanel(also, Region(0, 0, width - region.width - 1, height))
+        return list(_panel_lines(PlacedPanel(selected_panel, region, is_boxed=False)))
+    has_watcher = any(summary.watcher.current(facts.now) for summary in facts.everything)
+    others = [summary for summary in facts.shown if summary is not selected]
+    other_panel = others_panel(others, facts.key, size=size, has_watcher=has_watcher)
+    placed_other = PlacedPanel(other_panel, Region(0, 0, width - region.width - 1, height))
     return [
-        (*one, Run(" "), *other)
-        for one, other in zip(_drawn(PlacedPanel(own, region)), _drawn(beside), strict=True)
+        (*left, Run(" "), *right)
+        for left, right in zip(
+            _panel_lines(PlacedPanel(selected_panel, region)), _panel_lines(placed_other), strict=True
+        )
     ]
 
 
-def _head(placed: PlacedPanel) -> Line:
+def _panel_heading(placed: PlacedPanel) -> Line:
     """Return the top line of a panel, with its title."""
     start, title, rest = head_line(placed)
     return (*start, Run(" "), *title, Run(" "), *rest)
 
 
-def _drawn(placed: PlacedPanel) -> Iterator[Line]:
+def _panel_lines(placed: PlacedPanel) -> Iterator[Line]:
     """Yield the lines of a panel: its heading, its rows and, if it is boxed, its borders."""
     side = (Run("│", placed.panel.tone),) if placed.is_boxed else ()
-    yield _head(placed)
+    yield _panel_heading(placed)
     for row in range(placed.row_count):
         yield (*side, Run(" "), *row_text(placed, row), Run("  "), *side)
     if placed.is_boxed:

@@ -27,12 +27,12 @@ GUTTER: Final = 3
 """The width of the left margin, which holds the selection mark, the health symbol and a space."""
 DAY_CELLS: Final = 24
 _SPARK_CELLS: Final = 15
-_NOT_KNOWN: Final = Run(UNKNOWN, Tone.MUTED)
+_UNKNOWN_CELL: Final = Run(UNKNOWN, Tone.MUTED)
 
 
 def name_width(glances: Sequence[Glance], width: int) -> int:
     """Return the width of the longest cluster name, capped at a fifth of the screen width."""
-    return min(max((text_width(safe(one.name)) for one in glances), default=0), width // 5)
+    return min(max((text_width(safe(summary.name)) for summary in glances), default=0), width // 5)
 
 
 def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
@@ -58,8 +58,8 @@ def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
 
 def header(placed: Sequence[Placed]) -> Line:
     """Return the line of column headings."""
-    return Run(" " * GUTTER), *_line(
-        placed, {one.spec.key: Run(one.spec.title, Tone.MUTED) for one in placed}
+    return Run(" " * GUTTER), *_join_cells(
+        placed, {column.spec.key: Run(column.spec.title, Tone.MUTED) for column in placed}
     )
 
 
@@ -68,7 +68,7 @@ def cluster_lines(glance: Glance, placed: Sequence[Placed], times: Times, now: f
 
     The first cell of each line is reserved for the selection mark.
     """
-    widths = {one.spec.key: one.width for one in placed}
+    widths = {column.spec.key: column.width for column in placed}
     cells: dict[str, Cell] = {
         **figures(glance),
         "name": Run(cut_start(safe(glance.name), widths["name"] - 1), Tone.TITLE),
@@ -79,20 +79,20 @@ def cluster_lines(glance: Glance, placed: Sequence[Placed], times: Times, now: f
         cells["hour"] = coloured(spark(glance.hour, _SPARK_CELLS, shape=shape))
     if "day" in widths:
         cells["day"] = day_bar(glance, now, DAY_CELLS)
-    lines = [(Run(" "), SIGNS[glance.health], Run(" "), *_line(placed, cells))]
-    if told := meaning(glance):
-        lines.append((Run(" "), Run(" " * (GUTTER + widths["name"])), Run(told, Tone.MUTED)))
+    lines = [(Run(" "), SIGNS[glance.health], Run(" "), *_join_cells(placed, cells))]
+    if explanation := meaning(glance):
+        lines.append((Run(" "), Run(" " * (GUTTER + widths["name"])), Run(explanation, Tone.MUTED)))
     return lines
 
 
-def _line(placed: Sequence[Placed], cells: Mapping[str, Cell]) -> Line:
+def _join_cells(placed: Sequence[Placed], cells: Mapping[str, Cell]) -> Line:
     """Fit each cell to its column and join the cells into one line."""
     runs: list[Run] = []
-    for one in placed:
-        cell = cells[one.spec.key]
-        if one.spec.title.startswith(" ") and isinstance(cell, Run) and cell.text != one.spec.title:
+    for column in placed:
+        cell = cells[column.spec.key]
+        if column.spec.title.startswith(" ") and isinstance(cell, Run) and cell.text != column.spec.title:
             cell = Run(f" {cell.text}", cell.tone)  # Separate text from the number before it.
-        runs += (*fit_line(cell, one.width, one.spec.align), Run(" "))
+        runs += (*fit_line(cell, column.width, column.spec.align), Run(" "))
     return tuple(runs[:-1])
 
 
@@ -102,87 +102,91 @@ def figures(glance: Glance) -> Mapping[str, Run]:
     """
     snapshot = glance.picture.snapshot
     if not glance.is_answering:
-        unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _NOT_KNOWN)
-        return {**unknown, "kafka": _kafka(snapshot)}
+        unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _UNKNOWN_CELL)
+        return {**unknown, "kafka": _version_cell(snapshot)}
     up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
     return {
         "brokers": Run(
             f"{up}/{len(snapshot.brokers)}", Tone.NORMAL if up == len(snapshot.brokers) else Tone.WARN
         ),
-        "quorum": _quorum(snapshot),
-        "partitions": _partitions(snapshot),
-        "groups": _groups(glance),
+        "quorum": _quorum_cell(snapshot),
+        "partitions": _partitions_cell(snapshot),
+        "groups": _groups_cell(glance),
         "rate": Run(rate(written(glance.picture.rates).by_applications)),
-        "disk": _disk(glance),
-        "kafka": _kafka(snapshot),
+        "disk": _disk_cell(glance),
+        "kafka": _version_cell(snapshot),
     }
 
 
-def _quorum(snapshot: ClusterSnapshot) -> Run:
+def _quorum_cell(snapshot: ClusterSnapshot) -> Run:
     """Return the cell that shows how many KRaft voters are caught up, or "lost" if there is no controller."""
     if snapshot.has_no_controller:
         return Run("lost", Tone.BAD)
     if snapshot.mode is Mode.ZOOKEEPER:
         return Run("-", Tone.MUTED)
     if snapshot.quorum is None or snapshot.controller is None:
-        return _NOT_KNOWN
-    voters, lacking = len(snapshot.quorum.voters), len(behind(snapshot))
-    return Run(f"{voters - lacking} of {voters}", Tone.WARN if lacking else Tone.NORMAL)
+        return _UNKNOWN_CELL
+    voters, lagging = len(snapshot.quorum.voters), len(behind(snapshot))
+    return Run(f"{voters - lagging} of {voters}", Tone.WARN if lagging else Tone.NORMAL)
 
 
-def _partitions(snapshot: ClusterSnapshot) -> Run:
+def _partitions_cell(snapshot: ClusterSnapshot) -> Run:
     """Return the cell with the partition count, and with the number of unhealthy partitions if there are any."""
     if not snapshot.knows_topics:
-        return _NOT_KNOWN
+        return _UNKNOWN_CELL
     health, count = snapshot.topics.health, number(snapshot.topics.partition_count)
     if stopped := health.offline + health.under_min_isr:
-        return _some_of(stopped, Severity.RED, count)
+        return _affected_count_cell(stopped, Severity.RED, count)
     if health.troubled:
-        return _some_of(health.troubled, Severity.AMBER, count)
+        return _affected_count_cell(health.troubled, Severity.AMBER, count)
     if not (snapshot.knows_min_isr_counts and snapshot.knows_replicas):
         return Run(f"{UNKNOWN} of {count}", Tone.MUTED)
-    return _NOT_KNOWN if health.not_loaded else Run(f"{count} ok", Tone.MUTED)
+    return _UNKNOWN_CELL if health.not_loaded else Run(f"{count} ok", Tone.MUTED)
 
 
-def _groups(glance: Glance) -> Run:
+def _groups_cell(summary: Glance) -> Run:
     """Return the cell with the consumer group count, and with the number of groups that have problems."""
-    groups, wrong = glance.picture.groups, glance.problems.of(*OF_GROUPS)
+    groups, problems = summary.picture.groups, summary.problems.of(*OF_GROUPS)
     count = number(len(groups.by_name))
-    if wrong:
-        severity = Severity.RED if any(one.severity is Severity.RED for one in wrong) else Severity.AMBER
-        return _some_of(len({one.about.group for one in wrong}), severity, count)
+    if problems:
+        severity = (
+            Severity.RED if any(problem.severity is Severity.RED for problem in problems) else Severity.AMBER
+        )
+        return _affected_count_cell(len({problem.about.group for problem in problems}), severity, count)
     if not groups.is_listed:
-        return _NOT_KNOWN
-    if "groups" in glance.problems.not_known:
-        return Run(f"{UNKNOWN} of {count}", Tone.MUTED) if groups.by_name else _NOT_KNOWN
+        return _UNKNOWN_CELL
+    if "groups" in summary.problems.not_known:
+        return Run(f"{UNKNOWN} of {count}", Tone.MUTED) if groups.by_name else _UNKNOWN_CELL
     return Run(f"{count} ok" if groups.by_name else "none", Tone.MUTED)
 
 
-def _some_of(some: int, severity: Severity, count: str) -> Run:
+def _affected_count_cell(affected: int, severity: Severity, count: str) -> Run:
     """Return a cell such as "3 ▲ of 120", in the color of the severity."""
-    return Run(f"{number(some)} {SEVERITY_SIGN[severity]} of {count}", SEVERITY_TONE[severity])
+    return Run(f"{number(affected)} {SEVERITY_SIGN[severity]} of {count}", SEVERITY_TONE[severity])
 
 
-def _disk(glance: Glance) -> Run:
+def _disk_cell(summary: Glance) -> Run:
     """Return the cell with the usage of the cluster's fullest log directory as a percentage."""
     used = [
-        1 - one.usable_bytes / one.total_bytes
-        for of_broker in glance.picture.snapshot.sizes.directories.values()
-        for one in of_broker
-        if one.total_bytes and one.usable_bytes is not None
+        1 - directory.usable_bytes / directory.total_bytes
+        for directories in summary.picture.snapshot.sizes.directories.values()
+        for directory in directories
+        if directory.total_bytes and directory.usable_bytes is not None
     ]
-    full = glance.problems.of(Kind.DISK_FULL)
+    full = summary.problems.of(Kind.DISK_FULL)
     return (
         Run(f"{max(used):.0%}", SEVERITY_TONE[full[0].severity] if full else Tone.MUTED)
         if used
-        else _NOT_KNOWN
+        else _UNKNOWN_CELL
     )
 
 
-def _kafka(snapshot: ClusterSnapshot) -> Run:
+def _version_cell(snapshot: ClusterSnapshot) -> Run:
     """Return the cell with the brokers' Kafka version and the metadata mode."""
     if snapshot.mode is Mode.UNKNOWN:
-        return _NOT_KNOWN
+        return _UNKNOWN_CELL
     versions = {broker.version for broker in snapshot.brokers if broker.version}
-    version = "mixed " if len(versions) > 1 else "".join(f"{safe(one)} " for one in versions)
+    version = (
+        "mixed " if len(versions) > 1 else "".join(f"{safe(broker_version)} " for broker_version in versions)
+    )
     return Run(f"{version}{MODE_WORD[snapshot.mode]}", Tone.MUTED)

@@ -54,7 +54,7 @@ PATIENCE_S: Final = 3.0
 MINUTES: Final = 60
 NO_ANSWER: Final = "not responding"
 REFUSES_LOGIN: Final = "authentication failed"
-_AWAY: Final = (Health.SILENT, Health.NEEDS_LOGIN)
+_UNREACHABLE: Final = (Health.SILENT, Health.NEEDS_LOGIN)
 
 
 class WatchedCluster:
@@ -73,19 +73,19 @@ class WatchedCluster:
         self.among = 1
         """The number of clusters in the list."""
         self._on_news = on_news
-        self._seen = Glance(name)
+        self._summary = Glance(name)
         self._failure: AdapterError | None = None
-        self._put_off = PutOff(default_path())
-        self._minutes: dict[int, float] = {}
+        self._snoozed = PutOff(default_path())
+        self._rates_by_minute: dict[int, float] = {}
         self._began_at = time.monotonic()
-        self._answered_at: float | None = None
+        self._first_response_at: float | None = None
         self._is_lent = False
         self._is_slow = False
         self._wanted = NOTHING
         self._watcher = Day()
         self._watcher_read_at: float | None = None
-        self._turning = threading.Lock()
-        self._openings = 0
+        self._feed_lock = threading.Lock()
+        self._attempt_count = 0
         """A counter of connection attempts. An attempt is discarded if it finishes after a newer one starts, or
         after `close`.
         """
@@ -93,13 +93,13 @@ class WatchedCluster:
     def open(self) -> None:
         """Connect with the cluster's profile on a background thread, without prompting the user."""
         if self.profile is not None:
-            self._openings += 1
+            self._attempt_count += 1
             self._failure, self._began_at = None, time.monotonic()
-            self._seen = replace(self._seen, health=Health.CONNECTING, trouble="", reason="")
-            work = partial(self._open, self.profile, self._openings)
+            self._summary = replace(self._summary, health=Health.CONNECTING, trouble="", reason="")
+            work = partial(self._connect, self.profile, self._attempt_count)
             threading.Thread(target=work, name=f"open {self.name}", daemon=True).start()
 
-    def _open(self, profile: Profile, opening: int) -> None:
+    def _connect(self, profile: Profile, attempt: int) -> None:
         """Create and start the feed unless a newer attempt has begun. Save any error for display."""
         try:
             feed = Feed(unattended_target(profile))
@@ -109,47 +109,47 @@ class WatchedCluster:
             log.exception("%s could not be opened", self.name)
             self._failure = AdapterError(f"unexpected {type(error).__name__}; see the log")
         else:
-            with self._turning:
-                if opening == self._openings:
+            with self._feed_lock:
+                if attempt == self._attempt_count:
                     self.ask(feed)
         self._on_news()
 
     def ask(self, feed: Feed) -> None:
         """Attach to a feed and start it."""
-        self._follow(feed)
+        self._attach(feed)
         feed.start(lambda picture: None)
 
-    def _follow(self, feed: Feed) -> None:
+    def _attach(self, feed: Feed) -> None:
         """Make `feed` this cluster's feed, and subscribe to its states."""
         self.feed, self._failure, self._began_at = feed, None, time.monotonic()
-        self._answered_at, self._is_slow, self._wanted = None, False, NOTHING
-        feed.witness = partial(self._take, feed)
+        self._first_response_at, self._is_slow, self._wanted = None, False, NOTHING
+        feed.witness = partial(self._handle_state, feed)
 
-        async def keep_the_day(cluster: Cluster) -> None:
+        async def update_history(cluster: Cluster) -> None:
             """Update the history periodically, because an unresponsive cluster publishes no new states."""
             while True:
                 await asyncio.sleep(WRITTEN_S)
-                self._take(feed, cluster.pictures.picture)
+                self._handle_state(feed, cluster.pictures.picture)
 
-        feed.submit(keep_the_day)
+        feed.submit(update_history)
 
     def lend(self, feed: Feed) -> None:
         """Hand a feed over to a console, which polls at the full rate. A new feed replaces the current one."""
-        with self._turning:
+        with self._feed_lock:
             self._is_lent = True
         if feed is not self.feed:
             self.close()
-            self._follow(feed)
+            self._attach(feed)
         else:
             feed.look_at_groups(NOTHING)
             feed.wish()
             feed.pace(1.0)
 
-            async def as_usual(cluster: Cluster) -> None:
+            async def restore_group_cycle(cluster: Cluster) -> None:
                 """Restore the console's poll cycle for groups."""
-                _read_groups_in(cluster, LEAST_ROUND_S)
+                _set_group_cycle(cluster, LEAST_ROUND_S)
 
-            feed.submit(as_usual)
+            feed.submit(restore_group_cycle)
 
     def take_back(self) -> None:
         """Take the feed back from a closed console: clear its visible topics and groups, and lock changes again."""
@@ -163,15 +163,15 @@ class WatchedCluster:
         feed.look_at(())
         feed.pin(())
         feed.look_at_groups(NOTHING)
-        self._put_off = PutOff(default_path())
+        self._snoozed = PutOff(default_path())
         self._is_lent, self._is_slow, self._wanted = False, False, NOTHING
         feed.start(lambda picture: None)
 
-        async def take_newest(cluster: Cluster) -> None:
+        async def handle_latest_state(cluster: Cluster) -> None:
             """Update the summary from the latest cluster state."""
-            self._take(feed, cluster.pictures.picture)
+            self._handle_state(feed, cluster.pictures.picture)
 
-        feed.submit(take_newest)
+        feed.submit(handle_latest_state)
 
     def ask_again(self, *, with_login: bool) -> None:
         """Poll the cluster now.
@@ -187,39 +187,39 @@ class WatchedCluster:
 
     def close(self, limit_s: float = 0.0) -> None:
         """Stop the feed, waiting up to `limit_s` seconds, and discard any connection attempt in progress."""
-        with self._turning:
-            self._openings += 1
+        with self._feed_lock:
+            self._attempt_count += 1
             feed, self.feed = self.feed, None
         if feed is not None:
             feed.stop(limit_s)
 
     # Feed updates
 
-    def _take(self, feed: Feed, picture: ClusterPicture) -> None:
+    def _handle_state(self, feed: Feed, picture: ClusterPicture) -> None:
         """Update the summary and history from a new cluster state, adjust the polling rate and report health changes."""
         if feed is not self.feed:
             return
-        now, before = time.time(), self._seen
-        problems = self._put_off.of(picture.problems, picture.snapshot.cluster_id or self.name)
-        seen = _judged(replace(before, picture=picture, problems=problems), feed)
-        worst = seen.worst
-        if (state := STATES.get(seen.health)) is not None:
-            told = (None, None) if worst is None else (worst.key, what(worst))
-            seen = replace(seen, day=seen.day.continued(now, state, *told))
-        self._seen = seen = replace(seen, hour=self._hour(seen, now))
-        if self._was_never_let_in(feed):
+        now, before = time.time(), self._summary
+        problems = self._snoozed.of(picture.problems, picture.snapshot.cluster_id or self.name)
+        summary = _evaluate_health(replace(before, picture=picture, problems=problems), feed)
+        worst = summary.worst
+        if (state := STATES.get(summary.health)) is not None:
+            problem_details = (None, None) if worst is None else (worst.key, what(worst))
+            summary = replace(summary, day=summary.day.continued(now, state, *problem_details))
+        self._summary = summary = replace(summary, hour=self._update_hourly_rates(summary, now))
+        if self._is_first_login_rejected(feed):
             self._give_up(feed)
             return
-        is_back = before.health in _AWAY and seen.health not in _AWAY
+        is_back = before.health in _UNREACHABLE and summary.health not in _UNREACHABLE
         if is_back and self._is_slow and not self._is_lent:
-            self._answered_at, self._is_slow = None, False
+            self._first_response_at, self._is_slow = None, False
             feed.cluster.set_pace(1.0)
         if not self._is_lent and not self._is_slow:
-            self._look_first(feed, seen)
-        if (seen.health, worst and worst.key) != (before.health, before.worst and before.worst.key):
+            self._advance_initial_poll(feed, summary)
+        if (summary.health, worst and worst.key) != (before.health, before.worst and before.worst.key):
             self._on_news()
 
-    def _was_never_let_in(self, feed: Feed) -> bool:
+    def _is_first_login_rejected(self, feed: Feed) -> bool:
         """Return whether authentication was rejected before the cluster ever responded, with no console open.
 
         Such credentials are not retried automatically, because many profiles may share an account that failures
@@ -230,36 +230,38 @@ class WatchedCluster:
 
     def _give_up(self, feed: Feed) -> None:
         """Stop the feed after rejected authentication, and save the error for display."""
-        with self._turning:
+        with self._feed_lock:
             if feed is self.feed and not self._is_lent:
                 self._failure, self.feed = feed.cluster.poll.last_error(), None
                 feed.stop(0)
         self._on_news()
 
-    def _hour(self, seen: Glance, now: float) -> tuple[float | None, ...]:
+    def _update_hourly_rates(self, summary: Glance, now: float) -> tuple[float | None, ...]:
         """Record the current message rate, and return the rate for each minute of the last hour."""
         minute = int(now // 60)
-        rate = written(seen.picture.rates).by_applications if seen.is_answering else None
+        rate = written(summary.picture.rates).by_applications if summary.is_answering else None
         if rate is not None:
-            self._minutes[minute] = rate
-        shown = range(minute - MINUTES + 1, minute + 1)
-        if len(self._minutes) > MINUTES:
-            self._minutes = {at: value for at, value in self._minutes.items() if at in shown}
-        first = min(self._minutes, default=minute + 1)
-        return tuple(self._minutes.get(at) for at in shown if at >= first)
+            self._rates_by_minute[minute] = rate
+        window = range(minute - MINUTES + 1, minute + 1)
+        if len(self._rates_by_minute) > MINUTES:
+            self._rates_by_minute = {
+                index: value for index, value in self._rates_by_minute.items() if index in window
+            }
+        first = min(self._rates_by_minute, default=minute + 1)
+        return tuple(self._rates_by_minute.get(index) for index in window if index >= first)
 
-    def _look_first(self, feed: Feed, seen: Glance) -> None:
+    def _advance_initial_poll(self, feed: Feed, summary: Glance) -> None:
         """Poll at a console's rate and load the first groups until everything has been read once, then slow down."""
-        picture, now = seen.picture, time.monotonic()
-        if seen.health is Health.CONNECTING:
+        state, now = summary.picture, time.monotonic()
+        if summary.health is Health.CONNECTING:
             return
-        self._answered_at = self._answered_at or now
-        is_over = not seen.is_answering or now - self._answered_at > FIRST_LOOK_S
-        wanted = NOTHING if is_over else _not_read(picture.groups)
+        self._first_response_at = self._first_response_at or now
+        is_over = not summary.is_answering or now - self._first_response_at > FIRST_LOOK_S
+        wanted = NOTHING if is_over else _pending_groups(state.groups)
         if wanted != self._wanted:
             self._wanted = wanted
             feed.look_at_groups(wanted)
-        if is_over or (wanted.is_nothing and written(picture.rates).by_applications is not None):
+        if is_over or (wanted.is_nothing and written(state.rates).by_applications is not None):
             self._is_slow = True
             _slow_down(feed.cluster, self.among)
 
@@ -269,18 +271,26 @@ class WatchedCluster:
         """Return the cluster's current summary, merged with the `ktui watch` history. `now` is in seconds since
         the epoch.
         """
-        feed, seen = self.feed, self._seen
+        feed, summary = self.feed, self._summary
         if feed is not None:
-            seen = _judged(seen, feed)
-            if seen.health is Health.CONNECTING and time.monotonic() - self._began_at > PATIENCE_S:
-                seen = seen if seen.picture.snapshot.brokers_loaded else _silent(seen, "no response yet")
+            summary = _evaluate_health(summary, feed)
+            if summary.health is Health.CONNECTING and time.monotonic() - self._began_at > PATIENCE_S:
+                summary = (
+                    summary
+                    if summary.picture.snapshot.brokers_loaded
+                    else _mark_unresponsive(summary, "no response yet")
+                )
         elif self._failure is not None:
-            seen = _not_opened(seen, self._failure)
+            summary = _mark_open_failed(summary, self._failure)
         source = self.profile if feed is None else feed.cluster.target
-        seen = replace(seen, environment=None if source is None else source.environment, guard=self._guard())
-        return with_watcher(seen, self._watchers_day(), now)
+        summary = replace(
+            summary,
+            environment=None if source is None else source.environment,
+            guard=self._write_protection_label(),
+        )
+        return with_watcher(summary, self._read_watcher_history(), now)
 
-    def _guard(self) -> str:
+    def _write_protection_label(self) -> str:
         """Return a label such as "read-only" or "changes locked", or an empty string if there is no protection."""
         if (feed := self.feed) is None:
             return ""
@@ -291,7 +301,7 @@ class WatchedCluster:
             return "changes locked"
         return "changes UNLOCKED" if replace(target, allows_writes=False).is_locked else ""
 
-    def _watchers_day(self) -> Day:
+    def _read_watcher_history(self) -> Day:
         """Return the 24-hour history that `ktui watch` recorded, rereading it periodically."""
         now = time.monotonic()
         is_due = self._watcher_read_at is None or now - self._watcher_read_at >= WRITTEN_S / 3
@@ -310,7 +320,7 @@ class WatchedCluster:
         return None if is_refused and self.profile is not None else feed.cluster.target
 
 
-def _slow_down(cluster: Cluster, among: int) -> None:
+def _slow_down(cluster: Cluster, cluster_count: int) -> None:
     """Switch a cluster to the list's slow polling. Call this on the feed's thread.
 
     Healthy groups are polled in rotation, as if all clusters were one large cluster. Lagging groups are polled
@@ -318,18 +328,18 @@ def _slow_down(cluster: Cluster, among: int) -> None:
     """
     cluster.set_pace(PERIOD_S)
     cluster.groups.pace = 1.0
-    _read_groups_in(cluster, min(max(GROUPS_ROUND_S * among, LEAST_ROUND_S), ROUND_S))
+    _set_group_cycle(cluster, min(max(GROUPS_ROUND_S * cluster_count, LEAST_ROUND_S), ROUND_S))
     if cluster.connectors is not None:
         cluster.connectors.set_pace(CONNECTORS_PACE)
 
 
-def _read_groups_in(cluster: Cluster, round_s: float) -> None:
+def _set_group_cycle(cluster: Cluster, cycle_s: float) -> None:
     """Set the minimum duration of one poll cycle over the cluster's groups."""
-    cluster.groups.rounds.least_s = round_s
-    cluster.groups.idle_step_s = IDLE_STEP_S * round_s / LEAST_ROUND_S
+    cluster.groups.rounds.least_s = cycle_s
+    cluster.groups.idle_step_s = IDLE_STEP_S * cycle_s / LEAST_ROUND_S
 
 
-def _not_read(groups: GroupsView) -> Wanted:
+def _pending_groups(groups: GroupsView) -> Wanted:
     """Return what the initial poll still needs: the group list, or those of the first groups that have not been read."""
     if not groups.is_listed:
         return Wanted(has_list=True)
@@ -337,42 +347,42 @@ def _not_read(groups: GroupsView) -> Wanted:
     return Wanted(groups=frozenset(name for name in first if name not in groups.details))
 
 
-def _judged(seen: Glance, feed: Feed) -> Glance:
+def _evaluate_health(summary: Glance, feed: Feed) -> Glance:
     """Return the summary with its health derived from its problems and from whether the feed is still responding."""
-    snapshot, via = seen.picture.snapshot, feed.cluster.target.via
-    error, heard_at = feed.cluster.poll.last_error(), feed.heard_at()
+    snapshot, via = summary.picture.snapshot, feed.cluster.target.via
+    error, last_response_at = feed.cluster.poll.last_error(), feed.heard_at()
     if error is not None and via is not None and via.needs_person:
-        return _not_opened(seen, NeedsLogin(str(error)))
+        return _mark_open_failed(summary, NeedsLogin(str(error)))
     if error is not None:
         trouble = NO_ANSWER
         if isinstance(error, LoginRefused | WrongCluster):
             trouble = REFUSES_LOGIN if isinstance(error, LoginRefused) else "wrong cluster"
-        return _silent(seen, feed.last_error() or str(error), trouble)
+        return _mark_unresponsive(summary, feed.last_error() or str(error), trouble)
     if snapshot.is_unanswered:  # The cluster responds again, but its new state is not ready yet.
-        return replace(seen, is_answering=False)
+        return replace(summary, is_answering=False)
     if (fault := snapshot.listener_fault) is not None:
-        return _silent(seen, fault.reason, what(next(unreachable(snapshot))))
-    if heard_at is not None and silence(time.monotonic() - heard_at, PERIOD_S) is not None:
-        return _silent(seen, "the cluster has stopped responding")
-    are_topics_told = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)
-    if not (snapshot.brokers_loaded and are_topics_told) and seen.problems.worst is None:
-        return replace(seen, health=Health.CONNECTING, is_answering=False, trouble="", reason="")
-    return replace(seen, health=health_of(seen.problems), is_answering=True, trouble="", reason="")
+        return _mark_unresponsive(summary, fault.reason, what(next(unreachable(snapshot))))
+    if last_response_at is not None and silence(time.monotonic() - last_response_at, PERIOD_S) is not None:
+        return _mark_unresponsive(summary, "the cluster has stopped responding")
+    are_topics_reported = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)
+    if not (snapshot.brokers_loaded and are_topics_reported) and summary.problems.worst is None:
+        return replace(summary, health=Health.CONNECTING, is_answering=False, trouble="", reason="")
+    return replace(summary, health=health_of(summary.problems), is_answering=True, trouble="", reason="")
 
 
-def _silent(seen: Glance, reason: str, trouble: str = NO_ANSWER) -> Glance:
+def _mark_unresponsive(summary: Glance, reason: str, trouble: str = NO_ANSWER) -> Glance:
     """Return the summary marked as not responding, with the given reason."""
-    return replace(seen, health=Health.SILENT, is_answering=False, trouble=trouble, reason=reason)
+    return replace(summary, health=Health.SILENT, is_answering=False, trouble=trouble, reason=reason)
 
 
-def _not_opened(seen: Glance, error: AdapterError) -> Glance:
+def _mark_open_failed(summary: Glance, error: AdapterError) -> Glance:
     """Return the summary marked as failed authentication, required authentication or an invalid profile,
     depending on `error`.
     """
     if isinstance(error, LoginRefused):
-        return _silent(seen, with_advice(error), REFUSES_LOGIN)
+        return _mark_unresponsive(summary, with_advice(error), REFUSES_LOGIN)
     is_login = isinstance(error, NeedsLogin)
     health, trouble = (
         (Health.NEEDS_LOGIN, NEEDS_LOGIN) if is_login else (Health.BAD_PROFILE, "invalid profile")
     )
-    return replace(seen, health=health, is_answering=False, trouble=trouble, reason=str(error))
+    return replace(summary, health=health, is_answering=False, trouble=trouble, reason=str(error))

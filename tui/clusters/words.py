@@ -26,7 +26,7 @@ SIGNS: Final = {
     Health.WELL: Run(OK_SIGN, Tone.GOOD),
 }
 LOGS_IN: Final = "press enter to log in"
-_WORTH_TELLING_S: Final = 60.0
+_MIN_DURATION_S: Final = 60.0
 """The time for which a state that existed at the first poll must last before its duration is shown."""
 
 
@@ -35,11 +35,11 @@ def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
 
     A name in the status is truncated before the duration is.
     """
-    tone, lasts = SIGNS[glance.health].tone, _lasts(glance, times, now)
+    tone, duration = SIGNS[glance.health].tone, _duration_suffix(glance, times, now)
     if glance.told is not None:
-        return Run(safe(glance.told.summary or "problem reported"), tone), Run(lasts, tone)
+        return Run(safe(glance.told.summary or "problem reported"), tone), Run(duration, tone)
     if glance.worst is not None:
-        return (Run(what_within(glance.worst, width - text_width(lasts)) + lasts, tone),)
+        return (Run(what_within(glance.worst, width - text_width(duration)) + duration, tone),)
     match glance.health:
         case Health.NEEDS_LOGIN:
             return (Run(LOGS_IN, Tone.ACCENT),)
@@ -48,26 +48,31 @@ def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
         case Health.PARTLY_KNOWN:
             return Run("healthy so far"), Run(f" (unknown: {gaps(glance.problems)})", Tone.MUTED)
         case Health.WELL:
-            left = len(put_off(glance.problems))
-            return (Run(f"healthy{lasts}{f', {number(left)} snoozed' if left else ''}", Tone.MUTED),)
+            snoozed_count = len(put_off(glance.problems))
+            return (
+                Run(
+                    f"healthy{duration}{f', {number(snoozed_count)} snoozed' if snoozed_count else ''}",
+                    Tone.MUTED,
+                ),
+            )
         case _:
-            return (Run(f"{glance.trouble}{lasts}"),)
+            return (Run(f"{glance.trouble}{duration}"),)
 
 
-def _lasts(glance: Glance, times: Times, now: float) -> str:
+def _duration_suffix(summary: Glance, times: Times, now: float) -> str:
     """Return a suffix such as " for 2h" that says how long the cluster's state has lasted, or an empty string.
 
     A `+` means that the state already existed at the first poll.
     """
-    since, is_at_least = since_of(glance, now)
-    if since is None or (is_at_least and now - since < _WORTH_TELLING_S):
+    since, is_at_least = since_of(summary, now)
+    if since is None or (is_at_least and now - since < _MIN_DURATION_S):
         return ""
-    if glance.health is Health.SILENT and not is_at_least:
+    if summary.health is Health.SILENT and not is_at_least:
         return f" since {times.short(since, now)}"
-    if glance.health is Health.WELL and now - since < _WORTH_TELLING_S:
+    if summary.health is Health.WELL and now - since < _MIN_DURATION_S:
         return " again"
     lasted = f"{age(now - since)}{'+' if is_at_least else ''}"
-    return f" ({lasted})" if glance.needs_attention else f" for {lasted}"
+    return f" ({lasted})" if summary.needs_attention else f" for {lasted}"
 
 
 def meaning(glance: Glance) -> str:
@@ -76,10 +81,10 @@ def meaning(glance: Glance) -> str:
         return "reported by ktui watch" + (f"; {LOGS_IN}" if glance.trouble == NEEDS_LOGIN else "")
     if glance.worst is None:
         return safe(glance.reason) if glance.health <= Health.BAD_PROFILE else ""
-    does = effect_words(glance.worst.effect) or safe(glance.worst.reason or "")
+    impact = effect_words(glance.worst.effect) or safe(glance.worst.reason or "")
     others = glance.problems.wrong[1:]
     more = f" and {number(len(others) - 1)} more" if len(others) > 1 else ""
-    return "; ".join(filter(None, (does, f"also {what(others[0])}{more}" if others else "")))
+    return "; ".join(filter(None, (impact, f"also {what(others[0])}{more}" if others else "")))
 
 
 def last_seen(glance: Glance, times: Times, now: float) -> str:
@@ -87,11 +92,14 @@ def last_seen(glance: Glance, times: Times, now: float) -> str:
     never seen.
     """
     known = [
-        one for day in (glance.day, glance.watcher) for one in day.stretches if one.state is not State.BLIND
+        stretch
+        for day in (glance.day, glance.watcher)
+        for stretch in day.stretches
+        if stretch.state is not State.BLIND
     ]
     if not known:
         return ""
-    last = max(known, key=lambda one: one.until)
-    calm = {State.WELL: "healthy", State.PARTLY_KNOWN: "no problems found (partial data)"}
-    how = calm.get(last.state) or safe(last.summary or "unhealthy")
-    return f"Last seen {times.short(last.until, now)}: {how}."
+    last = max(known, key=lambda stretch: stretch.until)
+    labels = {State.WELL: "healthy", State.PARTLY_KNOWN: "no problems found (partial data)"}
+    description = labels.get(last.state) or safe(last.summary or "unhealthy")
+    return f"Last seen {times.short(last.until, now)}: {description}."
