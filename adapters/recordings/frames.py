@@ -1,21 +1,22 @@
-"""The file of a recording, as bytes: a header and frames, each with its own checksums.
+"""The binary format of a recording: a file header followed by frames, each with its own checksums.
 
-    file     magic (8 bytes) | format version u16 | reserved u16 | CRC-32 of the twelve bytes before
-    frame    b"KtFr" | kind u8 | flags u8 | reserved u16 | moment f64 | way back u64 | size of the payload u32
-             | CRC-32 of the payload | CRC-32 of the 32 bytes before | payload
+    file     magic (8 bytes) | format version u16 | reserved u16 | CRC-32 of the preceding 12 bytes
+    frame    b"KtFr" | kind u8 | flags u8 | reserved u16 | timestamp f64 | back pointer u64 | payload size u32
+             | CRC-32 of the payload | CRC-32 of the preceding 32 bytes | payload
 
-Numbers are little-endian, moments are seconds since the epoch. The way back is the distance in bytes to the last STATE
-before (0: there is none), so that the beginnings of weeks are found without reading them. Flag 1: the recorder has
-begun or begun anew here; what it saw before does not go on. Flag 2: the steps are routine, the timeline hears
-nothing new from them. Kinds:
+Numbers are little-endian, and timestamps are seconds since the epoch. The back pointer is the distance in bytes to the
+previous STATE frame, or 0 if there is none. It lets a reader index weeks of chapters without reading them.
 
-    STATE    everything that is known at this moment, one zlib stream. A chapter begins: what follows builds on it
-             alone, so that the chapters before it can be cut off, and playing can begin here.
-    STEPS    what happened since the frame before. All frames of a chapter are one zlib stream that is flushed after
-             each: one that is lost makes the rest of its chapter unreadable, and nothing beyond.
+Flag 1 means that the recorder started or restarted at this frame, so the frame does not continue the earlier data.
+Flag 2 means that the steps are routine and add nothing to the timeline. There are two kinds of frame:
 
-A frame is written with one call about once a second. A writer that is killed leaves a frame cut short at the end;
-whatever else is damaged, reading goes on with the next STATE. What is in a payload: see `payload`.
+    STATE    The full cluster state, as one zlib stream. It starts a chapter. The frames that follow depend on no
+             earlier chapter, so playback can start here and earlier chapters can be dropped.
+    STEPS    The updates since the previous frame. All STEPS frames of a chapter share one zlib stream, which is flushed
+             after each frame. A lost frame makes the rest of its chapter unreadable, but no later chapter.
+
+A frame is written with one call, about once per second. A writer that is killed leaves a truncated frame at the end.
+After any other corruption, reading resumes at the next STATE frame. `payload.py` describes the contents of a payload.
 """
 
 from __future__ import annotations

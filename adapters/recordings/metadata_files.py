@@ -1,10 +1,11 @@
-"""The files of a `__cluster_metadata-0` folder: segments and checkpoints, found and looked through, never written.
+"""Read-only access to the segments and checkpoints in a `__cluster_metadata-0` directory.
 
-    <base offset, 20 digits>.log                          batches of the log, in a row
-    <end offset, 20 digits>-<epoch, 10 digits>.checkpoint  a snapshot: the state below its end offset
+    <base offset, 20 digits>.log                           a segment: consecutive record batches
+    <end offset, 20 digits>-<epoch, 10 digits>.checkpoint  a snapshot of the state below its end offset
 
-`00000000000000000000-0000000000.checkpoint` is what a cluster was formatted with and no state of it; files that end in
-`.part` or `.deleted` are not whole. Source: `kafka.raft.KafkaMetadataLog` and `org.apache.kafka.snapshot.Snapshots`.
+`00000000000000000000-0000000000.checkpoint` holds the records with which the cluster was formatted, not a cluster
+state. Files that end in `.part` or `.deleted` are incomplete. The layout follows `kafka.raft.KafkaMetadataLog` and
+`org.apache.kafka.snapshot.Snapshots`.
 """
 
 from __future__ import annotations

@@ -19,9 +19,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.steps import at_once
 from ktui.adapters.metadata_log.decoding.batches import Damaged, LogBatch
 from ktui.adapters.metadata_log.image import MetadataImage
-from ktui.adapters.recordings.documents import Batch as Happened
-from ktui.adapters.recordings.documents import Broken as Lost
-from ktui.adapters.recordings.documents import Opening, SourceHealth, Step
+from ktui.adapters.recordings.documents import Batch, Broken, Opening, SourceHealth, Step
 from ktui.adapters.recordings.metadata_files import (
     Checkpoint,
     MetadataFiles,
@@ -135,7 +133,7 @@ class MetadataFolder:
     # Playback
 
     def _steps_from(self, start: _StartPoint) -> Generator[Step, None, int | None]:
-        """Yield all steps from a start point. Return the offset at which data is lost, or None at the end of the log."""
+        """Yield all steps from a start point. Return the offset at which data is lost, or None if none is."""
         image = MetadataImage()
         try:
             if start.checkpoint is not None:
@@ -154,7 +152,7 @@ class MetadataFolder:
                     at, offset = max(at, batch.timestamp_ms / 1000), batch.last_offset + 1
                     events = image.take(batch, seen_at=at)
                     if events:
-                        yield Happened(at, events)
+                        yield Batch(at, events)
             except Damaged as damage:
                 yield self._record_corruption(offset, at, f"{segment.path.name}: {damage}")
                 return offset
@@ -180,11 +178,11 @@ class MetadataFolder:
             SourceHealth(),
         )
 
-    def _record_corruption(self, offset: int, at: float, reason: str) -> Lost:
+    def _record_corruption(self, offset: int, at: float, reason: str) -> Broken:
         """Record corruption at `offset`, and return the step that reports it."""
         timestamp = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
         self._corruption[offset] = f"corrupt at offset {offset:,}, after {timestamp}: {reason}"
-        return Lost(
+        return Broken(
             at, f"the metadata log is corrupt at offset {offset:,}; changes after {timestamp} are lost"
         )
 

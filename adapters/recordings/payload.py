@@ -1,9 +1,9 @@
-"""What is in a frame: one JSON document, and after it the bulk of it as blobs.
+"""The payload of a frame: one JSON document, followed by its bulk data as binary blobs.
 
-    size of the JSON u32 | number of blobs u32 | size of each u32 | JSON | blobs
+    JSON size u32 | blob count u32 | size of each blob u32 | JSON | blobs
 
-The document names a blob by its number. JSON keeps what nobody thought of readable with any tool; what comes by the
-hundred thousand (columns of partitions, sizes, rates) is in blobs.
+The document refers to blobs by index. JSON keeps the data readable with any tool, even for unforeseen uses. Blobs hold
+the data that has hundreds of thousands of values: partition columns, sizes and rates.
 """
 
 from __future__ import annotations

@@ -141,7 +141,7 @@ def _apply_header(state: RatesState, encoded: Any) -> None:
 
 
 def _encode_map_delta(current: Mapping[str, float], before: Mapping[str, float]) -> Any:
-    """Encode the difference between two per-topic maps as `[changed pairs, removed names]`, or `[]` for the same map."""
+    """Encode the delta between two per-topic maps as `[changed pairs, removed names]`, or `[]` for the same map."""
     if current is before:
         return []
     removed = [name for name in before if name not in current]

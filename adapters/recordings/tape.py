@@ -9,7 +9,7 @@ from ktui.adapters.recordings.documents import Step
 
 
 class Tape(Protocol):
-    """A playable source of steps in time order, which can start at any chapter. Times are in seconds since the epoch."""
+    """A source of steps in time order that can be played from any chapter. Times are in seconds since the epoch."""
 
     @property
     def name(self) -> str:

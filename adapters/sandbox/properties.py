@@ -146,7 +146,7 @@ def _kraft_settings(state: SandboxState, node: Node) -> dict[str, object]:
 
 
 def _quorum_settings(state: SandboxState) -> dict[str, object]:
-    """Return the setting that locates the controllers: bootstrap servers for a dynamic quorum, or else static voters."""
+    """Return the setting that locates the controllers: bootstrap servers for a dynamic quorum, or static voters."""
     if has_dynamic_quorum(state.kafka_version):
         return {"controller.quorum.bootstrap.servers": controller_servers(state)}
     return {"controller.quorum.voters": _format_voters(state)}

@@ -216,8 +216,8 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         width, height = self._board.size
         if width and height:
             self._board.show(page(self._facts, width, height, list_state.scroll), selected)
-        has_room = width >= sum(len(key) + len(label) + 3 for key, label in _HINTS)
-        self._key_bar.show([hint for hint in _HINTS if has_room or hint[0] in _ESSENTIAL_HINTS])
+        has_space = width >= sum(len(key) + len(label) + 3 for key, label in _HINTS)
+        self._key_bar.show([hint for hint in _HINTS if has_space or hint[0] in _ESSENTIAL_HINTS])
 
     def _matches_filter(self, summary: Glance) -> bool:
         """Return whether every word of the filter occurs in the cluster's name, environment or status."""

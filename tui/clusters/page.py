@@ -64,6 +64,7 @@ class Scroll:
 
 
 def page(facts: Facts, width: int, height: int, scroll: Scroll) -> list[PageLine]:
+    """Render the whole cluster list for a screen size, updating `scroll` to keep the selection visible."""
     name_width = rows.name_width(facts.everything, width)
     table, placed = _render_table(facts, name_width, width, with_day=False)
     spare = height - TOP - len(table) - 1 - LEAST_PANEL - (2 if width >= WIDE else 0)

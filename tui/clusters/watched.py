@@ -196,7 +196,7 @@ class WatchedCluster:
     # Feed updates
 
     def _handle_state(self, feed: Feed, picture: ClusterPicture) -> None:
-        """Update the summary and history from a new cluster state, adjust the polling rate and report health changes."""
+        """Update the summary and history from a new state, adjust the polling rate and report health changes."""
         if feed is not self.feed:
             return
         now, before = time.time(), self._summary
@@ -340,7 +340,7 @@ def _set_group_cycle(cluster: Cluster, cycle_s: float) -> None:
 
 
 def _pending_groups(groups: GroupsView) -> Wanted:
-    """Return what the initial poll still needs: the group list, or those of the first groups that have not been read."""
+    """Return what the initial poll still needs: the group list, or any of the first groups not yet read."""
     if not groups.is_listed:
         return Wanted(has_list=True)
     first = islice(groups.by_name, FIRST_GROUPS)

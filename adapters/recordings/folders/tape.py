@@ -92,7 +92,7 @@ class FolderTape:
     def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
         """Yield the steps of all files from the chapter at `chapter_at`, skimming until `in_full_at`."""
         previous_ends_at: float | None = None
-        """Where the file before ended whole: the next one begins at that very moment, unless something is missing."""
+        """The end time of the previous file, if it was intact. The next file starts then, unless data is missing."""
         for index in range(self._file_index_at(chapter_at), len(self._paths)):
             recording = self._open_recording(index)
             if recording is None:

@@ -1,8 +1,8 @@
-"""A list in a recording: each item is a blob, written when it is new, and decoded when somebody looks at it.
+"""Delta encoding of lists. Each item is a blob that is written when it changes and decoded only when it is needed.
 
-    [[0, 40], 3, [41, 9]]    the first 40 items of the list before, blob 3, then 9 items from its 41st on
+    [[0, 40], 3, [41, 9]]    the first 40 items of the previous list, then blob 3, then 9 items from index 41
 
-So a jump over half an hour of two thousand groups decodes each once.
+A seek across half an hour of two thousand groups therefore decodes each group only once.
 """
 
 from __future__ import annotations

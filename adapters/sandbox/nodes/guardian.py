@@ -18,7 +18,7 @@ from ktui.adapters.sandbox.state import Process, load_state
 
 
 class GuardianPipe:
-    """The owner's handle to a guardian process. Keep it while the servers run, and `close` it once they have stopped."""
+    """The owner's handle to a guardian process. Keep it while the servers run, and `close` it afterwards."""
 
     def __init__(self, data_dir: Path, owner: Process) -> None:
         self.owner = owner

@@ -56,7 +56,7 @@ def _read_claims(registry: Path) -> dict[str, list[int]]:
 
 
 def _choose_free_ports(count: int, taken: set[int]) -> tuple[int, ...]:
-    """Pick `count` free ports outside `taken`, scanning from a random port. Raises SandboxError if there are too few."""
+    """Pick `count` free ports outside `taken`, from a random start. Raises SandboxError if there are too few."""
     last = _last_port()
     start = random.randint(FIRST, last)
     chosen: list[int] = []
