@@ -129,7 +129,7 @@ def batches_from(data: bytes, offset: int) -> Iterator[LogBatch]:
         batch, position = batch_at(data, position)
         if batch is None:
             if position < len(data):
-                raise Damaged(position, "its last batch is truncated")
+                raise Damaged(position, "the last batch is truncated")
             return
         if batch.last_offset >= offset:
             yield batch

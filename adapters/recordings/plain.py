@@ -107,7 +107,7 @@ def _union_codec(members: tuple[Any, ...]) -> Codec:
     if all(member in _SCALARS for member in value_types):
         return Codec(_identity, _identity)
     if len(value_types) < len(members) or not all(map(dataclasses.is_dataclass, value_types)):
-        raise TypeError(f"one of {members} cannot be recorded")
+        raise TypeError(f"values of the union {members} cannot be recorded")
     names = {member: STORED_NAMES.get(member, member.__name__) for member in value_types}
     codecs_by_name = {name: codec(member) for member, name in names.items()}
     return Codec(
@@ -157,7 +157,7 @@ def _field_codec(owner: type, name: str, hint: Any) -> Codec:
     if (owner, name) not in PORTABLE_BYTES:
         return Codec(
             _rejecting_encoder(
-                f"{owner.__name__}.{name} is bytes that may mean something else in another process"
+                f"{owner.__name__}.{name} holds bytes that may mean something else in another process"
             ),
             _identity,
         )

@@ -278,7 +278,7 @@ def _apply_history_delta(
     slots_changed = from_little_endian("i", blobs[encoded["blobs"]])
     values, shown = _read_array(encoded["values"], blobs), _read_array(encoded["shown"], blobs)
     if slots_changed and not 0 <= min(slots_changed) <= max(slots_changed) < encoded["size"]:
-        raise ProtocolError("a rate has no topic or broker")
+        raise ProtocolError("a rate refers to an unknown topic or broker")
     changed = zip(slots_changed, values, shown, strict=True)
     history.push(state.at, state.clock, encoded["size"], changed, state.room)
 

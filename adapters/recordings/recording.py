@@ -124,7 +124,7 @@ class Recording:
                 opening = self._read_chapter_state(chapter, MOST_RAW_BYTES)
             except (ProtocolError, zlib.error) as error:
                 yield self._record_corruption(
-                    chapter.offset, chapter.at, f"its state cannot be read ({error})"
+                    chapter.offset, chapter.at, f"the chapter's state cannot be read ({error})"
                 )
                 return True
             yield opening if needs_opening else CaughtUp(chapter.at, opening)
@@ -161,7 +161,7 @@ class Recording:
         header = frame_header(self._buffer, chapter.offset)
         payload = None if header is None else payload_of(self._buffer, chapter.offset, header)
         if payload is None:
-            raise ProtocolError("its data is corrupt")
+            raise ProtocolError("the frame is corrupt")
         return read_opening(chapter.at, zlib.decompressobj().decompress(payload, max_bytes))
 
     def _record_corruption(self, position: int, at: float, reason: str) -> Broken:

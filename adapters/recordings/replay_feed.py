@@ -186,7 +186,7 @@ class ReplayFeed:
                 self._advance()
                 self._publish()
         except Exception:
-            log.exception("the replay ended")
+            log.exception("the replay failed")
             self._notify("The replay failed; see the log for details.")
 
     def _run_commands(self) -> bool:

@@ -117,7 +117,7 @@ class RecordingFile:
             self.cluster_id = recording.cluster_id()
         except ConfigError as error:
             self._file.close()
-            raise ConfigError(f"{error}; the file was not modified, so use another one") from error
+            raise ConfigError(f"{error}. The file was not modified; choose another file") from error
         # Keep only the index. The recording's memory map would hold on to the file's data after it is dropped.
         self.earlier = recording.index
         self._chapters = [chapter.offset for chapter in self.earlier.chapters]

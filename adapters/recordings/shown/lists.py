@@ -92,7 +92,7 @@ class ListReader(Generic[T]):
             start, count = piece
             slots += self._slots[start : start + count]
             if len(slots) > len(self._slots) + len(pieces):
-                raise ValueError("a list contains itself")
+                raise ValueError("a list delta refers to more items than the previous list has")
         self._slots, self._items = slots, None
 
     def items(self) -> tuple[T, ...]:
