@@ -170,6 +170,7 @@ def tape_of(folder: Path) -> FolderTape:
 
 
 def _has_recordings(path: Path) -> bool:
+    """Return whether `path` is a readable directory that contains a recording."""
     try:
         return bool(files_in(path))
     except OSError:

@@ -151,6 +151,7 @@ class RecordingFolder:
         self._file.add(at, payload, is_routine=is_routine)
 
     def sync(self) -> None:
+        """Flush the current file to disk, if there is one."""
         if self._file is not None:
             self._file.sync()
 
@@ -170,6 +171,7 @@ class RecordingFolder:
             os.close(lock)
 
     def close(self) -> None:
+        """Close the current file and release the lock on the directory."""
         try:
             self._close_file()
         finally:
