@@ -1,1 +1,6 @@
-"""Records of topics: what a tail reads and has found. Filtering, reading, decoding and writing have rooms below."""
+"""Tailing, searching, decoding and writing Kafka records.
+
+Start with `record.py` (the record type), `tail_spec.py` (what a tail reads) and `tail_snapshot.py` (what it has
+found). The subpackages implement filtering, reading, searching, decoding, encoding, partitioning, writing and
+resending.
+"""

@@ -1,4 +1,4 @@
-"""Keys as people write them, to the bytes that producers make of them."""
+"""Converts record keys typed by the user to the bytes that producers serialize them to."""
 
 from __future__ import annotations
 
@@ -10,26 +10,26 @@ from ktui.adapters.common.schema_ids import has_schema_prefix as has_schema_pref
 
 
 class KeyFormat(StrEnum):
-    """How the text of a key becomes bytes."""
+    """The serialization format used to convert a typed key to bytes."""
 
     TEXT = "text"
-    """UTF-8."""
+    """UTF-8 text."""
     HEX = "hex"
-    """Two digits a byte; spaces and colons between bytes are allowed."""
+    """Two hex digits per byte. Spaces and colons between bytes are allowed."""
     INT32 = "int32"
-    """Four bytes, big-endian, as Kafka's IntegerSerializer."""
+    """Four big-endian bytes, as written by Kafka's IntegerSerializer."""
     INT64 = "int64"
-    """Eight bytes, big-endian, as Kafka's LongSerializer."""
+    """Eight big-endian bytes, as written by Kafka's LongSerializer."""
     FLOAT32 = "float32"
-    """Four bytes, as Kafka's FloatSerializer."""
+    """Four bytes, as written by Kafka's FloatSerializer."""
     FLOAT64 = "float64"
-    """Eight bytes, as Kafka's DoubleSerializer."""
+    """Eight bytes, as written by Kafka's DoubleSerializer."""
     UUID = "uuid"
-    """Text of 36 characters, as Kafka's UUIDSerializer writes it."""
+    """A 36-character string, as written by Kafka's UUIDSerializer."""
 
 
 def key_bytes(text: str, form: KeyFormat = KeyFormat.TEXT) -> bytes:
-    """The bytes of a key; ValueError with a sentence for a text that has not this form."""
+    """Serialize a typed key in the given format. Raises ValueError if the text is not valid for that format."""
     match form:
         case KeyFormat.TEXT:
             return text.encode("utf-8", "surrogateescape")
@@ -51,7 +51,10 @@ def key_bytes(text: str, form: KeyFormat = KeyFormat.TEXT) -> bytes:
 
 
 def is_text(key: bytes) -> bool:
-    """Whether it was typed as text, and not as a number or bytes: those hold zeros, or were told as they are."""
+    """Return whether a serialized key appears to have been typed as text, that is, it contains no zero byte.
+
+    Keys typed as numbers usually contain zero bytes, and keys typed as hex are already the exact bytes.
+    """
     return b"\0" not in key
 
 

@@ -1,4 +1,7 @@
-"""Records that are made when somebody looks at them: of tens of thousands a second a screen shows some tens."""
+"""Record sequences that create `Record` objects only on access.
+
+A tail can read tens of thousands of records per second, but a screen shows only a few dozen.
+"""
 
 from __future__ import annotations
 
@@ -12,20 +15,20 @@ from ktui.adapters.client.batches.compiled_reader import Raw
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
 
 _FEW: Final = 1 << 16
-"""Bytes of a batch below which it is not worth looking how long its values are."""
+"""The batch size up to which measuring the individual values is not worthwhile."""
 
 
 class Size(NamedTuple):
-    """What they take."""
+    """The memory footprint of a sequence of records."""
 
     kept: int
-    """Bytes of memory, about, as `Record.kept_bytes`."""
+    """The approximate memory use in bytes, calculated as in `Record.kept_bytes`."""
     longest: int
-    """Bytes of the longest value."""
+    """The length of the longest value, in bytes."""
 
 
 class Origin(NamedTuple):
-    """What records of one batch have in common."""
+    """The topic, partition and timestamp type shared by all records in a batch."""
 
     topic: str
     partition: int
@@ -33,7 +36,10 @@ class Origin(NamedTuple):
 
 
 class LazyRecords(Sequence[Record]):
-    """Neighbours of one partition as the reader gave them. Unchanging: it may be looked at from any thread."""
+    """A sequence of consecutive raw records from one partition, converted to `Record` objects on access.
+
+    It is immutable, so it can be read from any thread.
+    """
 
     def __init__(
         self,
@@ -43,7 +49,7 @@ class LazyRecords(Sequence[Record]):
         raws: Sequence[Raw],
         most_bytes: int | None = None,
     ) -> None:
-        """`most_bytes`: they are no larger together, headers included; None: that is not known."""
+        """Wrap the raw records. `most_bytes` is an upper bound on their total size including headers, if known."""
         self._most_bytes = most_bytes
         self.origin = Origin(topic, partition, kind)
         self.raws = raws
@@ -66,6 +72,7 @@ class LazyRecords(Sequence[Record]):
         return map(_made, repeat(self.origin), self.raws)
 
     def size(self) -> Size:
+        """Estimate the memory used by these records and the length of their longest value."""
         raws, most = self.raws, self._most_bytes
         kept = OVERHEAD * len(raws) + sum(HEADER_OVERHEAD * len(raw.headers) for raw in raws if raw.headers)
         if most is not None:
@@ -81,10 +88,10 @@ class LazyRecords(Sequence[Record]):
 
 
 class MixedRecords(Sequence[Record]):
-    """The same of several partitions, in any order."""
+    """A sequence of raw records from several partitions, in any order, converted to `Record` objects on access."""
 
     def __init__(self, origins: Sequence[Origin], raws: Sequence[Raw], size: Size) -> None:
-        """`size` is an estimate for all of them; no value is longer than it says."""
+        """Wrap the raw records. `size` is an estimate for all of them, and no value is longer than `size.longest`."""
         self._origins = origins
         self._raws = raws
         self._size = size
@@ -109,14 +116,16 @@ class MixedRecords(Sequence[Record]):
         return map(_made, self._origins, self._raws)
 
     def size(self) -> Size:
+        """Return the estimated memory use and maximum value length of these records."""
         return self._size
 
     def topics(self) -> Iterator[str]:
-        """Of each record, which is not made for that."""
+        """Yield the topic name of each record without creating `Record` objects."""
         return (origin.topic for origin in self._origins)
 
 
 def _made(origin: Origin, raw: Raw) -> Record:
+    """Create a `Record` from a raw record and the fields shared by its batch."""
     topic, partition, kind = origin
     at = raw.timestamp
     return Record(
@@ -125,7 +134,7 @@ def _made(origin: Origin, raw: Raw) -> Record:
 
 
 class Joined(Sequence[Record]):
-    """Several short stretches as one."""
+    """A read-only concatenation of several short record sequences."""
 
     def __init__(self, parts: Sequence[Sequence[Record]]) -> None:
         self._parts = tuple(parts)

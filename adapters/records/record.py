@@ -1,4 +1,4 @@
-"""One record of a topic, as it was produced."""
+"""The `Record` type, which holds one undecoded Kafka record."""
 
 from __future__ import annotations
 
@@ -6,43 +6,46 @@ from enum import StrEnum
 from typing import Final, NamedTuple
 
 Headers = tuple[tuple[str, bytes | None], ...]
-"""In their order; a name may occur again. Bytes of a name that are not UTF-8 are lone surrogates in it
-(`name.encode("utf-8", "surrogateescape")` gives the bytes back)."""
+"""Record headers in their original order. A name may occur more than once.
+
+Bytes in a name that are not valid UTF-8 appear as lone surrogates. `name.encode("utf-8", "surrogateescape")`
+restores them.
+"""
 
 OVERHEAD: Final = 400
-"""Bytes of memory that a kept record takes beside its contents; generous."""
+"""A generous estimate of the memory that a retained record uses in addition to its contents, in bytes."""
 HEADER_OVERHEAD: Final = 200
-"""The same for each of its headers."""
+"""The additional memory overhead of each header, in bytes."""
 
 
 class TimestampType(StrEnum):
-    """Who set the timestamp: the names that Kafka's configuration `message.timestamp.type` has."""
+    """The source of a record's timestamp, named as in Kafka's `message.timestamp.type` config."""
 
     CREATE = "CreateTime"
     LOG_APPEND = "LogAppendTime"
     NONE = "NoTimestampType"
-    """Records of the oldest format have no timestamp."""
+    """Records in the oldest message format have no timestamp."""
 
 
 class Record(NamedTuple):
-    """One record; keys, values and headers are bytes as they were produced, nothing is decoded."""
+    """A Kafka record whose key, value and headers are the raw bytes that were produced."""
 
     topic: str
     partition: int
     offset: int
     timestamp: int
-    """Milliseconds since the epoch; -1: none."""
+    """The timestamp in milliseconds since the epoch, or -1 if there is none."""
     timestamp_type: TimestampType
     key: bytes | None
     value: bytes | None
-    """None: a tombstone."""
+    """The value, or None for a tombstone."""
     headers: Headers = ()
     cut: int = 0
-    """This many bytes of the value were left out where only its beginning is kept; `RunningTail.around` brings them."""
+    """The number of bytes truncated from the end of the value. `RunningTail.around` fetches the complete record."""
 
     @property
     def size(self) -> int:
-        """Bytes of key, value and headers together, uncompressed, the part that was cut included."""
+        """Return the uncompressed size of the key, value and headers in bytes, including any truncated part."""
         size = len(self.key or b"") + len(self.value or b"") + self.cut
         for name, value in self.headers:
             size += len(name.encode("utf-8", "surrogateescape")) + len(value or b"")
@@ -50,10 +53,10 @@ class Record(NamedTuple):
 
     @property
     def place(self) -> tuple[int, int]:
-        """Partition and offset: what identifies a record in its topic."""
+        """Return the partition and offset, which identify the record within its topic."""
         return self.partition, self.offset
 
     def kept_bytes(self) -> int:
-        """Memory that it takes, about."""
+        """Return the approximate memory used by this record, in bytes."""
         headers = sum(len(name) + len(value or b"") + HEADER_OVERHEAD for name, value in self.headers)
         return OVERHEAD + len(self.key or b"") + len(self.value or b"") + headers

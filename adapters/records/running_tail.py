@@ -1,11 +1,10 @@
-"""A running tail as whoever shows it sees it.
+"""The interface through which the UI controls a running tail.
 
-The console starts one on the feed's thread, and may use it from its own:
+The console starts a tail on the feed's thread by submitting `start_tail(cluster, spec, on_view)` with
+`feed.submit`. The resulting future holds a `RunningTail`, which the console may use from its own thread.
 
-    future = feed.submit(lambda cluster: start_tail(cluster, spec, on_view))     # a Future of a RunningTail
-
-`start_tail` (`ktui.adapters.records.reading.start`) returns at once; what it cannot do comes as a view that has ended.
-`on_view` is called on the feed's thread, at most twenty times a second.
+`start_tail` (in `ktui.adapters.records.reading.start`) returns immediately and reports failures as a snapshot
+in the ended state. `on_view` is called on the feed's thread, at most twenty times per second.
 """
 
 from __future__ import annotations
@@ -22,27 +21,32 @@ OnView = Callable[[TailSnapshot], None]
 
 
 class RunningTail(Protocol):
-    """All methods may be called from any thread and return at once; the next views show their effect."""
+    """A thread-safe handle to a running tail.
+
+    All methods return immediately. Their effects appear in later snapshots.
+    """
 
     @property
     def view(self) -> TailSnapshot:
-        """The newest one."""
+        """Return the latest snapshot of the tail."""
 
     def want(self, spec: TailSpec) -> None:
-        """Read so from now on; what is as before goes on where it is.
+        """Apply a new spec to the tail. Reading that the change does not affect continues from its current position.
 
-        For another filter the records that are kept are looked through. Partitions that come in (another key, all
-        partitions) are read from where the tail started. Begun anew it has an empty window, and runs after an end too.
+        A new filter is also applied to the retained records. Newly included partitions (after changing the key
+        or selecting all partitions) are read from the tail's start position. A spec that restarts the tail
+        clears the window, and works even after the tail has ended.
         """
 
     def around(
         self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
     ) -> Future[tuple[Record, ...]]:
-        """The record at this offset and its neighbours on the partition, whole and whatever the filter says.
+        """Fetch the record at an offset and its neighbours in the partition, untruncated and ignoring the filter.
 
-        This many before and after it, fewer where the partition ends. `before=0, after=0` brings the one record.
-        AdapterError as the future's exception. The tail itself is not disturbed. `topic`: which one of several.
+        Returns up to `before` earlier and `after` later records, so `before=0, after=0` fetches just the one
+        record. `topic` selects the topic in a multi-topic search. The future fails with AdapterError if the
+        fetch fails. The tail itself is unaffected.
         """
 
     def stop(self) -> None:
-        """End it; its connections are closed. Stopping twice is fine."""
+        """Stop the tail and close its connections. Calling this more than once is safe."""

@@ -1,4 +1,4 @@
-"""What a tail is asked to read, and on which terms."""
+"""The settings that define what a tail reads and how."""
 
 from __future__ import annotations
 
@@ -11,46 +11,49 @@ from ktui.adapters.records.tail_start import LATEST, Start
 from ktui.frozen import frozen
 
 POLITE_BYTES_PER_S: Final = 10_000_000
-"""What a tail that follows takes from the brokers unless told otherwise."""
+"""The default limit on the fetch rate of a following tail."""
 KEPT_BYTES: Final = 32 << 20
 
 
 class Isolation(StrEnum):
-    """Which records of transactions are shown."""
+    """The isolation level, which determines which transactional records are shown."""
 
     READ_COMMITTED = "read_committed"
-    """Those of transactions that were committed; records behind an open transaction wait for its end."""
+    """Only committed transactions are shown. Records after an open transaction are held back until it ends."""
     READ_UNCOMMITTED = "read_uncommitted"
-    """All, also those of transactions that were aborted or are open."""
+    """All records are shown, including those of aborted and open transactions."""
 
 
 @frozen
 class TailSpec:
-    """Frozen; a running tail shows the one that is in force in its view."""
+    """The immutable settings of a tail: topic, start position, filter and limits.
+
+    Each snapshot of a running tail includes the spec that is in effect.
+    """
 
     topic: str
-    """A name; for a search names and patterns, with commas between them."""
+    """The topic name or, for a search, a comma-separated list of names and patterns."""
     start: Start = LATEST
     filter: Filter = EVERYTHING
     follows: bool = True
-    """False: it ends at the end offsets that it found when it started."""
+    """Whether to wait for new records. If False, the tail stops at the end offsets it found at the start."""
     reads_all_partitions: bool = False
-    """Also where an exact key and a learned partitioner would leave partitions out."""
+    """Whether to read every partition even if an exact key and a detected partitioner would rule some out."""
     max_records: int | None = None
-    """It ends when this many records have matched."""
+    """The number of matching records after which the tail stops."""
     bytes_per_s: int | None = POLITE_BYTES_PER_S
-    """From all brokers together; None: as much as they give."""
+    """The fetch rate limit across all brokers, or None for no limit."""
     isolation: Isolation = Isolation.READ_COMMITTED
-    """Default: what applications see that must not see aborted records. The other one shows what is in the log."""
+    """The isolation level. The default hides aborted records, whereas READ_UNCOMMITTED shows everything in the log."""
     kept_bytes: int = KEPT_BYTES
-    """Memory for matched records; when it is full, the oldest are dropped from the view, and counted."""
+    """The memory limit for matched records. Beyond it, the oldest records are dropped and counted."""
     longest_value: int | None = 1 << 16
-    """Of a longer value this many bytes are kept in the view; None: all."""
+    """The length in bytes at which retained values are truncated, or None to keep them whole."""
     rack: str | None = None
-    """`client.rack`: where the cluster offers it, a follower in this rack is read instead of the leader."""
+    """The `client.rack` setting. If the cluster supports it, the tail fetches from a follower in this rack."""
     begun: int = 0
-    """How often reading began anew: another number begins again, be it at the same place."""
+    """A restart counter. Changing it restarts the tail even if the start position is the same."""
 
     def beginning_at(self, start: Start) -> TailSpec:
-        """The same from another place, or from the same one anew."""
+        """Return a copy of this spec that restarts the tail at `start`, even if the start position is unchanged."""
         return replace(self, start=start, begun=self.begun + 1)

@@ -1,4 +1,4 @@
-"""Where in the partitions a tail begins."""
+"""Start positions for a tail, and the parser for them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _OFFSET: Final = re.compile(r"\+(\d{1,18})")
 
 @frozen
 class Latest:
-    """Only what is written from now on."""
+    """A start position at the end of each partition, so that only new records are read."""
 
     def __str__(self) -> str:
         return "latest"
@@ -25,7 +25,7 @@ class Latest:
 
 @frozen
 class Earliest:
-    """The oldest record that is still there."""
+    """A start position at the oldest retained record of each partition."""
 
     def __str__(self) -> str:
         return "earliest"
@@ -33,7 +33,10 @@ class Earliest:
 
 @frozen
 class Back:
-    """This many records before the end of each partition; of more than a thousand, this many offsets."""
+    """A start position `count` records before the end of each partition.
+
+    Above one thousand, `count` is measured in offsets instead of records.
+    """
 
     count: int
 
@@ -43,7 +46,7 @@ class Back:
 
 @frozen
 class Offset:
-    """The same offset in every partition; the nearest that is there where it is not."""
+    """A start position at the same offset in every partition, or at the nearest offset that exists."""
 
     offset: int
 
@@ -53,7 +56,7 @@ class Offset:
 
 @dataclass(frozen=True)
 class StartOffsets:
-    """An offset for each partition; partitions that are not named begin at their earliest."""
+    """A start position with one offset per partition. Unlisted partitions start at their earliest offset."""
 
     by_partition: Mapping[int, int] = field(hash=False)
 
@@ -63,11 +66,14 @@ class StartOffsets:
 
 @frozen
 class Since:
-    """The first record whose timestamp is this one or later; partitions without one begin at their end."""
+    """A start position at the first record with a timestamp at or after `at_ms`.
+
+    Partitions without such a record start at their end.
+    """
 
     at_ms: int
     text: str = ""
-    """For people: the moment with its zone."""
+    """The timestamp formatted for display, including its time zone."""
 
     def __str__(self) -> str:
         return self.text or written(self.at_ms, UTC)
@@ -79,7 +85,10 @@ EARLIEST: Final = Earliest()
 
 
 def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:
-    """`earliest`, `latest`, `-N`, `+OFFSET`, or a moment (see `read_moment`). ValueError with a sentence."""
+    """Parse a start position: `earliest`, `latest`, `-N`, `+OFFSET` or a timestamp (see `read_moment`).
+
+    Raises ValueError with a user-facing message if the text is invalid.
+    """
     match text.strip().lower():
         case "latest" | "end":
             return LATEST

@@ -1,4 +1,4 @@
-"""A running tail at one moment: frozen values, compared by identity where they are large."""
+"""Immutable snapshots of a running tail. Large values are compared by identity."""
 
 from __future__ import annotations
 
@@ -14,117 +14,123 @@ from ktui.frozen import frozen
 
 
 class TailState(StrEnum):
-    """What it does now."""
+    """The current activity of a tail."""
 
     STARTING = "starting"
-    """Looks up where partitions and offsets are."""
+    """The tail is looking up partitions and offsets."""
     SAMPLING = "sampling"
-    """Reads a few records of every partition to learn the partitioner."""
+    """The tail is reading a few records from every partition to detect the partitioner."""
     READING = "reading"
-    """There is more to read."""
+    """The tail has more records to read."""
     WAITING = "waiting"
-    """All that there was has been read; it follows."""
+    """The tail has caught up and is waiting for new records."""
     ENDED = "ended"
 
 
 class StopReason(StrEnum):
-    """Why a tail ended."""
+    """The reason that a tail ended."""
 
     END = "end"
-    """Everything up to the end offsets of the start was read."""
+    """The tail reached the end offsets that it found at the start."""
     MAX = "max"
-    """As many records as were asked for have matched."""
+    """The requested number of records matched."""
     INTERRUPT = "interrupt"
-    """Somebody stopped it."""
+    """The tail was stopped by its user."""
     DELETED = "deleted"
-    """The topic was deleted, or another one took its name."""
+    """The topic was deleted or recreated."""
     FAILED = "failed"
-    """It cannot go on; the view's sentence says why."""
+    """The tail cannot continue. `TailSnapshot.sentence` gives the reason."""
 
 
 @frozen
 class Counts:
-    """Always true, and exact. `matched == shown + dropped`, and `matched <= seen`.
+    """Exact counters for a tail, where `matched == shown + dropped` and `matched <= seen` always hold.
 
-    The first four count by the filter that is in force: when it is replaced, the records that are kept are looked
-    through once more and counted as seen, and the tail goes on where it is. The others count since the start.
+    The first four counters apply to the current filter. When the filter changes, the retained records are
+    scanned again and counted as seen, and the tail continues from its position. The other counters run from the
+    start.
     """
 
     seen: int = 0
-    """Records that were read, whether they were decoded or passed over by a search. Those of aborted
-    transactions, and what lies before the start, do not count."""
+    """The number of records read, whether they were decoded or skipped by a search. Aborted records and records
+    before the start position are not counted.
+    """
     matched: int = 0
     shown: int = 0
-    """Matched records that the view holds, or that were handed over."""
+    """The number of matched records that the snapshot holds or that were delivered to a consumer."""
     dropped: int = 0
-    """Matched records that the view no longer holds, because its memory is bounded."""
+    """The number of matched records evicted from the snapshot by the memory limit."""
     behind: int = 0
-    """Offsets between where it reads and the ends of the partitions that are read."""
+    """The number of offsets between the read positions and the ends of the partitions being read."""
     held_back: int = 0
-    """Offsets that wait for the end of an open transaction (read committed)."""
+    """The number of offsets blocked by an open transaction under read_committed isolation."""
     lost: int = 0
-    """Offsets that were deleted by retention or otherwise before they could be read."""
+    """The number of offsets deleted, by retention or otherwise, before they could be read."""
     damaged: int = 0
-    """Batches that could not be read: a wrong checksum, or bytes that are not records. A note says which."""
+    """The number of unreadable batches (bad checksum or malformed records). The snapshot's notes identify them."""
     bytes: int = 0
-    """Of all answers to fetches, those for samples included."""
+    """The total size of all fetch responses, including those for sampling."""
     bytes_per_s: float = 0.0
-    """Over the last seconds."""
+    """The fetch rate over the last few seconds."""
     records_per_s: float = 0.0
-    """Seen, over the last seconds."""
+    """The rate of records seen over the last few seconds."""
 
 
 @frozen
 class Evidence:
-    """What is known of how producers choose partitions by key: evidence, not proof."""
+    """What sampling suggests about how producers map keys to partitions. This is evidence, not proof."""
 
     partitioner: str | None = None
-    """Name of the one that explains every sample; None: not looked for, or none does."""
+    """The name of the partitioner that explains every sample, or None if none does or none was sought."""
     samples: int = 0
-    """Records with keys that were looked at: head and tail of every partition, and while reading."""
+    """The number of keyed records examined, from the head and tail of every partition and while reading."""
     keys: int = 0
-    """Different keys among them."""
+    """The number of distinct keys among the samples."""
     partition: int | None = None
-    """The only partition that is read, on the strength of it; None: all that the filter takes are read."""
+    """The only partition being read because of this evidence, or None if all that the filter allows are read."""
     why_all: str | None = None
-    """Why all partitions are read although the filter names one key; None: they are not, or it does not."""
+    """The reason that all partitions are read although the filter names one key, or None if that is not the case."""
 
 
 @frozen
 class PartitionPlace:
-    """Where the tail is in one partition. Offsets; None: not known yet."""
+    """A tail's read position and status in one partition. Offsets are None until they are known."""
 
     partition: int
     start: int | None
     position: int | None
-    """Of the next record to read."""
+    """The offset of the next record to read."""
     end: int | None
-    """Where it stops, or the newest end that was told."""
+    """The offset at which reading stops, or the latest reported end offset."""
     is_read: bool
-    """False: left out by the filter or on the strength of the evidence."""
+    """False if the filter or the partitioner evidence excludes this partition."""
     broker: int | None = None
-    """Who is read from: the leader, or a follower in our rack; None: nobody can be at the moment."""
+    """The broker being fetched from (the leader or a follower in our rack), or None if none is available."""
     trouble: str | None = None
-    """Why it cannot be read at the moment, in one sentence."""
+    """A sentence that explains why the partition cannot currently be read."""
 
 
 @frozen
 class TailProgress:
-    """How much of what lay between start and end has been read."""
+    """A tail's progress from its start offsets to its end offsets."""
 
     done: int = 0
-    """Offsets."""
+    """The number of offsets read so far."""
     total: int = 0
     seconds_left: float | None = None
-    """At the pace of the last seconds; None: not known."""
+    """The estimated time remaining at the recent rate, or None if unknown."""
     bytes: int | None = None
-    """Of the total, about, by the records that were fetched so far; None: not known."""
+    """The total size in bytes, estimated from the records fetched so far, or None if unknown."""
 
     @classmethod
     def at_pace(
         cls, done: int, total: int, size: int | None, per_s: float, budget: int | None
     ) -> TailProgress:
-        """`per_s`: records, of late. It is no quicker than the budget of bytes a second allows."""
+        """Create a progress value that estimates the remaining time from the recent rate of `per_s` records per
+        second.
+
+        The estimate is never shorter than the `budget` in bytes per second allows.
+        """
         left = total - done
         times = [left / per_s] if per_s > 0 else []
         if budget and size:
@@ -133,32 +139,32 @@ class TailProgress:
 
     @property
     def part(self) -> float | None:
-        """0 to 1; None: there was nothing to read."""
+        """Return the completed fraction from 0 to 1, or None if there was nothing to read."""
         return min(1.0, self.done / self.total) if self.total else None
 
 
 @dataclass(frozen=True, eq=False)
 class Window:
-    """The newest matched records in the order in which they were read: within a partition by offset.
+    """The most recent matched records in read order, which is offset order within a partition.
 
-    Each has a running number that it keeps as long as it is here, so that a screen can stand still on a number
-    while records come and the oldest go.
+    Each record keeps its sequence number while it is in the window, so a screen can hold its position while new
+    records arrive and old ones are evicted.
     """
 
     chunks: tuple[Sequence[Record], ...] = ()
     firsts: tuple[int, ...] = ()
-    """The number of the first record of each chunk."""
+    """The sequence number of the first record in each chunk."""
     bytes: int = 0
-    """Memory that they take, about."""
+    """The approximate memory used by the records."""
 
     @property
     def first(self) -> int:
-        """Number of the oldest record; of the next one when it is empty."""
+        """Return the sequence number of the oldest record, or of the next record if the window is empty."""
         return self.firsts[0] if self.firsts else self.end
 
     @property
     def end(self) -> int:
-        """The number that the next record will have."""
+        """Return the sequence number that the next record will get."""
         return self.firsts[-1] + len(self.chunks[-1]) if self.chunks else self._next
 
     _next: int = 0
@@ -171,55 +177,60 @@ class Window:
             yield from chunk
 
     def get(self, number: int) -> Record | None:
-        """The record with this number; None: it is not here any more, or not yet."""
+        """Return the record with this sequence number, or None if it is not in the window."""
         if not self.first <= number < self.end:
             return None
         position = bisect_right(self.firsts, number) - 1
         return self.chunks[position][number - self.firsts[position]]
 
     def between(self, first: int, end: int) -> list[Record]:
-        """Those with numbers from `first` up to but not including `end`, as far as they are here."""
+        """Return the records in the window with sequence numbers from `first` up to but excluding `end`."""
         wanted = range(max(first, self.first), min(end, self.end))
         return [record for number in wanted if (record := self.get(number)) is not None]
 
 
 @dataclass(frozen=True, eq=False)
 class TailSnapshot:
-    """Compared by identity; a new one at most twenty times a second, and none while nothing changes."""
+    """The state of a tail at one point in time, compared by identity.
+
+    A new snapshot is published at most twenty times per second, and only if something changed.
+    """
 
     spec: TailSpec
-    """As it is in force now."""
+    """The spec currently in effect."""
     state: TailState = TailState.STARTING
     counts: Counts = field(default_factory=Counts)
     window: Window = field(default_factory=Window)
     evidence: Evidence = field(default_factory=Evidence)
     places: Sequence[PartitionPlace] = ()
-    """One for each partition of the topic, by number."""
+    """The position in each partition of the topic, ordered by partition number."""
     progress: TailProgress = field(default_factory=TailProgress)
     notes: tuple[str, ...] = ()
-    """What happened to the reading: partitions added, offsets lost, logs cut back, brokers that hold us back
-    (throttle). Whole sentences, the newest last, at most twenty."""
+    """Up to twenty sentences about the read, newest last: added partitions, lost offsets, truncated logs and
+    throttling by brokers.
+    """
     stopped: StopReason | None = None
-    """None: it runs."""
+    """The reason that the tail ended, or None while it is running."""
     sentence: str | None = None
-    """Why it ended, in words for people."""
+    """A user-facing message that explains why the tail ended."""
     filter_revision: int = 0
-    """Goes up when another filter, or another start, is in force: the window was made anew."""
+    """A counter that increases whenever a new filter or start position rebuilds the window."""
     is_read_through: bool = False
-    """Whether all has been looked at that was there when it began, of the partitions that are read.
+    """Whether every record that existed at the start in the selected partitions has been examined.
 
-    False without a match while partitions are skipped on the strength of the evidence.
+    This is False if nothing matched while partitions were skipped because of the partitioner evidence.
     """
     topics: tuple[TailSnapshot, ...] = ()
-    """Of a search in several topics one for each, without a window. Places and evidence are theirs then."""
+    """In a multi-topic search, one snapshot per topic, without a window. These hold the positions and evidence."""
 
     @property
     def partitions_read(self) -> tuple[int, ...]:
+        """Return the numbers of the partitions that the tail reads."""
         return tuple(place.partition for place in self.places if place.is_read)
 
     @property
     def is_complete(self) -> bool:
-        """Whether no possible match was skipped, either by a partition guess or behind an open transaction."""
+        """Return whether no possible match was skipped, either by a partition guess or behind an open transaction."""
         return (
             self.evidence.partition is None
             and not self.counts.held_back
@@ -228,9 +239,9 @@ class TailSnapshot:
 
     @property
     def topics_without(self) -> tuple[str, ...]:
-        """Those of a search that were read through and have no match: where a record did not get to."""
+        """Return the searched topics that were read completely and contain no match."""
         if self.stopped is StopReason.MAX:
-            return ()  # What was found beyond the maximum was not counted.
+            return ()  # Matches beyond the maximum were not counted.
         return tuple(one.spec.topic for one in self.topics if one.is_read_through and not one.counts.matched)
 
 

@@ -1,4 +1,5 @@
-"""A record that is sent again: as texts to edit, and from those as a new record.
+"""Resending a record: converts it to editable text and builds a new record from the edits.
 
-What was not edited keeps its bytes. What was is written as the original was: by its schema, as JSON, text or bytes.
+Unedited parts keep their exact bytes. Edited parts are encoded like the original: with its schema, or as JSON,
+text or bytes. Start with `loader.py`, which creates the `ResendDraft` defined in `draft.py`.
 """

@@ -1,4 +1,4 @@
-"""What differs between two JSON values, field by field."""
+"""Describes the differences between two JSON values, field by field."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _BEFORE: Final = 8
 
 
 def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
-    """`amount: 194 → 294`, `items[2] added: {…}`, `note removed`."""
+    """Yield a description of each field that differs, such as `amount: 194 → 294` or `note removed`."""
     match old, new:
         case dict(), dict():
             inner = {name: f"{path}.{name}" if path else name for name in (*old, *new)}
@@ -33,7 +33,7 @@ def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
 
 
 def old_and_new(old: str, new: str) -> str:
-    """`194 → 294`; of long texts the place where they begin to differ."""
+    """Format a change as `194 → 294`, shortening long texts to the part where they start to differ."""
     same = next((at for at, character in enumerate(old) if new[at : at + 1] != character), len(old))
     if max(len(old), len(new)) > _LONGEST and same > _LONGEST // 2:
         old, new = (f"…{text[same - _BEFORE :]}" for text in (old, new))
@@ -41,4 +41,5 @@ def old_and_new(old: str, new: str) -> str:
 
 
 def short(text: str) -> str:
+    """Truncate a text with an ellipsis if it is too long for a change summary."""
     return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"

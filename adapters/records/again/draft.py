@@ -1,4 +1,4 @@
-"""A record as the texts of a form, and what these come down to."""
+"""Converts a record to editable form fields, and the edited fields back to a new record."""
 
 from __future__ import annotations
 
@@ -17,31 +17,39 @@ from ktui.frozen import frozen
 
 Texts = Mapping[str, str]
 _LONGEST_HEADER: Final = 1_000
-"""Bytes that are shown; a stack trace has more."""
+"""The size of the largest header value that is shown. Stack traces are usually larger."""
 _LEFT_OUT: Final = " bytes, unchanged>"
 
 
 class Edited(NamedTuple):
-    """`record` is None while a text has a fault."""
+    """The result of editing a draft: the new record and its differences, or validation errors.
+
+    `record` is None if any field is invalid.
+    """
 
     topic: str
     record: NewRecord | None
     faults: Mapping[str, str]
-    """By the names of the texts."""
+    """The error message for each invalid field, by field name."""
     differences: tuple[str, ...] = ()
 
 
 @frozen
 class Draft:
+    """An editable copy of a record that is about to be resent."""
+
     original: Record
     key: Part
     value: Part
     hidden: frozenset[Header] = frozenset()
-    """Headers that hold a copy of what is masked."""
+    """The headers that contain a copy of masked data."""
 
     @property
     def texts(self) -> dict[str, str]:
-        """As it was. Without a partition it goes where it was, or where another key or topic has it go."""
+        """Return the initial text of each form field.
+
+        The partition is blank, which keeps the original partition unless the key or topic changes.
+        """
         headers = "\n".join(self._header_lines())
         record = self.original
         return {
@@ -53,7 +61,7 @@ class Draft:
         }
 
     def edited(self, typed: Texts) -> Edited:
-        """Texts that are not among them are as they were."""
+        """Validate the typed fields and build the new record. Fields that are not given keep their original text."""
         texts, faults = {**self.texts, **typed}, {}
         topic, made = texts["topic"].strip(), {}
         for name, part in (("key", self.key), ("value", self.value)):
@@ -77,7 +85,11 @@ class Draft:
         return Edited(topic, record, {}, tuple(self._differences(topic, record, texts)))
 
     def _header_lines(self) -> Iterator[str]:
-        """Long headers of one name and length are numbered: else deleting one line could drop the other header."""
+        """Yield one editable line per header.
+
+        Omitted headers with the same name and length are numbered. Otherwise, deleting one line could drop the
+        other header.
+        """
         counts: Counter[str] = Counter()
         for header in self.original.headers:
             line = _line(header, 0 if header in self.hidden else _LONGEST_HEADER)
@@ -85,7 +97,9 @@ class Draft:
             yield line if counts[line] < 2 else f"{line} ({counts[line]})"
 
     def _headers(self, text: str) -> Iterator[Header]:
-        """A line that was not edited keeps its bytes, which its text may not tell."""
+        """Parse the edited header lines. An unedited line keeps its original bytes, which its text may not
+        fully represent.
+        """
         as_they_were: dict[str, list[Header]] = {}
         for line, header in zip(self._header_lines(), self.original.headers, strict=True):
             as_they_were.setdefault(line, []).append(header)
@@ -96,7 +110,7 @@ class Draft:
                 yield self._typed_header(line)
 
     def _typed_header(self, line: str) -> Header:
-        """One that was shown in hexadecimal stays bytes, also under a new name."""
+        """Parse an edited header line. A value that was shown in hex stays binary, even under a new name."""
         name, value = parse_header(line)
         if _LEFT_OUT in line:
             raise ConfigError(f"Header {name} is too long to edit. Leave its line unchanged, or delete it.")
@@ -111,6 +125,7 @@ class Draft:
             raise ConfigError(f"Header {name}: use two hex digits per byte.") from None
 
     def _differences(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
+        """Yield a description of each way in which the new record differs from the original."""
         old = self.original
         if topic != old.topic:
             yield f"topic: {old.topic} → {topic}"
@@ -125,6 +140,7 @@ class Draft:
             yield from _of_headers(old.headers, new.headers)
 
     def _of_value(self, typed: str) -> list[str]:
+        """Describe how the edited value differs from the original, field by field if it is JSON."""
         if self.value.form in (Form.JSON, Form.SCHEMA):
             try:
                 fields = list(changed_fields(last_of_each(self.value.text), last_of_each(typed)))
@@ -137,6 +153,7 @@ class Draft:
 
 
 def _line(header: Header, longest: int = _LONGEST_HEADER) -> str:
+    """Format a header as `name=value`, with a binary value in hex and an overlong value replaced by its size."""
     name, value = header
     shown = name if name.isprintable() else ascii(name)[1:-1]
     if value is None:
@@ -151,6 +168,7 @@ def _is_text(value: bytes) -> bool:
 
 
 def _of_headers(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
+    """Describe which headers were added, changed or removed."""
     told = []
     for name in dict.fromkeys(name for name, _ in (*old, *new)):
         before, after = ([value for other, value in headers if other == name] for headers in (old, new))

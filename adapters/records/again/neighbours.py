@@ -1,4 +1,4 @@
-"""What the cluster knows of a record that is to be sent again: all of it, and what came after it for its key."""
+"""Cluster lookups before a resend: the record's full value, and newer records with the same key."""
 
 from __future__ import annotations
 
@@ -24,22 +24,25 @@ _KEPT: Final = 5
 
 
 class Newer(NamedTuple):
-    """Records of the same key behind one on its partition."""
+    """The result of scanning a partition for later records with the same key as a given record."""
 
     found: int
     last: tuple[Record, ...]
     is_all: bool
-    """False: the end was not reached in time, an open transaction hides it, or some records could not be read."""
+    """False if the scan timed out, was blocked by an open transaction, or could not read some records."""
     end: int | None = None
-    """Where the next look goes on; None: not known."""
+    """The offset at which the next scan continues, or None if unknown."""
 
     def then(self, later: Newer) -> Newer:
-        """With what a look from `end` on has found."""
+        """Combine this result with a later scan that started at `end`."""
         return later._replace(found=self.found + later.found, last=(*self.last, *later.last)[-_KEPT:])
 
 
 async def whole(cluster: TailedCluster, record: Record) -> Record:
-    """With all of its value, of which a list keeps the beginning. AdapterError."""
+    """Fetch a record again to get the whole of a value that was truncated for display.
+
+    Raises AdapterError if the record no longer exists or cannot be read.
+    """
     run = TailContext(TailSpec(record.topic, isolation=Isolation.READ_UNCOMMITTED), Handover())
     looking = look_around(asyncio.get_running_loop(), cluster, run, record.place, (0, 0))
     found = await asyncio.wrap_future(looking)
@@ -49,13 +52,16 @@ async def whole(cluster: TailedCluster, record: Record) -> Record:
 
 
 def _is_whole_of(cut: Record, found: Record) -> bool:
-    """After compaction, or in a topic that was created again, another record may be found at its place."""
+    """Return whether the fetched record is the complete version of the truncated one.
+
+    After compaction, or in a recreated topic, a fetch at the same offset may return a different record.
+    """
     marks = attrgetter("offset", "timestamp", "key", "headers", "size")
     return marks(found) == marks(cut) and (found.value or b"").startswith(cut.value or b"")
 
 
 async def newer_of(cluster: TailedCluster, record: Record) -> Newer:
-    """Reads for some seconds at most, as politely as a tail."""
+    """Scan the record's partition for later records with the same key, for a few seconds at a tail's default rate."""
     wanted = Filter((KeyIs(record.key),), frozenset({record.partition}))
     spec = TailSpec(record.topic, Offset(record.offset + 1), wanted, follows=False)
     last: deque[Record] = deque(maxlen=_KEPT)

@@ -1,4 +1,4 @@
-"""From a record to its draft: by the schemas that it was written by, where these can be had."""
+"""Creates the editable draft of a record, using its writer schemas where they are available."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ from ktui.adapters.records.record import Record
 
 
 async def draft_of(record: Record, decoder: Decoder, registry: RegistryClient | None) -> Draft:
-    """Of a record that is whole. What cannot be edited says why, and can still be sent as it is."""
+    """Create an editable draft from an untruncated record.
+
+    A key or value that cannot be edited carries the reason and can still be sent unchanged.
+    """
     assert not record.cut
     await decoder.prepare([record])
     key, value = [await _part(record, part, decoder, registry) for part in RecordPart]
@@ -25,6 +28,7 @@ async def draft_of(record: Record, decoder: Decoder, registry: RegistryClient | 
 
 
 async def _part(record: Record, part: RecordPart, decoder: Decoder, registry: RegistryClient | None) -> Part:
+    """Return the record's key or value in editable form, or as read-only with the reason."""
     data, has_lines = (record.key, False) if part is RecordPart.KEY else (record.value, True)
     if data is None:
         return plain(None, has_lines=has_lines)

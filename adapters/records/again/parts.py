@@ -1,4 +1,4 @@
-"""The key or the value of a record as a text to edit, and the way back to bytes."""
+"""Converts a record's key or value to editable text, and the edited text back to bytes."""
 
 from __future__ import annotations
 
@@ -15,33 +15,40 @@ from ktui.adapters.records.encoding.part_encoder import PartEncoder
 from ktui.frozen import frozen
 
 LARGEST: Final = 64 << 10
-"""Bytes that can be edited; more are sent as they are."""
+"""The size of the largest key or value that can be edited. Larger ones are sent unchanged."""
 _HEX_A_LINE: Final = 16
 
 
 class Form(Enum):
+    """The format in which a key or value is presented for editing."""
+
     TEXT = auto()
     JSON = auto()
     HEX = auto()
     SCHEMA = auto()
     FIXED = auto()
-    """It cannot be edited."""
+    """The key or value cannot be edited."""
 
 
 @frozen
 class Part:
+    """A record's key or value: its original bytes, its editable text and how to encode edits."""
+
     data: bytes | None
     form: Form
     text: str = ""
-    """Nothing in it can steer a terminal."""
+    """The editable text, which contains no terminal control characters."""
     note: str = ""
-    """How it is written, or why it cannot be edited."""
+    """A hint about the encoding, or the reason that editing is not possible."""
     encoder: PartEncoder | None = field(default=None, compare=False)
     is_exact: bool = True
-    """Whether its schema makes the same bytes of its text again: else more than what was edited may differ."""
+    """Whether re-encoding the text reproduces the original bytes. If not, more than the edited fields may change."""
 
     def bytes_of(self, typed: str) -> bytes | None:
-        """ValueError says what is wrong with it."""
+        """Convert edited text to bytes, returning the original bytes if nothing changed.
+
+        Raises ValueError if the text is invalid.
+        """
         if self.form is Form.FIXED or typed == self.text:
             return self.data
         if self.form is Form.TEXT:
@@ -52,13 +59,13 @@ class Part:
             except ValueError:
                 raise ValueError("use two hex digits per byte") from None
         content = _content(typed, is_strict=self.form is Form.SCHEMA)
-        # By its text: parsing would hide an edit to the first of two fields of one name.
+        # Compare the texts, because parsing would hide an edit to the first of two fields with the same name.
         if on_one_line(typed, has_blanks=False) == on_one_line(self.text, has_blanks=False):
             return self.data
         return self._json(typed) if self.encoder is None else _encoded(self.encoder, content)
 
     def _json(self, typed: str) -> bytes:
-        """Laid out as its producer did it, and not as it was shown."""
+        """Encode edited JSON with the original's whitespace style instead of the displayed indentation."""
         original = (self.data or b"").decode()
         body = original.strip()
         if "\n" in body:
@@ -68,11 +75,15 @@ class Part:
 
 
 def fixed(data: bytes | None, why: str) -> Part:
+    """Create a key or value that cannot be edited, with `why` as the reason."""
     return Part(data, Form.FIXED, note=why)
 
 
 def plain(data: bytes | None, *, has_lines: bool) -> Part:
-    """Without a schema. `has_lines`: whether the text may have several."""
+    """Create an editable key or value without a schema, presented as JSON, text or hex.
+
+    `has_lines` allows the text to span several lines.
+    """
     text = (data or b"").decode("utf-8", "surrogateescape")
     if _is_unicode(text) and is_json(text) and _is_parsed(text):
         return Part(data, Form.JSON, _shown(text, has_lines=has_lines))
@@ -85,10 +96,10 @@ def plain(data: bytes | None, *, has_lines: bool) -> Part:
 
 
 def by_schema(data: bytes, reading: Reading, encoder: PartEncoder, *, has_lines: bool) -> Part:
-    """ValueError where what was read cannot be written."""
+    """Create an editable key or value from schema-decoded data. Raises ValueError if it cannot be encoded again."""
     again = _encoded(encoder, _content(reading.text))
     if not encoder.before and schema_id(data) is not None and data[PREFIX:] in (again, b"\0" + again):
-        # A file names the schema, and its producer put an id before the content all the same.
+        # The schema comes from a file, but the producer still prefixed the content with a schema ID.
         encoder, again = replace(encoder, before=data[: len(data) - len(again)]), data
     is_exact = again == data or data.endswith(reading.text.encode("utf-8", "surrogatepass"))
     note = " ".join(filter(None, (f"encoded with {reading.schema}", reading.short_type)))
@@ -96,12 +107,13 @@ def by_schema(data: bytes, reading: Reading, encoder: PartEncoder, *, has_lines:
 
 
 def _encoded(encoder: PartEncoder, content: object) -> bytes:
-    """Where JSON that was made of bytes may stand for several types of a union, none is guessed."""
+    """Encode JSON content with its schema and prefix, without guessing between ambiguous union branches."""
     exact = encoder.encoder.encode_read if encoder.encoder is not None else None
     return encoder.before + (exact or encoder.encode)(content)
 
 
 def _content(text: str, *, is_strict: bool = False) -> object:
+    """Parse JSON text, rejecting duplicate fields if `is_strict`. Raises ValueError with a user-facing message."""
     try:
         return parse_json(text) if is_strict else last_of_each(text)
     except json.JSONDecodeError as error:
@@ -119,16 +131,18 @@ def _is_parsed(text: str) -> bool:
 
 
 def _is_unicode(text: str) -> bool:
+    """Return whether the text was decoded from valid UTF-8, that is, it contains no surrogate escapes."""
     return text.isascii() or not any("\udc80" <= character <= "\udcff" for character in text)
 
 
 def _shown(text: str, *, has_lines: bool) -> str:
+    """Format JSON as indented or single-line text, with unprintable characters escaped."""
     lines = laid_out(text) if has_lines else [on_one_line(text, has_blanks=True)]
     return "\n".join(map(_escaped, lines))
 
 
 def _escaped(line: str) -> str:
-    """In JSON an escape means the same."""
+    """Replace unprintable characters with JSON escapes, which does not change the meaning of the JSON."""
     if line.isprintable():
         return line
     return "".join(one if one.isprintable() else _escape(one) for one in line)

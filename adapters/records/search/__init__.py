@@ -1,4 +1,5 @@
-"""One search in several topics: a tail for each (`reading/`), and one order of time for what they find.
+"""Searches several topics at once by running one tail (`reading/`) per topic and merging the matches by timestamp.
 
-The tails share a budget and, unless they follow, a few connections. A topic that cannot be read ends only its own.
+The tails share a rate limit and, unless they follow, a few connections. An unreadable topic ends only its own
+tail. Start with `start.py`, which runs the coordinator in `engine.py`.
 """

@@ -1,4 +1,4 @@
-"""What a search knows as a whole: the sums of its topics, and the records that were handed on."""
+"""The combined state of a search: totals across its topics and the records delivered so far."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _BROKEN: Final = (StopReason.FAILED, StopReason.DELETED)
 
 
 class SearchContext(TailContext):
-    """It has no partitions of its own."""
+    """The state of a multi-topic search, which aggregates one `TailContext` per topic and has no partitions itself."""
 
     def __init__(self, spec: TailSpec, receiver: Receiver) -> None:
         super().__init__(spec, receiver)
@@ -30,6 +30,7 @@ class SearchContext(TailContext):
         self._views: dict[str, TailSnapshot] = {}
 
     def add(self, names: Sequence[str]) -> None:
+        """Create a tail context for each named topic, sharing the search's rate limit."""
         for name in names:
             topic = TailContext(replace(self.spec, topic=name, max_records=None), Keeper(0, None))
             topic.found, topic.budget = self.found, self.budget
@@ -38,6 +39,7 @@ class SearchContext(TailContext):
             self.topics[name] = topic
 
     async def give(self, records: Sequence[Record]) -> None:
+        """Deliver matched records up to the search's maximum, and count them per topic."""
         assert isinstance(records, MixedRecords)
         most = self.spec.max_records
         given = records if most is None else records[: max(0, most - self.matched)]
@@ -48,15 +50,17 @@ class SearchContext(TailContext):
 
     @property
     def broken(self) -> list[TailContext]:
-        """The topics that could not be read to their ends."""
+        """Return the contexts of the topics that could not be read to the end."""
         return [topic for topic in self.topics.values() if topic.stopped in _BROKEN]
 
     def mark(self) -> bool:
+        """Update each topic's rate measurements, and return whether any topic needs a new snapshot."""
         for topic in self.topics.values():
             topic.is_dirty = topic.mark() or topic.is_dirty
         return any(topic.is_dirty for topic in self.topics.values())
 
     def view(self) -> TailSnapshot:
+        """Build a snapshot of the whole search from the snapshots of its topics."""
         for name, topic in self.topics.items():
             if topic.is_dirty:
                 topic.is_dirty, self._views[name] = False, topic.view()
@@ -72,6 +76,7 @@ class SearchContext(TailContext):
         )
 
     def _sums(self, counts: Sequence[Counts]) -> Counts:
+        """Return the search's counters, with the read statistics summed over all topics."""
         return replace(
             self.counts(),
             seen=sum(one.seen for one in counts),
@@ -85,6 +90,7 @@ class SearchContext(TailContext):
         )
 
     def _progress_of(self, views: Sequence[TailSnapshot], records_per_s: float) -> TailProgress:
+        """Return the combined progress of the topics that have not failed."""
         parts = [view.progress for view in views if view.stopped not in _BROKEN]
         sizes = [part.bytes for part in parts if part.bytes is not None]
         return TailProgress.at_pace(
@@ -97,13 +103,14 @@ class SearchContext(TailContext):
 
 
 def _slowest(views: Sequence[TailSnapshot]) -> TailState:
+    """Return the state of the running topic that is least far along."""
     states = {view.state for view in views if view.stopped is None}
     rest = TailState.READING if views else TailState.STARTING
     return next((state for state in _SLOWEST_FIRST if state in states), rest)
 
 
 def _notes_of(views: Sequence[TailSnapshot]) -> list[str]:
-    """What many topics say is said once; why one could not be read comes last, where it is seen."""
+    """Merge the topics' notes, listing a shared note only once. Failures come last, where they are visible."""
     said: dict[str, list[str]] = {}
     for view in views:
         for note in view.notes:

@@ -1,4 +1,4 @@
-"""The coordinator of one search: finds its topics, runs a tail for each, and ends when they all have."""
+"""Coordinates a search: resolves its topics, runs a tail for each, and ends when all tails have ended."""
 
 from __future__ import annotations
 
@@ -29,14 +29,18 @@ log = logging.getLogger(__name__)
 
 _VIEW_S: Final = 0.1
 _POOLS: Final = 8
-"""Fetches that are under way to one broker at a time, of a search that does not follow."""
+"""The maximum number of concurrent fetches per broker in a search that does not follow."""
 
 
 class Search:
-    """Runs once, on one loop, and leaves no task and no connection behind."""
+    """A single-use search across several topics, which runs on one event loop and cleans up its tasks and
+    connections.
+    """
 
     def __init__(self, cluster: TailedCluster, run: SearchContext, on_view: OnView | None = None) -> None:
-        """With `on_view` it is for a screen: of too many topics to follow it reads what is there, and says so."""
+        """Prepare the search. Pass `on_view` for a screen: with too many topics to follow, it then reads only
+        existing records and adds a note.
+        """
         self.state = run
         self.view = TailSnapshot(run.spec)
         self._cluster = cluster
@@ -45,7 +49,7 @@ class Search:
         self._engines: list[Engine] = []
 
     async def run(self) -> None:
-        """Until it ends or is cancelled; what was found by then is handed on."""
+        """Run the search until it ends or is cancelled, delivering all matches found by then."""
         run = self.state
         publishing = asyncio.create_task(self._publish())
         try:
@@ -64,6 +68,7 @@ class Search:
             await asyncio.gather(asyncio.wait([publishing]), *(pool.close() for pool in self._pools))
 
     async def _find(self) -> list[str]:
+        """Fetch metadata and return the topics that match the search's names and patterns."""
         text = self.state.spec.topic
         client = KafkaClient(self._pools[0], timeout_s=self._cluster.target.timeout_s, is_urgent=True)
         names = None if is_pattern(text) else words_of(text)
@@ -77,6 +82,10 @@ class Search:
             raise RequestError(code, code.name, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
 
     def _prepare(self, names: list[str]) -> None:
+        """Create a tail engine for each topic and assign it a connection pool.
+
+        Raises ConfigError if there are too many topics to follow and no screen is attached.
+        """
         run = self.state
         if run.spec.follows and len(names) > MOST_FOLLOWED:
             many = f"{len(names)} topics match, but ktui can follow at most {MOST_FOLLOWED}"
@@ -84,17 +93,18 @@ class Search:
                 raise ConfigError(f"{many}. Select fewer topics, or omit -f.")
             run.note(f"{many}. It will read the existing records and then stop.")
             run.spec = replace(run.spec, follows=False)
-        # A fetch that follows waits for records, and no other can pass it on its connection.
+        # A following fetch waits for records and blocks other fetches on its connection.
         count = len(names) if run.spec.follows else min(len(names), _POOLS)
         self._pools += [self._cluster.pool.sibling() for _ in range(count - 1)]
         registry = registry_for(self._cluster.target)
         run.add(names)
         for (name, topic), pool in zip(run.topics.items(), cycle(self._pools)):
             topic.spec = replace(topic.spec, filter=fitting(registry, topic)(topic.filter))
-            topic.patience_s = ANSWER_S  # It may only stand in line behind other topics.
+            topic.patience_s = ANSWER_S  # The fetch may only be queued behind other topics.
             self._engines.append(Engine(topic, pool, lookup_of(pool, self._cluster, name)))
 
     async def _read(self) -> None:
+        """Run all tail engines and deliver their merged matches until they finish or the search stops."""
         run = self.state
         handing_on = asyncio.create_task(hand_on(run, tuple(run.topics.values())))
         reading = [asyncio.create_task(engine.read()) for engine in self._engines]
@@ -116,6 +126,7 @@ class Search:
             await asyncio.wait([handing_on])
 
     def _finish(self) -> None:
+        """Record why the search ended, based on how its topics ended, unless it has already stopped."""
         run, broken = self.state, self.state.broken
         if run.stopped is not None:
             return
@@ -129,6 +140,7 @@ class Search:
         run.finish(reason, f"{len(broken)} of {len(run.topics)} topics could not be read to the end.")
 
     async def _publish(self) -> None:
+        """Publish a snapshot at each interval in which something changed, until cancelled."""
         while True:
             for engine in self._engines:
                 if engine.state.is_dirty:
@@ -138,6 +150,7 @@ class Search:
             await asyncio.sleep(_VIEW_S)
 
     def _tell(self) -> None:
+        """Build a new snapshot and pass it to the `on_view` callback, if there is one."""
         self.state.is_dirty = False
         self.view = self.state.view()
         if self._on_view is not None:

@@ -1,4 +1,4 @@
-"""Starting a search: for a screen in another thread, or for a command that takes every record."""
+"""Entry points for a search, either for a screen on another thread or for a command that consumes every match."""
 
 from __future__ import annotations
 
@@ -20,13 +20,16 @@ from ktui.adapters.records.tail_view import TailSnapshot
 
 
 async def start_search(cluster: TailedCluster, spec: TailSpec, on_view: OnView) -> LiveSearch:
-    """As `start_tail`, for several topics."""
+    """Start a multi-topic search and return a handle to it. This is the counterpart of `start_tail`."""
     return LiveSearch(cluster, spec, on_view)
 
 
 @asynccontextmanager
 async def searched(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Search, Handover]]:
-    """As `handed_over`. What was found and not taken can still be taken afterwards."""
+    """Run a search in the background for the duration of the context, yielding it and its queue of matches.
+
+    This is the counterpart of `handed_over`. Unconsumed matches can still be read from the queue afterwards.
+    """
     receiver = Handover()
     search = Search(cluster, SearchContext(with_rack(spec, cluster.target), receiver))
     task = asyncio.create_task(search.run(), name=f"search in {spec.topic}")
@@ -42,7 +45,11 @@ async def searched(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tupl
 
 
 class LiveSearch:
-    """A `RunningTail`. Another filter or start is another search: a gap is known only of what was read for it."""
+    """A `RunningTail` implementation for a multi-topic search.
+
+    Changing the filter or start position starts a new search, because the absence of a match is only known for
+    records that were read with that filter.
+    """
 
     def __init__(self, cluster: TailedCluster, spec: TailSpec, on_view: OnView) -> None:
         self._cluster = cluster
@@ -55,11 +62,13 @@ class LiveSearch:
         return self._search.view
 
     def want(self, spec: TailSpec) -> None:
+        """Apply a new spec to the search on its event loop."""
         self._call(lambda: self._take(spec))
 
     def around(
         self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
     ) -> Future[tuple[Record, ...]]:
+        """Fetch the record at an offset in `topic`, together with its neighbours in the partition."""
         run = self._search.state.topics.get(topic) or TailContext(
             replace(self._spec, topic=topic), Handover()
         )
@@ -69,6 +78,7 @@ class LiveSearch:
         self._call(self._stop)
 
     def _begin(self, spec: TailSpec, revision: int) -> None:
+        """Start a new search task whose snapshots carry the given filter revision."""
         run = SearchContext(
             with_rack(spec, self._cluster.target), Keeper(spec.kept_bytes, spec.longest_value)
         )
@@ -78,11 +88,12 @@ class LiveSearch:
         self._task = asyncio.create_task(self._search.run(), name=f"search in {spec.topic}")
 
     def _tell(self, view: TailSnapshot) -> None:
-        """Not the last words of the search before."""
+        """Pass a snapshot to the callback, unless it is a late one from a previous search."""
         if view.filter_revision == self._search.state.filter_revision:
             self._on_view(view)
 
     def _take(self, spec: TailSpec) -> None:
+        """Restart the search with a new spec, or just adjust the rate limit if nothing else changed."""
         run = self._search.state
         if replace(spec, bytes_per_s=None) != replace(self._spec, bytes_per_s=None):
             self._stop()
@@ -93,10 +104,11 @@ class LiveSearch:
             run.is_dirty = True
 
     def _stop(self) -> None:
-        """Once: a second time would break into its clearing up."""
+        """Cancel the search task only once, because a second cancellation would interrupt its cleanup."""
         if not self._task.cancelling():
             self._task.cancel()
 
     def _call(self, change: Callable[[], None]) -> None:
+        """Schedule a callback on the search's event loop from any thread, unless the loop is closed."""
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(change)

@@ -1,4 +1,4 @@
-"""The topics that a search is about, as people name them: `order*,payments`."""
+"""Resolves a search's topic list, such as `order*,payments`, to topic names."""
 
 from __future__ import annotations
 
@@ -10,26 +10,29 @@ from ktui.adapters.common.topic_patterns import matches
 
 MOST_TOPICS: Final = 500
 MOST_FOLLOWED: Final = 50
-"""Each topic that is followed keeps a connection to each of its leaders."""
+"""The maximum number of topics to follow. Each one keeps a connection to each of its leaders."""
 
 
 def is_several(text: str) -> bool:
-    """Whether it is more than the name of one topic, in which none of these signs can stand."""
+    """Return whether the text is a list or pattern. A topic name cannot contain a comma or a wildcard."""
     return "," in text or is_pattern(text)
 
 
 def is_pattern(word: str) -> bool:
+    """Return whether the text contains a `*` or `?` wildcard."""
     return "*" in word or "?" in word
 
 
 def words_of(text: str) -> list[str]:
+    """Split a comma-separated list into unique, non-empty topic names and patterns."""
     return list(dict.fromkeys(word for part in text.split(",") if (word := part.strip())))
 
 
 def topics_of(text: str, known: Iterable[str]) -> list[str]:
-    """In the order of the words. ConfigError for a word that names none, and for too many.
+    """Return the known topics that match a list of names and patterns, in the order of that list.
 
-    As a shell leaves out files that begin with a dot, a pattern leaves out topics that begin with `_`.
+    A pattern skips topics that start with `_` unless it does too, as a shell skips dotfiles. Raises ConfigError
+    if an entry matches nothing or if too many topics match.
     """
     names = sorted(known)
     found: dict[str, None] = {}
@@ -54,10 +57,14 @@ def topics_of(text: str, known: Iterable[str]) -> list[str]:
 
 
 class NoSuchTopics(ConfigError):
-    """A slip in a name must not look like a step that a record never reached."""
+    """Raised when a topic name or pattern matches nothing.
+
+    Without this error, a typo would look like a topic that a record never reached.
+    """
 
 
 def _fits(word: str, name: str) -> bool:
+    """Return whether a name or pattern matches a topic. Only patterns that start with `_` match topics that do."""
     if not is_pattern(word):
         return word == name
     return matches(word, name) and (word.startswith("_") or not name.startswith("_"))

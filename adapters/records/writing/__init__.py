@@ -1,1 +1,5 @@
-"""Records to write: parsing input lines (`lines.py`), size limits, and batching for the client's producer."""
+"""Prepares records for the client's producer.
+
+`lines.py` parses input lines, `record_sizes.py` and `timestamp_limits.py` check a topic's limits, and
+`buffered_writer.py` batches the records.
+"""

@@ -18,12 +18,16 @@ from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 BATCH_BYTES: Final = 64 << 10
 _MAX_BUFFERED_BYTES: Final = 16 << 20
 _MAX_QUEUED_BATCHES: Final = 2
-"""For each partition, including the batch in flight. Few enough to be flushed quickly after Ctrl-C."""
+"""The maximum number of queued batches per partition, including the one in flight. It is small so that a flush
+after Ctrl-C is quick.
+"""
 _COMPRESSION_OVERHEAD: Final = 128
 """How much a full batch of incompressible data can grow if the broker compresses it."""
 
 
 class _Queued(NamedTuple):
+    """A batch that is waiting to be sent or acknowledged."""
+
     batch: ProducerBatch
     first_number: int
     """The `NewRecord.number` of its first record."""
@@ -31,11 +35,12 @@ class _Queued(NamedTuple):
 
 
 class BufferedWriter:
-    """Writes records to each partition in the order given. Call `start` first and `close` last, on one event loop.
+    """A batching writer that preserves record order per partition. Call `start` first and `close` last, on one
+    event loop.
 
-    Every method except `close` raises RequestError if the cluster rejected records, UnknownOutcome if records may or
-    may not have been stored, and another AdapterError if they could not be sent. After an error nothing more is sent,
-    and `landed` and `first_unwritten` show how far the writer got.
+    Every method except `close` raises RequestError if the cluster rejected records, UnknownOutcome if records
+    may or may not have been stored, and another AdapterError if they could not be sent. After an error nothing
+    more is sent, and `landed` and `first_unwritten` show how far the writer got.
     """
 
     def __init__(
@@ -46,7 +51,7 @@ class BufferedWriter:
         batch_bytes: int = BATCH_BYTES,
         largest_batch: int | None = None,
     ) -> None:
-        """`largest_batch` is the topic's max.message.bytes, if it is known."""
+        """Create a writer. `largest_batch` is the topic's max.message.bytes, if it is known."""
         self.largest_batch = largest_batch
         self._producer = producer
         self._topic = topic
@@ -63,12 +68,12 @@ class BufferedWriter:
 
     @property
     def landed(self) -> Mapping[int, ProduceResult]:
-        """The acknowledged records, by partition."""
+        """Return the count and offset range of the acknowledged records, by partition."""
         return dict(self._landed)
 
     @property
     def first_unwritten(self) -> int | None:
-        """The number of the first record that is not known to be stored, or None if all are stored."""
+        """Return the number of the first record that is not known to be stored, or None if all are stored."""
         filling = (number for _, number in self._filling.values())
         queued = (queue[0].first_number for queue in self._queues.values())
         return min((*filling, *queued), default=None)
@@ -108,6 +113,9 @@ class BufferedWriter:
             await asyncio.wait([sender])
 
     def _partition_of(self, record: NewRecord) -> int:
+        """Return the record's explicit partition, its key's murmur2 partition, or the current one for keyless
+        records.
+        """
         if record.partition is not None:
             return record.partition
         if record.key is not None:
@@ -115,6 +123,7 @@ class BufferedWriter:
         return self._keyless[self._turn % len(self._keyless)]
 
     def _append(self, partition: int, record: NewRecord) -> bool:
+        """Add a record to the partition's open batch, and return whether it fit."""
         if partition in self._filling:
             builder, _ = self._filling[partition]
             size_before = builder.size
@@ -126,6 +135,7 @@ class BufferedWriter:
         return is_added
 
     def _enqueue(self, partition: int) -> None:
+        """Queue the partition's open batch for sending, and start the sender if it is idle."""
         builder, first_number = self._filling.pop(partition)
         batch = ProducerBatch(self._topic, partition, builder, self.largest_batch)
         self._queues.setdefault(partition, deque()).append(_Queued(batch, first_number, builder.size))
@@ -134,10 +144,14 @@ class BufferedWriter:
             self._send_next()
 
     async def _wait_for_room(self, partition: int) -> None:
+        """Wait until the partition's queue can take another batch."""
         await self._wait_until(lambda: len(self._queues.get(partition, ())) < _MAX_QUEUED_BATCHES)
 
     async def _wait_until(self, condition: Callable[[], bool]) -> None:
-        """Wait for responses. Cancelling the caller does not cancel the requests, so their results still count."""
+        """Wait for produce responses until the condition holds, raising the writer's error if there is one.
+
+        Cancelling the caller does not cancel the requests, so their results still count.
+        """
         while self._error is None and not condition():
             assert self._sender is not None, "the writer is closed"
             await asyncio.shield(self._sender)
@@ -145,10 +159,12 @@ class BufferedWriter:
             raise self._error
 
     def _send_next(self) -> None:
+        """Start a task that sends the next queued batches, unless there are none or an error has occurred."""
         is_due = self._queues and self._error is None
         self._sender = asyncio.create_task(self._send_oldest_batches()) if is_due else None
 
     async def _send_oldest_batches(self) -> None:
+        """Send the oldest queued batch of each partition, record the results, and schedule the next send."""
         try:
             await self._producer.send([queue[0].batch for queue in self._queues.values()])
         except AdapterError as error:
@@ -177,6 +193,7 @@ class BufferedWriter:
 
 
 def _error_of(batch: ProducerBatch) -> AdapterError:
+    """Return the error for a failed batch, which is UnknownOutcome if its records may have been stored."""
     assert batch.error is not None
     if not batch.may_be_stored:
         return batch.error
