@@ -34,15 +34,15 @@ def key_bytes(text: str, form: KeyFormat = KeyFormat.TEXT) -> bytes:
         case KeyFormat.TEXT:
             return text.encode("utf-8", "surrogateescape")
         case KeyFormat.HEX:
-            return _hex(text)
+            return _parse_hex_key(text)
         case KeyFormat.INT32:
-            return _integer(text, ">i", 32)
+            return _pack_integer_key(text, ">i", 32)
         case KeyFormat.INT64:
-            return _integer(text, ">q", 64)
+            return _pack_integer_key(text, ">q", 64)
         case KeyFormat.FLOAT32:
-            return _float(text, ">f", 32)
+            return _pack_float_key(text, ">f", 32)
         case KeyFormat.FLOAT64:
-            return _float(text, ">d", 64)
+            return _pack_float_key(text, ">d", 64)
         case KeyFormat.UUID:
             try:
                 return str(UUID(text)).encode()
@@ -58,7 +58,7 @@ def is_text(key: bytes) -> bool:
     return b"\0" not in key
 
 
-def _hex(text: str) -> bytes:
+def _parse_hex_key(text: str) -> bytes:
     digits = text.removeprefix("0x").replace(":", "").replace(" ", "")
     try:
         return bytes.fromhex(digits)
@@ -66,15 +66,15 @@ def _hex(text: str) -> bytes:
         raise ValueError(f"key {text!r} is not valid hex (two digits per byte)") from None
 
 
-def _integer(text: str, form: str, bits: int) -> bytes:
+def _pack_integer_key(text: str, struct_format: str, bits: int) -> bytes:
     try:
-        return struct.pack(form, int(text))
+        return struct.pack(struct_format, int(text))
     except (ValueError, struct.error):
         raise ValueError(f"key {text!r} is not a {bits}-bit integer") from None
 
 
-def _float(text: str, form: str, bits: int) -> bytes:
+def _pack_float_key(text: str, struct_format: str, bits: int) -> bytes:
     try:
-        return struct.pack(form, float(text))
+        return struct.pack(struct_format, float(text))
     except (ValueError, OverflowError, struct.error):
         raise ValueError(f"key {text!r} is not a {bits}-bit float") from None

@@ -14,7 +14,7 @@ from ktui import old_names_of
 from ktui.adapters.client.batches.compiled_reader import Raw
 from ktui.adapters.records.record import HEADER_OVERHEAD, OVERHEAD, Record, TimestampType
 
-_FEW: Final = 1 << 16
+_SMALL_BATCH_BYTES: Final = 1 << 16
 """The batch size up to which measuring the individual values is not worthwhile."""
 
 
@@ -50,7 +50,7 @@ class LazyRecords(Sequence[Record]):
         most_bytes: int | None = None,
     ) -> None:
         """Wrap the raw records. `most_bytes` is an upper bound on their total size including headers, if known."""
-        self._most_bytes = most_bytes
+        self._max_bytes = most_bytes
         self.origin = Origin(topic, partition, kind)
         self.raws = raws
 
@@ -66,25 +66,29 @@ class LazyRecords(Sequence[Record]):
     def __getitem__(self, index: int | slice) -> Record | LazyRecords:
         if isinstance(index, slice):
             return LazyRecords(*self.origin, self.raws[index])
-        return _made(self.origin, self.raws[index])
+        return _build_record(self.origin, self.raws[index])
 
     def __iter__(self) -> Iterator[Record]:
-        return map(_made, repeat(self.origin), self.raws)
+        return map(_build_record, repeat(self.origin), self.raws)
 
     def size(self) -> Size:
         """Estimate the memory used by these records and the length of their longest value."""
-        raws, most = self.raws, self._most_bytes
-        kept = OVERHEAD * len(raws) + sum(HEADER_OVERHEAD * len(raw.headers) for raw in raws if raw.headers)
-        if most is not None:
-            longest = most if most <= _FEW else max((len(raw.value or b"") for raw in raws), default=0)
-            return Size(kept + most, longest)
+        raws, max_bytes = self.raws, self._max_bytes
+        memory = OVERHEAD * len(raws) + sum(HEADER_OVERHEAD * len(raw.headers) for raw in raws if raw.headers)
+        if max_bytes is not None:
+            longest = (
+                max_bytes
+                if max_bytes <= _SMALL_BATCH_BYTES
+                else max((len(raw.value or b"") for raw in raws), default=0)
+            )
+            return Size(memory + max_bytes, longest)
         longest = 0
         for raw in raws:
-            value = len(raw.value or b"")
-            longest = max(longest, value)
-            kept += value + len(raw.key or b"")
-            kept += sum(len(name) + len(content or b"") for name, content in raw.headers)
-        return Size(kept, longest)
+            value_length = len(raw.value or b"")
+            longest = max(longest, value_length)
+            memory += value_length + len(raw.key or b"")
+            memory += sum(len(name) + len(content or b"") for name, content in raw.headers)
+        return Size(memory, longest)
 
 
 class MixedRecords(Sequence[Record]):
@@ -108,12 +112,12 @@ class MixedRecords(Sequence[Record]):
     def __getitem__(self, index: int | slice) -> Record | MixedRecords:
         if isinstance(index, slice):
             raws = self._raws[index]
-            kept = self._size.kept * len(raws) // max(1, len(self._raws))
-            return MixedRecords(self._origins[index], raws, Size(kept, self._size.longest))
-        return _made(self._origins[index], self._raws[index])
+            memory = self._size.kept * len(raws) // max(1, len(self._raws))
+            return MixedRecords(self._origins[index], raws, Size(memory, self._size.longest))
+        return _build_record(self._origins[index], self._raws[index])
 
     def __iter__(self) -> Iterator[Record]:
-        return map(_made, self._origins, self._raws)
+        return map(_build_record, self._origins, self._raws)
 
     def size(self) -> Size:
         """Return the estimated memory use and maximum value length of these records."""
@@ -124,12 +128,19 @@ class MixedRecords(Sequence[Record]):
         return (origin.topic for origin in self._origins)
 
 
-def _made(origin: Origin, raw: Raw) -> Record:
+def _build_record(origin: Origin, raw: Raw) -> Record:
     """Create a `Record` from a raw record and the fields shared by its batch."""
-    topic, partition, kind = origin
-    at = raw.timestamp
+    topic, partition, timestamp_type = origin
+    timestamp = raw.timestamp
     return Record(
-        topic, partition, raw.offset, -1 if at is None else at, kind, raw.key, raw.value, tuple(raw.headers)
+        topic,
+        partition,
+        raw.offset,
+        -1 if timestamp is None else timestamp,
+        timestamp_type,
+        raw.key,
+        raw.value,
+        tuple(raw.headers),
     )
 
 
@@ -156,8 +167,8 @@ class Joined(Sequence[Record]):
     def __getitem__(self, index: int | slice) -> Record | Sequence[Record]:
         if isinstance(index, slice):
             return list(self)[index]
-        at = bisect_right(self._ends, index)
-        return self._parts[at][index - (self._ends[at - 1] if at else 0)]
+        part_index = bisect_right(self._ends, index)
+        return self._parts[part_index][index - (self._ends[part_index - 1] if part_index else 0)]
 
     def __iter__(self) -> Iterator[Record]:
         return chain.from_iterable(self._parts)

@@ -11,8 +11,8 @@ from typing import Final
 from ktui.adapters.typed.moments import ADVICE, NotAMoment, read_moment, written
 from ktui.frozen import frozen
 
-_BACK: Final = re.compile(r"-(\d{1,18})")
-_OFFSET: Final = re.compile(r"\+(\d{1,18})")
+_LAST_N_PATTERN: Final = re.compile(r"-(\d{1,18})")
+_OFFSET_PATTERN: Final = re.compile(r"\+(\d{1,18})")
 
 
 @frozen
@@ -94,7 +94,7 @@ def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:
             return LATEST
         case "earliest" | "beginning":
             return EARLIEST
-    back, offset = _BACK.fullmatch(text.strip()), _OFFSET.fullmatch(text.strip())
+    back, offset = _LAST_N_PATTERN.fullmatch(text.strip()), _OFFSET_PATTERN.fullmatch(text.strip())
     if back is not None:
         return Back(int(back[1]))
     if offset is not None:

@@ -131,11 +131,11 @@ class TailProgress:
 
         The estimate is never shorter than the `budget` in bytes per second allows.
         """
-        left = total - done
-        times = [left / per_s] if per_s > 0 else []
+        remaining = total - done
+        estimates = [remaining / per_s] if per_s > 0 else []
         if budget and size:
-            times.append(size * left / total / budget)
-        return cls(done, total, max(times, default=None), size)
+            estimates.append(size * remaining / total / budget)
+        return cls(done, total, max(estimates, default=None), size)
 
     @property
     def part(self) -> float | None:
@@ -242,7 +242,9 @@ class TailSnapshot:
         """Return the searched topics that were read completely and contain no match."""
         if self.stopped is StopReason.MAX:
             return ()  # Matches beyond the maximum were not counted.
-        return tuple(one.spec.topic for one in self.topics if one.is_read_through and not one.counts.matched)
+        return tuple(
+            topic.spec.topic for topic in self.topics if topic.is_read_through and not topic.counts.matched
+        )
 
 
 __getattr__ = old_names_of(__name__)

@@ -7,39 +7,41 @@ from typing import Final
 
 from ktui.adapters.common.exact_json import exact_text
 
-_LONGEST: Final = 28
-_BEFORE: Final = 8
+_MAX_TEXT_LENGTH: Final = 28
+_CONTEXT_LENGTH: Final = 8
 
 
 def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
     """Yield a description of each field that differs, such as `amount: 194 → 294` or `note removed`."""
     match old, new:
         case dict(), dict():
-            inner = {name: f"{path}.{name}" if path else name for name in (*old, *new)}
+            child_paths = {name: f"{path}.{name}" if path else name for name in (*old, *new)}
         case list(), list():
-            inner = {at: f"{path}[{at}]" for at in range(max(len(old), len(new)))}
+            child_paths = {index: f"{path}[{index}]" for index in range(max(len(old), len(new)))}
             old, new = dict(enumerate(old)), dict(enumerate(new))
         case _:
             if exact_text(old) != exact_text(new):
                 yield f"{path or 'value'}: {old_and_new(exact_text(old), exact_text(new))}"
             return
-    for name, where in inner.items():
+    for name, child_path in child_paths.items():
         if name not in new:
-            yield f"{where} removed"
+            yield f"{child_path} removed"
         elif name not in old:
-            yield f"{where} added: {short(exact_text(new[name]))}"
+            yield f"{child_path} added: {short(exact_text(new[name]))}"
         else:
-            yield from changed_fields(old[name], new[name], where)
+            yield from changed_fields(old[name], new[name], child_path)
 
 
 def old_and_new(old: str, new: str) -> str:
     """Format a change as `194 → 294`, shortening long texts to the part where they start to differ."""
-    same = next((at for at, character in enumerate(old) if new[at : at + 1] != character), len(old))
-    if max(len(old), len(new)) > _LONGEST and same > _LONGEST // 2:
-        old, new = (f"…{text[same - _BEFORE :]}" for text in (old, new))
+    common_length = next(
+        (index for index, character in enumerate(old) if new[index : index + 1] != character), len(old)
+    )
+    if max(len(old), len(new)) > _MAX_TEXT_LENGTH and common_length > _MAX_TEXT_LENGTH // 2:
+        old, new = (f"…{text[common_length - _CONTEXT_LENGTH :]}" for text in (old, new))
     return f"{short(old)} → {short(new)}"
 
 
 def short(text: str) -> str:
     """Truncate a text with an ellipsis if it is too long for a change summary."""
-    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"
+    return text if len(text) <= _MAX_TEXT_LENGTH else f"{text[: _MAX_TEXT_LENGTH - 1]}…"

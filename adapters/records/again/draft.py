@@ -16,9 +16,9 @@ from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.frozen import frozen
 
 Texts = Mapping[str, str]
-_LONGEST_HEADER: Final = 1_000
+_MAX_HEADER_BYTES: Final = 1_000
 """The size of the largest header value that is shown. Stack traces are usually larger."""
-_LEFT_OUT: Final = " bytes, unchanged>"
+_OMITTED_SUFFIX: Final = " bytes, unchanged>"
 
 
 class Edited(NamedTuple):
@@ -62,27 +62,29 @@ class Draft:
 
     def edited(self, typed: Texts) -> Edited:
         """Validate the typed fields and build the new record. Fields that are not given keep their original text."""
-        texts, faults = {**self.texts, **typed}, {}
-        topic, made = texts["topic"].strip(), {}
+        texts, errors = {**self.texts, **typed}, {}
+        topic, encoded = texts["topic"].strip(), {}
         for name, part in (("key", self.key), ("value", self.value)):
             try:
-                is_taken_away = name == "key" and part.text and not texts[name]
-                made[name] = None if is_taken_away else part.bytes_of(texts[name])
+                is_cleared = name == "key" and part.text and not texts[name]
+                encoded[name] = None if is_cleared else part.bytes_of(texts[name])
             except ValueError as error:
-                faults[name] = str(error)
+                errors[name] = str(error)
         try:
-            headers = tuple(self._headers(texts["headers"]))
+            headers = tuple(self._parse_headers(texts["headers"]))
         except ConfigError as error:
-            faults["headers"] = str(error)
-        number = texts["partition"].strip()
-        if number and not (number.isdecimal() and len(number) < 10):
-            faults["partition"] = "must be a partition number (0 or greater)"
-        if faults:
-            return Edited(topic, None, faults)
-        stays = (topic, made["key"]) == (self.original.topic, self.original.key)
-        partition = int(number) if number else self.original.partition if stays else None
-        record = NewRecord(made["value"], made["key"], headers, partition, number=0)
-        return Edited(topic, record, {}, tuple(self._differences(topic, record, texts)))
+            errors["headers"] = str(error)
+        partition_text = texts["partition"].strip()
+        if partition_text and not (partition_text.isdecimal() and len(partition_text) < 10):
+            errors["partition"] = "must be a partition number (0 or greater)"
+        if errors:
+            return Edited(topic, None, errors)
+        keeps_partition = (topic, encoded["key"]) == (self.original.topic, self.original.key)
+        partition = (
+            int(partition_text) if partition_text else self.original.partition if keeps_partition else None
+        )
+        record = NewRecord(encoded["value"], encoded["key"], headers, partition, number=0)
+        return Edited(topic, record, {}, tuple(self._describe_changes(topic, record, texts)))
 
     def _header_lines(self) -> Iterator[str]:
         """Yield one editable line per header.
@@ -92,31 +94,31 @@ class Draft:
         """
         counts: Counter[str] = Counter()
         for header in self.original.headers:
-            line = _line(header, 0 if header in self.hidden else _LONGEST_HEADER)
-            counts[line] += header in self.hidden or len(header[1] or b"") > _LONGEST_HEADER
+            line = _format_header(header, 0 if header in self.hidden else _MAX_HEADER_BYTES)
+            counts[line] += header in self.hidden or len(header[1] or b"") > _MAX_HEADER_BYTES
             yield line if counts[line] < 2 else f"{line} ({counts[line]})"
 
-    def _headers(self, text: str) -> Iterator[Header]:
+    def _parse_headers(self, text: str) -> Iterator[Header]:
         """Parse the edited header lines. An unedited line keeps its original bytes, which its text may not
         fully represent.
         """
-        as_they_were: dict[str, list[Header]] = {}
+        originals_by_line: dict[str, list[Header]] = {}
         for line, header in zip(self._header_lines(), self.original.headers, strict=True):
-            as_they_were.setdefault(line, []).append(header)
+            originals_by_line.setdefault(line, []).append(header)
         for line in text.split("\n"):
-            if same := as_they_were.get(line):
-                yield same.pop(0)
+            if originals := originals_by_line.get(line):
+                yield originals.pop(0)
             elif line.strip():
-                yield self._typed_header(line)
+                yield self._parse_edited_header(line)
 
-    def _typed_header(self, line: str) -> Header:
+    def _parse_edited_header(self, line: str) -> Header:
         """Parse an edited header line. A value that was shown in hex stays binary, even under a new name."""
         name, value = parse_header(line)
-        if _LEFT_OUT in line:
+        if _OMITTED_SUFFIX in line:
             raise ConfigError(f"Header {name} is too long to edit. Leave its line unchanged, or delete it.")
         if value is None or not value.startswith(b"0x"):
             return name, value
-        binary = ((other, old) for other, old in self.original.headers if old and not _is_text(old))
+        binary = ((other, old) for other, old in self.original.headers if old and not _is_printable(old))
         if not any(other == name or value == f"0x{old.hex()}".encode() for other, old in binary):
             return name, value
         try:
@@ -124,7 +126,7 @@ class Draft:
         except ValueError:
             raise ConfigError(f"Header {name}: use two hex digits per byte.") from None
 
-    def _differences(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
+    def _describe_changes(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
         """Yield a description of each way in which the new record differs from the original."""
         old = self.original
         if topic != old.topic:
@@ -135,11 +137,11 @@ class Draft:
             chosen = "chosen by key" if new.key is not None else "any"
             yield f"partition: {old.partition} → {chosen if new.partition is None else new.partition}"
         if new.value != old.value:
-            yield from self._of_value(texts["value"])
+            yield from self._describe_value_changes(texts["value"])
         if new.headers != old.headers:
-            yield from _of_headers(old.headers, new.headers)
+            yield from _describe_header_changes(old.headers, new.headers)
 
-    def _of_value(self, typed: str) -> list[str]:
+    def _describe_value_changes(self, typed: str) -> list[str]:
         """Describe how the edited value differs from the original, field by field if it is JSON."""
         if self.value.form in (Form.JSON, Form.SCHEMA):
             try:
@@ -152,31 +154,31 @@ class Draft:
         return ["the value changed" if typed.strip() else "the value is empty (not a tombstone)"]
 
 
-def _line(header: Header, longest: int = _LONGEST_HEADER) -> str:
+def _format_header(header: Header, max_bytes: int = _MAX_HEADER_BYTES) -> str:
     """Format a header as `name=value`, with a binary value in hex and an overlong value replaced by its size."""
     name, value = header
-    shown = name if name.isprintable() else ascii(name)[1:-1]
+    label = name if name.isprintable() else ascii(name)[1:-1]
     if value is None:
-        return shown
-    if len(value) > longest:
-        return f"{shown}=<{len(value):,}{_LEFT_OUT}"
-    return f"{shown}={value.decode()}" if _is_text(value) else f"{shown}=0x{value.hex()}"
+        return label
+    if len(value) > max_bytes:
+        return f"{label}=<{len(value):,}{_OMITTED_SUFFIX}"
+    return f"{label}={value.decode()}" if _is_printable(value) else f"{label}=0x{value.hex()}"
 
 
-def _is_text(value: bytes) -> bool:
+def _is_printable(value: bytes) -> bool:
     return value.decode("utf-8", "surrogateescape").isprintable()
 
 
-def _of_headers(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
+def _describe_header_changes(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
     """Describe which headers were added, changed or removed."""
-    told = []
+    changes = []
     for name in dict.fromkeys(name for name, _ in (*old, *new)):
         before, after = ([value for other, value in headers if other == name] for headers in (old, new))
         if before != after:
-            text = short(_line(("", after[-1])).removeprefix("=")) if after else ""
-            told.append(
+            text = short(_format_header(("", after[-1])).removeprefix("=")) if after else ""
+            changes.append(
                 f'header {name} {"changed" if before else "added"}: "{text}"'
                 if after
                 else f"header {name} removed"
             )
-    return told or ["the header order changed"]
+    return changes or ["the header order changed"]

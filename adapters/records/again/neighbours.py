@@ -20,7 +20,7 @@ from ktui.adapters.records.tail_start import Offset
 from ktui.adapters.records.tail_view import StopReason
 
 LOOK_S: Final = 5.0
-_KEPT: Final = 5
+_MAX_RETAINED: Final = 5
 
 
 class Newer(NamedTuple):
@@ -35,7 +35,7 @@ class Newer(NamedTuple):
 
     def then(self, later: Newer) -> Newer:
         """Combine this result with a later scan that started at `end`."""
-        return later._replace(found=self.found + later.found, last=(*self.last, *later.last)[-_KEPT:])
+        return later._replace(found=self.found + later.found, last=(*self.last, *later.last)[-_MAX_RETAINED:])
 
 
 async def whole(cluster: TailedCluster, record: Record) -> Record:
@@ -43,33 +43,35 @@ async def whole(cluster: TailedCluster, record: Record) -> Record:
 
     Raises AdapterError if the record no longer exists or cannot be read.
     """
-    run = TailContext(TailSpec(record.topic, isolation=Isolation.READ_UNCOMMITTED), Handover())
-    looking = look_around(asyncio.get_running_loop(), cluster, run, record.place, (0, 0))
-    found = await asyncio.wrap_future(looking)
-    if not found or not _is_whole_of(record, found[0]):
+    context = TailContext(TailSpec(record.topic, isolation=Isolation.READ_UNCOMMITTED), Handover())
+    future = look_around(asyncio.get_running_loop(), cluster, context, record.place, (0, 0))
+    found = await asyncio.wrap_future(future)
+    if not found or not _is_same_record(record, found[0]):
         raise NoResponseError("The record no longer exists, and only the start of its value was loaded.")
     return found[0]
 
 
-def _is_whole_of(cut: Record, found: Record) -> bool:
+def _is_same_record(truncated: Record, fetched: Record) -> bool:
     """Return whether the fetched record is the complete version of the truncated one.
 
     After compaction, or in a recreated topic, a fetch at the same offset may return a different record.
     """
-    marks = attrgetter("offset", "timestamp", "key", "headers", "size")
-    return marks(found) == marks(cut) and (found.value or b"").startswith(cut.value or b"")
+    identity = attrgetter("offset", "timestamp", "key", "headers", "size")
+    return identity(fetched) == identity(truncated) and (fetched.value or b"").startswith(
+        truncated.value or b""
+    )
 
 
 async def newer_of(cluster: TailedCluster, record: Record) -> Newer:
     """Scan the record's partition for later records with the same key, for a few seconds at a tail's default rate."""
-    wanted = Filter((KeyIs(record.key),), frozenset({record.partition}))
-    spec = TailSpec(record.topic, Offset(record.offset + 1), wanted, follows=False)
-    last: deque[Record] = deque(maxlen=_KEPT)
+    key_filter = Filter((KeyIs(record.key),), frozenset({record.partition}))
+    spec = TailSpec(record.topic, Offset(record.offset + 1), key_filter, follows=False)
+    last: deque[Record] = deque(maxlen=_MAX_RETAINED)
     async with handed_over(cluster, spec) as (engine, records):
         with suppress(TimeoutError):
             async with asyncio.timeout(LOOK_S):
-                async for some in records:
-                    last.extend(some[-_KEPT:])
+                async for batch in records:
+                    last.extend(batch[-_MAX_RETAINED:])
     counts = engine.state.counts()
     has_missed = bool(counts.lost or counts.damaged or counts.held_back)
     is_all = engine.state.stopped is StopReason.END and not has_missed

@@ -23,11 +23,13 @@ async def draft_of(record: Record, decoder: Decoder, registry: RegistryClient | 
     """
     assert not record.cut
     await decoder.prepare([record])
-    key, value = [await _part(record, part, decoder, registry) for part in RecordPart]
+    key, value = [await _load_part(record, part, decoder, registry) for part in RecordPart]
     return Draft(record, key, value, frozenset(record.headers).difference(decoder.headers_of(record)))
 
 
-async def _part(record: Record, part: RecordPart, decoder: Decoder, registry: RegistryClient | None) -> Part:
+async def _load_part(
+    record: Record, part: RecordPart, decoder: Decoder, registry: RegistryClient | None
+) -> Part:
     """Return the record's key or value in editable form, or as read-only with the reason."""
     data, has_lines = (record.key, False) if part is RecordPart.KEY else (record.value, True)
     if data is None:
@@ -36,14 +38,14 @@ async def _part(record: Record, part: RecordPart, decoder: Decoder, registry: Re
         return fixed(data, "it is masked")
     if len(data) > LARGEST:
         return fixed(data, f"it is larger than {LARGEST >> 10} KiB")
-    written = decoder.written_by(record, part)
+    schema = decoder.written_by(record, part)
     reading = decoder.part_of(record, part)
-    if written is None or not reading.is_by_schema:
-        if written_by(data, part, record.headers) is None and written is None:
+    if schema is None or not reading.is_by_schema:
+        if written_by(data, part, record.headers) is None and schema is None:
             return plain(data, has_lines=has_lines)
         return fixed(data, reading.note or "it appears to use a schema, but no Schema Registry is configured")
-    making = partial(encoder_as_written, registry, written, data, reading.type_name)
-    encoder = await daemon_thread.start(making, "read a schema")
+    load_encoder = partial(encoder_as_written, registry, schema, data, reading.type_name)
+    encoder = await daemon_thread.start(load_encoder, "read a schema")
     try:
         if isinstance(encoder, Exception):
             raise encoder

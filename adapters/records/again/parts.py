@@ -16,7 +16,7 @@ from ktui.frozen import frozen
 
 LARGEST: Final = 64 << 10
 """The size of the largest key or value that can be edited. Larger ones are sent unchanged."""
-_HEX_A_LINE: Final = 16
+_HEX_BYTES_PER_LINE: Final = 16
 
 
 class Form(Enum):
@@ -58,13 +58,17 @@ class Part:
                 return bytes.fromhex(typed)
             except ValueError:
                 raise ValueError("use two hex digits per byte") from None
-        content = _content(typed, is_strict=self.form is Form.SCHEMA)
+        content = _parse_content(typed, is_strict=self.form is Form.SCHEMA)
         # Compare the texts, because parsing would hide an edit to the first of two fields with the same name.
         if on_one_line(typed, has_blanks=False) == on_one_line(self.text, has_blanks=False):
             return self.data
-        return self._json(typed) if self.encoder is None else _encoded(self.encoder, content)
+        return (
+            self._serialize_json(typed)
+            if self.encoder is None
+            else _encode_with_schema(self.encoder, content)
+        )
 
-    def _json(self, typed: str) -> bytes:
+    def _serialize_json(self, typed: str) -> bytes:
         """Encode edited JSON with the original's whitespace style instead of the displayed indentation."""
         original = (self.data or b"").decode()
         body = original.strip()
@@ -85,34 +89,36 @@ def plain(data: bytes | None, *, has_lines: bool) -> Part:
     `has_lines` allows the text to span several lines.
     """
     text = (data or b"").decode("utf-8", "surrogateescape")
-    if _is_unicode(text) and is_json(text) and _is_parsed(text):
-        return Part(data, Form.JSON, _shown(text, has_lines=has_lines))
+    if _is_unicode(text) and is_json(text) and _can_parse(text):
+        return Part(data, Form.JSON, _format_for_editing(text, has_lines=has_lines))
     if (text.replace("\n", "").replace("\t", "") if has_lines else text).isprintable():
         return Part(data, Form.TEXT, text, "" if data is not None else "null unless you enter a value")
     assert data is not None
-    step = _HEX_A_LINE if has_lines else len(data)
-    lines = (data[at : at + step].hex(" ") for at in range(0, len(data), step))
+    step = _HEX_BYTES_PER_LINE if has_lines else len(data)
+    lines = (data[start : start + step].hex(" ") for start in range(0, len(data), step))
     return Part(data, Form.HEX, "\n".join(lines), "bytes in hex")
 
 
 def by_schema(data: bytes, reading: Reading, encoder: PartEncoder, *, has_lines: bool) -> Part:
     """Create an editable key or value from schema-decoded data. Raises ValueError if it cannot be encoded again."""
-    again = _encoded(encoder, _content(reading.text))
-    if not encoder.before and schema_id(data) is not None and data[PREFIX:] in (again, b"\0" + again):
+    reencoded = _encode_with_schema(encoder, _parse_content(reading.text))
+    if not encoder.before and schema_id(data) is not None and data[PREFIX:] in (reencoded, b"\0" + reencoded):
         # The schema comes from a file, but the producer still prefixed the content with a schema ID.
-        encoder, again = replace(encoder, before=data[: len(data) - len(again)]), data
-    is_exact = again == data or data.endswith(reading.text.encode("utf-8", "surrogatepass"))
+        encoder, reencoded = replace(encoder, before=data[: len(data) - len(reencoded)]), data
+    is_exact = reencoded == data or data.endswith(reading.text.encode("utf-8", "surrogatepass"))
     note = " ".join(filter(None, (f"encoded with {reading.schema}", reading.short_type)))
-    return Part(data, Form.SCHEMA, _shown(reading.text, has_lines=has_lines), note, encoder, is_exact)
+    return Part(
+        data, Form.SCHEMA, _format_for_editing(reading.text, has_lines=has_lines), note, encoder, is_exact
+    )
 
 
-def _encoded(encoder: PartEncoder, content: object) -> bytes:
+def _encode_with_schema(encoder: PartEncoder, content: object) -> bytes:
     """Encode JSON content with its schema and prefix, without guessing between ambiguous union branches."""
     exact = encoder.encoder.encode_read if encoder.encoder is not None else None
     return encoder.before + (exact or encoder.encode)(content)
 
 
-def _content(text: str, *, is_strict: bool = False) -> object:
+def _parse_content(text: str, *, is_strict: bool = False) -> object:
     """Parse JSON text, rejecting duplicate fields if `is_strict`. Raises ValueError with a user-facing message."""
     try:
         return parse_json(text) if is_strict else last_of_each(text)
@@ -122,9 +128,9 @@ def _content(text: str, *, is_strict: bool = False) -> object:
         raise ValueError("the JSON is nested too deeply") from None
 
 
-def _is_parsed(text: str) -> bool:
+def _can_parse(text: str) -> bool:
     try:
-        _content(text)
+        _parse_content(text)
     except ValueError:
         return False
     return True
@@ -135,18 +141,18 @@ def _is_unicode(text: str) -> bool:
     return text.isascii() or not any("\udc80" <= character <= "\udcff" for character in text)
 
 
-def _shown(text: str, *, has_lines: bool) -> str:
+def _format_for_editing(text: str, *, has_lines: bool) -> str:
     """Format JSON as indented or single-line text, with unprintable characters escaped."""
     lines = laid_out(text) if has_lines else [on_one_line(text, has_blanks=True)]
-    return "\n".join(map(_escaped, lines))
+    return "\n".join(map(_escape_unprintable, lines))
 
 
-def _escaped(line: str) -> str:
+def _escape_unprintable(line: str) -> str:
     """Replace unprintable characters with JSON escapes, which does not change the meaning of the JSON."""
     if line.isprintable():
         return line
-    return "".join(one if one.isprintable() else _escape(one) for one in line)
+    return "".join(character if character.isprintable() else _json_escape(character) for character in line)
 
 
-def _escape(character: str) -> str:
+def _json_escape(character: str) -> str:
     return f"\\u{ord(character):04x}" if character.isascii() else json.dumps(character)[1:-1]

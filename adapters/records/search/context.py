@@ -15,10 +15,10 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_view import Counts, StopReason, TailProgress, TailSnapshot, TailState
 
-_HELD_BY_ALL: Final = 4 * MOST_HELD
-_MOST_NOTES: Final = 20
-_SLOWEST_FIRST: Final = (TailState.STARTING, TailState.SAMPLING, TailState.READING, TailState.WAITING)
-_BROKEN: Final = (StopReason.FAILED, StopReason.DELETED)
+_MAX_HELD_TOTAL: Final = 4 * MOST_HELD
+_MAX_NOTES: Final = 20
+_STATE_ORDER: Final = (TailState.STARTING, TailState.SAMPLING, TailState.READING, TailState.WAITING)
+_FAILURE_REASONS: Final = (StopReason.FAILED, StopReason.DELETED)
 
 
 class SearchContext(TailContext):
@@ -27,7 +27,7 @@ class SearchContext(TailContext):
     def __init__(self, spec: TailSpec, receiver: Receiver) -> None:
         super().__init__(spec, receiver)
         self.topics: dict[str, TailContext] = {}
-        self._views: dict[str, TailSnapshot] = {}
+        self._snapshots: dict[str, TailSnapshot] = {}
 
     def add(self, names: Sequence[str]) -> None:
         """Create a tail context for each named topic, sharing the search's rate limit."""
@@ -35,23 +35,23 @@ class SearchContext(TailContext):
             topic = TailContext(replace(self.spec, topic=name, max_records=None), Keeper(0, None))
             topic.found, topic.budget = self.found, self.budget
             topic.confirms_absence = True
-            topic.order = TimeOrder(min(MOST_HELD, _HELD_BY_ALL // len(names)))
+            topic.order = TimeOrder(min(MOST_HELD, _MAX_HELD_TOTAL // len(names)))
             self.topics[name] = topic
 
     async def give(self, records: Sequence[Record]) -> None:
         """Deliver matched records up to the search's maximum, and count them per topic."""
         assert isinstance(records, MixedRecords)
-        most = self.spec.max_records
-        given = records if most is None else records[: max(0, most - self.matched)]
-        for name, count in Counter(given.topics()).items():
+        limit = self.spec.max_records
+        accepted = records if limit is None else records[: max(0, limit - self.matched)]
+        for name, count in Counter(accepted.topics()).items():
             self.topics[name].matched += count
             self.topics[name].is_dirty = True
-        await super().give(given)
+        await super().give(accepted)
 
     @property
     def broken(self) -> list[TailContext]:
         """Return the contexts of the topics that could not be read to the end."""
-        return [topic for topic in self.topics.values() if topic.stopped in _BROKEN]
+        return [topic for topic in self.topics.values() if topic.stopped in _FAILURE_REASONS]
 
     def mark(self) -> bool:
         """Update each topic's rate measurements, and return whether any topic needs a new snapshot."""
@@ -63,35 +63,35 @@ class SearchContext(TailContext):
         """Build a snapshot of the whole search from the snapshots of its topics."""
         for name, topic in self.topics.items():
             if topic.is_dirty:
-                topic.is_dirty, self._views[name] = False, topic.view()
-        views = tuple(self._views[name] for name in self.topics)
-        own, counts = super().view(), self._sums([view.counts for view in views])
+                topic.is_dirty, self._snapshots[name] = False, topic.view()
+        snapshots = tuple(self._snapshots[name] for name in self.topics)
+        own, counts = super().view(), self._total_counts([snapshot.counts for snapshot in snapshots])
         return replace(
             own,
-            state=self.state if self.state is TailState.ENDED else _slowest(views),
+            state=self.state if self.state is TailState.ENDED else _least_advanced_state(snapshots),
             counts=counts,
-            progress=self._progress_of(views, counts.records_per_s),
-            notes=(*_notes_of(views)[-_MOST_NOTES:], *own.notes),
-            topics=views,
+            progress=self._total_progress(snapshots, counts.records_per_s),
+            notes=(*_merge_notes(snapshots)[-_MAX_NOTES:], *own.notes),
+            topics=snapshots,
         )
 
-    def _sums(self, counts: Sequence[Counts]) -> Counts:
+    def _total_counts(self, counts: Sequence[Counts]) -> Counts:
         """Return the search's counters, with the read statistics summed over all topics."""
         return replace(
             self.counts(),
-            seen=sum(one.seen for one in counts),
-            behind=sum(one.behind for one in counts),
-            held_back=sum(one.held_back for one in counts),
-            lost=sum(one.lost for one in counts),
-            damaged=sum(one.damaged for one in counts),
-            bytes=sum(one.bytes for one in counts),
-            bytes_per_s=sum(one.bytes_per_s for one in counts),
-            records_per_s=sum(one.records_per_s for one in counts),
+            seen=sum(topic.seen for topic in counts),
+            behind=sum(topic.behind for topic in counts),
+            held_back=sum(topic.held_back for topic in counts),
+            lost=sum(topic.lost for topic in counts),
+            damaged=sum(topic.damaged for topic in counts),
+            bytes=sum(topic.bytes for topic in counts),
+            bytes_per_s=sum(topic.bytes_per_s for topic in counts),
+            records_per_s=sum(topic.records_per_s for topic in counts),
         )
 
-    def _progress_of(self, views: Sequence[TailSnapshot], records_per_s: float) -> TailProgress:
+    def _total_progress(self, snapshots: Sequence[TailSnapshot], records_per_s: float) -> TailProgress:
         """Return the combined progress of the topics that have not failed."""
-        parts = [view.progress for view in views if view.stopped not in _BROKEN]
+        parts = [snapshot.progress for snapshot in snapshots if snapshot.stopped not in _FAILURE_REASONS]
         sizes = [part.bytes for part in parts if part.bytes is not None]
         return TailProgress.at_pace(
             sum(part.done for part in parts),
@@ -102,23 +102,23 @@ class SearchContext(TailContext):
         )
 
 
-def _slowest(views: Sequence[TailSnapshot]) -> TailState:
+def _least_advanced_state(snapshots: Sequence[TailSnapshot]) -> TailState:
     """Return the state of the running topic that is least far along."""
-    states = {view.state for view in views if view.stopped is None}
-    rest = TailState.READING if views else TailState.STARTING
-    return next((state for state in _SLOWEST_FIRST if state in states), rest)
+    states = {snapshot.state for snapshot in snapshots if snapshot.stopped is None}
+    default = TailState.READING if snapshots else TailState.STARTING
+    return next((state for state in _STATE_ORDER if state in states), default)
 
 
-def _notes_of(views: Sequence[TailSnapshot]) -> list[str]:
+def _merge_notes(snapshots: Sequence[TailSnapshot]) -> list[str]:
     """Merge the topics' notes, listing a shared note only once. Failures come last, where they are visible."""
-    said: dict[str, list[str]] = {}
-    for view in views:
-        for note in view.notes:
-            said.setdefault(note, []).append(view.spec.topic)
-    for view in views:
-        if view.stopped in _BROKEN:
-            said.setdefault(str(view.sentence), []).append(view.spec.topic)
+    topics_by_note: dict[str, list[str]] = {}
+    for snapshot in snapshots:
+        for note in snapshot.notes:
+            topics_by_note.setdefault(note, []).append(snapshot.spec.topic)
+    for snapshot in snapshots:
+        if snapshot.stopped in _FAILURE_REASONS:
+            topics_by_note.setdefault(str(snapshot.sentence), []).append(snapshot.spec.topic)
     return [
         f"{names[0]}{f' and {len(names) - 1} more' if names[1:] else ''}: {note}"
-        for note, names in said.items()
+        for note, names in topics_by_note.items()
     ]

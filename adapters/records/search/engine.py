@@ -27,8 +27,8 @@ from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 
 log = logging.getLogger(__name__)
 
-_VIEW_S: Final = 0.1
-_POOLS: Final = 8
+_PUBLISH_INTERVAL_S: Final = 0.1
+_MAX_POOLS: Final = 8
 """The maximum number of concurrent fetches per broker in a search that does not follow."""
 
 
@@ -51,10 +51,10 @@ class Search:
     async def run(self) -> None:
         """Run the search until it ends or is cancelled, delivering all matches found by then."""
         run = self.state
-        publishing = asyncio.create_task(self._publish())
+        publishing = asyncio.create_task(self._publish_periodically())
         try:
-            self._prepare(await self._find())
-            await self._read()
+            self._create_engines(await self._resolve_topics())
+            await self._run_engines()
         except AdapterError as error:
             run.fail(error)
         except Exception as error:
@@ -64,92 +64,95 @@ class Search:
             publishing.cancel()
             run.finish(StopReason.INTERRUPT, "The search was stopped.")
             run.state = TailState.ENDED
-            self._tell()
+            self._publish_snapshot()
             await asyncio.gather(asyncio.wait([publishing]), *(pool.close() for pool in self._pools))
 
-    async def _find(self) -> list[str]:
+    async def _resolve_topics(self) -> list[str]:
         """Fetch metadata and return the topics that match the search's names and patterns."""
         text = self.state.spec.topic
         client = KafkaClient(self._pools[0], timeout_s=self._cluster.target.timeout_s, is_urgent=True)
         names = None if is_pattern(text) else words_of(text)
         raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, names))
-        answer = await in_steps(MetadataDecoder().named(raw))
-        troubled = (name for name, code in answer.topic_errors.items() if code not in NO_SUCH_TOPIC)
+        response = await in_steps(MetadataDecoder().named(raw))
+        with_errors = (name for name, code in response.topic_errors.items() if code not in NO_SUCH_TOPIC)
         try:
-            return topics_of(text, {*(topic.name for topic in answer.topics), *troubled})
+            return topics_of(text, {*(topic.name for topic in response.topics), *with_errors})
         except NoSuchTopics as error:
             code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
             raise RequestError(code, code.name, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
 
-    def _prepare(self, names: list[str]) -> None:
+    def _create_engines(self, names: list[str]) -> None:
         """Create a tail engine for each topic and assign it a connection pool.
 
         Raises ConfigError if there are too many topics to follow and no screen is attached.
         """
-        run = self.state
-        if run.spec.follows and len(names) > MOST_FOLLOWED:
-            many = f"{len(names)} topics match, but ktui can follow at most {MOST_FOLLOWED}"
+        context = self.state
+        if context.spec.follows and len(names) > MOST_FOLLOWED:
+            message = f"{len(names)} topics match, but ktui can follow at most {MOST_FOLLOWED}"
             if self._on_view is None:
-                raise ConfigError(f"{many}. Select fewer topics, or omit -f.")
-            run.note(f"{many}. It will read the existing records and then stop.")
-            run.spec = replace(run.spec, follows=False)
+                raise ConfigError(f"{message}. Select fewer topics, or omit -f.")
+            context.note(f"{message}. It will read the existing records and then stop.")
+            context.spec = replace(context.spec, follows=False)
         # A following fetch waits for records and blocks other fetches on its connection.
-        count = len(names) if run.spec.follows else min(len(names), _POOLS)
+        count = len(names) if context.spec.follows else min(len(names), _MAX_POOLS)
         self._pools += [self._cluster.pool.sibling() for _ in range(count - 1)]
         registry = registry_for(self._cluster.target)
-        run.add(names)
-        for (name, topic), pool in zip(run.topics.items(), cycle(self._pools)):
+        context.add(names)
+        for (name, topic), pool in zip(context.topics.items(), cycle(self._pools)):
             topic.spec = replace(topic.spec, filter=fitting(registry, topic)(topic.filter))
             topic.patience_s = ANSWER_S  # The fetch may only be queued behind other topics.
             self._engines.append(Engine(topic, pool, lookup_of(pool, self._cluster, name)))
 
-    async def _read(self) -> None:
+    async def _run_engines(self) -> None:
         """Run all tail engines and deliver their merged matches until they finish or the search stops."""
-        run = self.state
-        handing_on = asyncio.create_task(hand_on(run, tuple(run.topics.values())))
-        reading = [asyncio.create_task(engine.read()) for engine in self._engines]
-        for task in reading:
-            task.add_done_callback(lambda _: run.wake.set())
+        context = self.state
+        delivery = asyncio.create_task(hand_on(context, tuple(context.topics.values())))
+        readers = [asyncio.create_task(engine.read()) for engine in self._engines]
+        for task in readers:
+            task.add_done_callback(lambda _: context.wake.set())
         try:
-            while run.stopped is None and not all(task.done() for task in reading):
-                await run.wake.wait()
-                run.wake.clear()
-            self._finish()
+            while context.stopped is None and not all(task.done() for task in readers):
+                await context.wake.wait()
+                context.wake.clear()
+            self._record_stop_reason()
         finally:
-            run.finish(StopReason.INTERRUPT, "The search was stopped.")
-            for topic in run.topics.values():
+            context.finish(StopReason.INTERRUPT, "The search was stopped.")
+            for topic in context.topics.values():
                 topic.finish(StopReason.INTERRUPT, "The search was stopped.")
-            for task in reading:
+            for task in readers:
                 task.cancel()
-            await asyncio.wait(reading)
-            run.found.set()
-            await asyncio.wait([handing_on])
+            await asyncio.wait(readers)
+            context.found.set()
+            await asyncio.wait([delivery])
 
-    def _finish(self) -> None:
+    def _record_stop_reason(self) -> None:
         """Record why the search ended, based on how its topics ended, unless it has already stopped."""
-        run, broken = self.state, self.state.broken
-        if run.stopped is not None:
+        context, failed = self.state, self.state.broken
+        if context.stopped is not None:
             return
-        if not broken:
-            counts = [topic.counts() for topic in run.topics.values()]
-            damaged, held_back = sum(one.damaged for one in counts), sum(one.held_back for one in counts)
-            run.finish(StopReason.END, how_it_ended(damaged, held_back))
+        if not failed:
+            counts = [topic.counts() for topic in context.topics.values()]
+            damaged, held_back = (
+                sum(topic_counts.damaged for topic_counts in counts),
+                sum(topic_counts.held_back for topic_counts in counts),
+            )
+            context.finish(StopReason.END, how_it_ended(damaged, held_back))
             return
-        run.error = next((topic.error for topic in broken if topic.error is not None), None)
-        reason = StopReason.DELETED if run.error is None else StopReason.FAILED
-        run.finish(reason, f"{len(broken)} of {len(run.topics)} topics could not be read to the end.")
+        context.error = next((topic.error for topic in failed if topic.error is not None), None)
+        reason = StopReason.DELETED if context.error is None else StopReason.FAILED
+        context.finish(reason, f"{len(failed)} of {len(context.topics)} topics could not be read to the end.")
 
-    async def _publish(self) -> None:
+    async def _publish_periodically(self) -> None:
         """Publish a snapshot at each interval in which something changed, until cancelled."""
         while True:
             for engine in self._engines:
                 if engine.state.is_dirty:
                     engine.name_state()
             if self.state.mark() or self.state.is_dirty:
-                self._tell()
-            await asyncio.sleep(_VIEW_S)
+                self._publish_snapshot()
+            await asyncio.sleep(_PUBLISH_INTERVAL_S)
 
-    def _tell(self) -> None:
+    def _publish_snapshot(self) -> None:
         """Build a new snapshot and pass it to the `on_view` callback, if there is one."""
         self.state.is_dirty = False
         self.view = self.state.view()

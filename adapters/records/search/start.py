@@ -55,7 +55,7 @@ class LiveSearch:
         self._cluster = cluster
         self._on_view = on_view
         self._loop = asyncio.get_running_loop()
-        self._begin(spec, revision=0)
+        self._start_search(spec, revision=0)
 
     @property
     def view(self) -> TailSnapshot:
@@ -63,52 +63,52 @@ class LiveSearch:
 
     def want(self, spec: TailSpec) -> None:
         """Apply a new spec to the search on its event loop."""
-        self._call(lambda: self._take(spec))
+        self._call_on_loop(lambda: self._apply_spec(spec))
 
     def around(
         self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
     ) -> Future[tuple[Record, ...]]:
         """Fetch the record at an offset in `topic`, together with its neighbours in the partition."""
-        run = self._search.state.topics.get(topic) or TailContext(
+        context = self._search.state.topics.get(topic) or TailContext(
             replace(self._spec, topic=topic), Handover()
         )
-        return look_around(self._loop, self._cluster, run, (partition, offset), (before, after))
+        return look_around(self._loop, self._cluster, context, (partition, offset), (before, after))
 
     def stop(self) -> None:
-        self._call(self._stop)
+        self._call_on_loop(self._cancel_task)
 
-    def _begin(self, spec: TailSpec, revision: int) -> None:
+    def _start_search(self, spec: TailSpec, revision: int) -> None:
         """Start a new search task whose snapshots carry the given filter revision."""
-        run = SearchContext(
+        context = SearchContext(
             with_rack(spec, self._cluster.target), Keeper(spec.kept_bytes, spec.longest_value)
         )
-        run.filter_revision = revision
+        context.filter_revision = revision
         self._spec = spec
-        self._search = Search(self._cluster, run, self._tell)
+        self._search = Search(self._cluster, context, self._forward_snapshot)
         self._task = asyncio.create_task(self._search.run(), name=f"search in {spec.topic}")
 
-    def _tell(self, view: TailSnapshot) -> None:
+    def _forward_snapshot(self, view: TailSnapshot) -> None:
         """Pass a snapshot to the callback, unless it is a late one from a previous search."""
         if view.filter_revision == self._search.state.filter_revision:
             self._on_view(view)
 
-    def _take(self, spec: TailSpec) -> None:
+    def _apply_spec(self, spec: TailSpec) -> None:
         """Restart the search with a new spec, or just adjust the rate limit if nothing else changed."""
-        run = self._search.state
+        context = self._search.state
         if replace(spec, bytes_per_s=None) != replace(self._spec, bytes_per_s=None):
-            self._stop()
-            self._begin(spec, run.filter_revision + 1)
+            self._cancel_task()
+            self._start_search(spec, context.filter_revision + 1)
         elif spec.bytes_per_s != self._spec.bytes_per_s:
-            self._spec, run.spec = spec, replace(run.spec, bytes_per_s=spec.bytes_per_s)
-            run.budget.set(spec.bytes_per_s)
-            run.is_dirty = True
+            self._spec, context.spec = spec, replace(context.spec, bytes_per_s=spec.bytes_per_s)
+            context.budget.set(spec.bytes_per_s)
+            context.is_dirty = True
 
-    def _stop(self) -> None:
+    def _cancel_task(self) -> None:
         """Cancel the search task only once, because a second cancellation would interrupt its cleanup."""
         if not self._task.cancelling():
             self._task.cancel()
 
-    def _call(self, change: Callable[[], None]) -> None:
+    def _call_on_loop(self, change: Callable[[], None]) -> None:
         """Schedule a callback on the search's event loop from any thread, unless the loop is closed."""
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(change)

@@ -36,16 +36,16 @@ def topics_of(text: str, known: Iterable[str]) -> list[str]:
     """
     names = sorted(known)
     found: dict[str, None] = {}
-    for word in words_of(text):
-        fitting = [name for name in names if _fits(word, name)]
-        if not fitting:
-            none = (
-                f"No topic matches {word}, or you are not authorized to describe the matching topics"
-                if is_pattern(word)
-                else f"Topic {word} does not exist, or you are not authorized to describe it"
+    for entry in words_of(text):
+        matching = [name for name in names if _matches_topic(entry, name)]
+        if not matching:
+            message = (
+                f"No topic matches {entry}, or you are not authorized to describe the matching topics"
+                if is_pattern(entry)
+                else f"Topic {entry} does not exist, or you are not authorized to describe it"
             )
-            raise NoSuchTopics(none)
-        found |= dict.fromkeys(fitting)
+            raise NoSuchTopics(message)
+        found |= dict.fromkeys(matching)
     if not found:
         raise ConfigError("no topic specified")
     if len(found) > MOST_TOPICS:
@@ -63,8 +63,8 @@ class NoSuchTopics(ConfigError):
     """
 
 
-def _fits(word: str, name: str) -> bool:
+def _matches_topic(pattern: str, name: str) -> bool:
     """Return whether a name or pattern matches a topic. Only patterns that start with `_` match topics that do."""
-    if not is_pattern(word):
-        return word == name
-    return matches(word, name) and (word.startswith("_") or not name.startswith("_"))
+    if not is_pattern(pattern):
+        return pattern == name
+    return matches(pattern, name) and (pattern.startswith("_") or not name.startswith("_"))

@@ -25,7 +25,7 @@ _COMPRESSION_OVERHEAD: Final = 128
 """How much a full batch of incompressible data can grow if the broker compresses it."""
 
 
-class _Queued(NamedTuple):
+class _QueuedBatch(NamedTuple):
     """A batch that is waiting to be sent or acknowledged."""
 
     batch: ProducerBatch
@@ -60,7 +60,7 @@ class BufferedWriter:
         self._keyless = sorted({*range(self._count)} - {*topic.leaderless}) or range(self._count)
         self._turn = 0
         self._filling: dict[int, tuple[BatchBuilder, int]] = {}
-        self._queues: dict[int, deque[_Queued]] = {}
+        self._queues: dict[int, deque[_QueuedBatch]] = {}
         self._buffered_bytes = 0
         self._sender: asyncio.Task[None] | None = None
         self._landed: dict[int, ProduceResult] = {}
@@ -86,11 +86,11 @@ class BufferedWriter:
         """Add a record to its partition's batch. Waits while too many batches are unacknowledged."""
         if self._error is not None:
             raise self._error
-        partition = self._partition_of(record)
+        partition = self._choose_partition(record)
         while not self._append(partition, record):
             await self._wait_for_room(partition)
             self._enqueue(partition)
-            partition = self._partition_of(record)
+            partition = self._choose_partition(record)
         if self._buffered_bytes > _MAX_BUFFERED_BYTES:
             await self.flush()
 
@@ -107,12 +107,12 @@ class BufferedWriter:
     async def close(self) -> None:
         """Stop at once, and give up on unacknowledged records."""
         sender, self._sender = self._sender, None
-        self._collect()
+        self._collect_results()
         if sender is not None:
             sender.cancel()
             await asyncio.wait([sender])
 
-    def _partition_of(self, record: NewRecord) -> int:
+    def _choose_partition(self, record: NewRecord) -> int:
         """Return the record's explicit partition, its key's murmur2 partition, or the current one for keyless
         records.
         """
@@ -138,7 +138,7 @@ class BufferedWriter:
         """Queue the partition's open batch for sending, and start the sender if it is idle."""
         builder, first_number = self._filling.pop(partition)
         batch = ProducerBatch(self._topic, partition, builder, self.largest_batch)
-        self._queues.setdefault(partition, deque()).append(_Queued(batch, first_number, builder.size))
+        self._queues.setdefault(partition, deque()).append(_QueuedBatch(batch, first_number, builder.size))
         self._turn += 1
         if self._sender is None:
             self._send_next()
@@ -169,12 +169,12 @@ class BufferedWriter:
             await self._producer.send([queue[0].batch for queue in self._queues.values()])
         except AdapterError as error:
             self._error = error
-        self._collect()
+        self._collect_results()
         self._send_next()
 
-    def _collect(self) -> None:
+    def _collect_results(self) -> None:
         """Count the acknowledged batches, and keep the most important error."""
-        failed: list[_Queued] = []
+        failed: list[_QueuedBatch] = []
         for partition, queue in [*self._queues.items()]:
             batch = queue[0].batch
             if batch.is_acknowledged:
@@ -187,12 +187,12 @@ class BufferedWriter:
                 failed.append(queue[0])
         if failed and self._error is None:
             # A rejection must not hide that other records may have been stored.
-            self._error = _error_of(
+            self._error = _batch_error(
                 min(failed, key=lambda q: (not q.batch.may_be_stored, q.first_number)).batch
             )
 
 
-def _error_of(batch: ProducerBatch) -> AdapterError:
+def _batch_error(batch: ProducerBatch) -> AdapterError:
     """Return the error for a failed batch, which is UnknownOutcome if its records may have been stored."""
     assert batch.error is not None
     if not batch.may_be_stored:
