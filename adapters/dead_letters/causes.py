@@ -1,4 +1,4 @@
-"""The dead letters of a topic, counted by cause."""
+"""Counts the dead letters in a topic by failure cause."""
 
 from __future__ import annotations
 
@@ -31,64 +31,70 @@ from ktui.frozen import frozen
 MOST_LETTERS: Final = 1_000_000
 MOST_CAUSES: Final = 2_000
 LISTED: Final = 500
-"""This many letters of a cause are kept for a list: the newest."""
+"""The number of most recent dead letters retained per cause for listing."""
 _LOOKED_AT: Final = 4
-"""Offsets at the end of a partition; the last ones may be ends of transactions."""
+"""The number of offsets sampled at the end of a partition. The last ones may be transaction markers."""
 _LONGEST_KEY: Final = 256
 
 
 class Listed(NamedTuple):
-    """A letter in a list."""
+    """The fields of a dead letter that are shown in a list."""
 
     id: LetterId
     origin: Origin | None
     key: bytes | None
-    """None also for a long one."""
+    """The record key, or None if it is null or too long."""
     returns: int
-    """How often it was sent back before it became this letter."""
+    """The number of times the record was sent back before this failure."""
     origin_headers: Headers = ()
     """The headers that decide which masks apply to the key."""
 
 
 @frozen
 class CauseCount:
-    """One cause and its letters. Times are those of the records, in ms since the epoch; None: they have none."""
+    """The statistics and most recent dead letters for one failure cause.
+
+    Times are record timestamps in milliseconds since the epoch, or None if the records have none.
+    """
 
     cause: Cause
     writer: str | None
     count: int
     sent_back: int
     came_back: int
-    """Letters that had been sent back before, and failed again."""
+    """The number of dead letters that had been sent back and failed again."""
     first_ms: int | None
     last_ms: int | None
     newest: tuple[Listed, ...]
-    """The newest first."""
+    """The most recent dead letters, newest first."""
     sent_to: Mapping[str, int] = field(default_factory=dict)
-    """How many were sent to each topic, as far as the journal recorded it."""
+    """The number of dead letters sent to each topic, as far as the journal recorded it."""
 
 
 @frozen
 class Causes:
-    """Of one topic; the most frequent first."""
+    """The dead letters of one topic counted by cause, with the most frequent cause first."""
 
     topic: str
     causes: tuple[CauseCount, ...]
     partitions: int
     records: int
     unread: int
-    """Offsets that a next step would go on with."""
+    """The number of offsets left for the next step to read."""
     faults: tuple[str, ...]
     sent: Set[LetterId]
     sent_to: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
 
     @property
     def is_complete(self) -> bool:
+        """Return whether the whole topic was counted without errors."""
         return not self.unread and not self.faults
 
 
 @dataclass
 class _Counted:
+    """The running totals for one failure cause while a topic is being read."""
+
     writer: str | None
     letters: list[LetterId] = field(default_factory=list)
     newest: deque[Listed] = field(default_factory=lambda: deque(maxlen=LISTED))
@@ -97,6 +103,7 @@ class _Counted:
     last_ms: int | None = None
 
     def take(self, letter: Letter) -> None:
+        """Add a dead letter to the totals and to the list of recent ones."""
         record, letter_id = letter.record, letter.id
         returns = times_sent_back(record.headers)
         self.letters.append(letter_id)
@@ -108,6 +115,7 @@ class _Counted:
             self.last_ms = max(at, self.last_ms or 0)
 
     def count(self, cause: Cause, sent: Sent) -> CauseCount:
+        """Return the totals as a `CauseCount`, including how many of the dead letters were sent back."""
         sent_back = len(sent.letters.intersection(self.letters)) if sent.letters else 0
         sent_to = {
             topic: count
@@ -121,13 +129,17 @@ class _Counted:
 
 
 class CauseCounter:
-    """Reads a topic step by step, and later only what is new. One step at a time."""
+    """An incremental counter of a topic's dead letters by cause.
+
+    Each step continues where the previous one stopped. Steps must not run concurrently.
+    """
 
     def __init__(self, topic: str) -> None:
         self.topic = topic
         self._begin(None)
 
     def _begin(self, topic_id: bytes | None) -> None:
+        """Discard all counts and read positions, and remember the topic ID."""
         self._topic_id = topic_id
         self._read: dict[int, range] = {}
         self._counted: dict[Cause, _Counted] = {}
@@ -138,7 +150,10 @@ class CauseCounter:
     async def step(
         self, brokers: Brokers, state_folder: Path, cluster_id: str | None, *, within_s: float = inf
     ) -> Causes:
-        """What is known after reading on for about this long. AdapterError."""
+        """Read more of the topic for about `within_s` seconds and return the counts so far.
+
+        Raises AdapterError if the topic cannot be read.
+        """
         log = await TopicLog.of(brokers, self.topic)
         spans = await log.spans()
         if log.id != self._topic_id or any(self._is_outdated(*each) for each in spans.items()):
@@ -150,7 +165,8 @@ class CauseCounter:
         )
         sent = await asyncio.to_thread(read_journal, journal_path(state_folder, cluster_id, log.name, log.id))
         if sent.last is not None:
-            with contextlib.suppress(AdapterError):  # Until the target answers they count as waiting.
+            # Until the target responds, the batch counts as not sent.
+            with contextlib.suppress(AdapterError):
                 sent.end_last(is_stored=await ending_of(brokers, sent.last) is Ending.COMMITTED)
         causes = [counted.count(cause, sent) for cause, counted in self._counted.items()]
         causes.sort(key=lambda each: (-each.count, each.cause.id))
@@ -160,30 +176,34 @@ class CauseCounter:
         )
 
     def _is_outdated(self, partition: int, span: range) -> bool:
-        """Whether letters that were counted are deleted."""
+        """Return whether records that were already counted have been deleted from the partition."""
         read = self._read.get(partition)
         return read is not None and (span.start != read.start or span.stop < read.stop)
 
     async def _read_on(self, log: TopicLog, ends: dict[int, int], within_s: float) -> int:
-        """How many offsets are left for the next step."""
+        """Count unread records up to `ends` or the time limit, and return the number of offsets left for the
+        next step.
+        """
         if self._records >= MOST_LETTERS:
             return 0
         until, is_through = inf, True
         async for record in log.records({one: range(self._read[one].stop, end) for one, end in ends.items()}):
             self._take(letter_of(record))
             self._read[record.partition] = range(self._read[record.partition].start, record.offset + 1)
-            # The time runs from the first record on: the first blocks of many partitions may take longer.
+            # The time limit starts at the first record, because the first fetches for many partitions may exceed
+            # it.
             until = min(until, time.monotonic() + within_s)
             if self._records >= MOST_LETTERS or time.monotonic() > until:
                 is_through = False
                 break
-        # A damaged batch is met once, and its letters are missing from then on.
+        # A damaged batch is encountered only once, but its dead letters stay missing from the counts.
         self._damage = log.damage = self._damage | log.damage
         if is_through or self._records >= MOST_LETTERS:
             return 0
         return sum(end - self._read[one].stop for one, end in ends.items())
 
     def _take(self, letter: Letter) -> None:
+        """Count a dead letter under its cause, or as overflow if there are too many causes."""
         self._records += 1
         if letter.cause not in self._counted:
             if len(self._counted) >= MOST_CAUSES:
@@ -193,6 +213,7 @@ class CauseCounter:
         self._counted[letter.cause].take(letter)
 
     def _limits(self) -> list[str]:
+        """Return a message for each counting limit that was reached."""
         told = []
         if self._records >= MOST_LETTERS:
             told.append(f"Only the oldest {MOST_LETTERS:,} records were counted.")
@@ -204,6 +225,10 @@ class CauseCounter:
 
 
 async def writer_of(brokers: Brokers, topic: str) -> str | None:
-    """Who wrote the newest dead letter, by the last records of a topic; None: they are none. AdapterError."""
+    """Return the framework that wrote the topic's newest dead letter, or None if its last records are not dead
+    letters.
+
+    Raises AdapterError if the topic cannot be read.
+    """
     letters = map(letter_of, await (await TopicLog.of(brokers, topic)).newest(_LOOKED_AT))
     return next((letter.writer for letter in letters if letter.writer is not None), None)

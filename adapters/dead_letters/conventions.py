@@ -1,4 +1,4 @@
-"""The headers that each program puts on a dead letter."""
+"""The headers that each supported framework adds to a dead letter."""
 
 from __future__ import annotations
 
@@ -11,31 +11,35 @@ from ktui.frozen import frozen
 
 @frozen(eq=False)
 class Convention:
-    """Names of headers; of several the first that a record has counts. An empty name: the program does not tell."""
+    """The names of the headers that one framework adds to dead letters.
+
+    Where several names are listed, the first one present in a record is used. An empty name means that the
+    framework does not report that field.
+    """
 
     writer: str
     sign: str
-    """Every dead letter of this writer has it."""
+    """The marker header that every dead letter from this framework has."""
     origin: tuple[str, str, str]
-    """Topic, partition and offset."""
+    """The headers with the source topic, partition and offset."""
     exception: tuple[str, ...] = ()
     message: tuple[str, ...] = ()
     trace: tuple[str, ...] = ()
     group: str = ""
     group_prefix: str = ""
-    """Makes the name of a group of what that header holds."""
+    """The prefix that turns the value of the `group` header into a consumer group name."""
     prefixes: tuple[str, ...] = ()
-    """All headers that begin so tell of the failure."""
+    """The prefixes that identify a header as describing the failure."""
     others: tuple[str, ...] = ()
-    """More that do, where applications use the same beginning for their own."""
+    """Additional failure headers, listed by name because applications use the same prefix for their own."""
     has_binary_numbers: bool = False
-    """Partition and offset are big-endian integers and not text."""
+    """Whether the partition and offset are big-endian integers instead of text."""
     keeps_headers: bool = True
     """Whether a dead letter can be trusted to have the headers of its original."""
     is_newest_first: bool = False
-    """Whether the headers of a second failure stand before those of the first."""
+    """Whether the headers of a second failure come before those of the first."""
     is_partial: Callable[[Record], bool] | None = None
-    """Whether a dead letter lacks the key or the value of its original."""
+    """A predicate that is true for a dead letter that lacks the key or value of its original."""
     timestamp: str = ""
     """The header with the original's timestamp, as a big-endian integer."""
     keeps_timestamp: bool = False
@@ -46,7 +50,7 @@ class Convention:
     """The headers with the class and the message of the underlying exception, for writers without a trace."""
 
     def owns(self, header: str) -> bool:
-        """Whether this header tells of the failure."""
+        """Return whether this framework adds the header to describe a failure."""
         named = (
             self.sign,
             self.group,
@@ -60,11 +64,15 @@ class Convention:
 
 
 def _origin(prefix: str) -> tuple[str, str, str]:
+    """Return the names of the topic, partition and offset headers with this prefix."""
     return f"{prefix}topic", f"{prefix}partition", f"{prefix}offset"
 
 
 def _spring(writer: str, prefix: str, *prefixes: str, reuses_origin: bool = False) -> Convention:
-    """The exception itself is nearly always Spring's wrapper, so its cause goes first."""
+    """Build the header convention for a Spring framework.
+
+    The exception itself is nearly always Spring's wrapper, so the header with its cause takes priority.
+    """
     failed, key_failed = f"{prefix}exception-", f"{prefix}key-exception-"
     return Convention(
         writer,
@@ -83,12 +91,16 @@ def _spring(writer: str, prefix: str, *prefixes: str, reuses_origin: bool = Fals
 
 
 def _is_empty(letter: Record) -> bool:
-    """Share groups copy nothing unless they are told to; Streams has no bytes left of what went through a cache."""
+    """Return whether the dead letter has neither a key nor a value.
+
+    Share groups copy neither by default, and Kafka Streams no longer has the bytes of a record that went
+    through a cache.
+    """
     return letter.key is None and letter.value is None
 
 
 def _was_not_deserialised(letter: Record) -> bool:
-    """Quarkus may write null for the part that it could not read."""
+    """Return whether Quarkus wrote null for a key or value that it could not deserialize."""
     names = {name for name, _ in letter.headers}
     return "deserialization-failure-topic" in names and (
         letter.value is None or (letter.key is None and "deserialization-failure-key" in names)
@@ -96,7 +108,7 @@ def _was_not_deserialised(letter: Record) -> bool:
 
 
 def _has_partition_as_key(letter: Record) -> bool:
-    """Older versions of Karafka write it there, to keep the order."""
+    """Return whether the key was replaced by the source partition, as older Karafka versions do to preserve order."""
     return ("original_partition", letter.key) in letter.headers
 
 
@@ -148,7 +160,7 @@ CONVENTIONS: Final = (
         keeps_headers=False,
         is_partial=_is_empty,
     ),
-    # Programs that copy records write `source_topic` too.
+    # Tools that copy records also write `source_topic`.
     Convention(
         "Karafka",
         "source_attempts",

@@ -1,4 +1,4 @@
-"""How a dead letter differs from its original: some frameworks serialize the record again."""
+"""Compares a dead letter with its original, which can differ because some frameworks serialize the record again."""
 
 from __future__ import annotations
 

@@ -1,11 +1,11 @@
-"""Which dead letters of a topic were sent back: a file beside the audit, since ktui commits no offsets.
+"""A journal of the dead letters that were sent back, stored beside the audit log because ktui commits no offsets.
 
-One JSON object a line. A batch is written down, and flushed to the disk, before its transaction is committed, with the
-place of one of its records in the target. The next line says how it ended. Where that line is missing, the
-target says it.
+The file has one JSON object per line. Before a batch's transaction is committed, the batch is written and
+synced to disk, with the location of one of its records in the target topic. The next line records the outcome.
+If that line is missing, the outcome is read from the target topic.
 
-Format 2 adds "targets" to each batch: `[topic, count]` pairs that cover its letters in order. A batch without that key
-is in format 1: its letters count as sent, to an unknown topic.
+Format 2 adds "targets" to each batch: `[topic, count]` pairs that cover its dead letters in order. A batch
+without that key is in format 1, and its dead letters count as sent to an unknown topic.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _NAME_LENGTH: Final = 100
 
 
 class Written(NamedTuple):
-    """Where one record of a transaction stands."""
+    """The location and producer ID of one record of a transaction in the target topic."""
 
     topic: str
     partition: int
@@ -43,17 +43,17 @@ class Written(NamedTuple):
 
 @frozen
 class Batch:
-    """Letters that are sent together."""
+    """A group of dead letters that are sent back together."""
 
     letters: tuple[LetterId, ...]
     written: Written | None = None
-    """None: it is not a transaction."""
+    """The location of one record of the batch, or None if it was sent without a transaction."""
     targets: tuple[str, ...] = ()
     """The target topic of each letter; empty if the journal did not record them."""
 
 
 class Ending(Enum):
-    """What the target says of a batch."""
+    """The outcome of a sent batch, as read from the target topic."""
 
     COMMITTED = "committed"
     ABORTED = "aborted"
@@ -63,15 +63,16 @@ class Ending(Enum):
 
 @dataclass
 class Sent:
-    """What the journal of a topic holds."""
+    """The contents of a topic's journal: the dead letters sent back, and any batch that is still pending."""
 
     letters: set[LetterId] = field(default_factory=set)
     last: Batch | None = None
-    """The batch of which it does not say how it ended."""
+    """The batch whose outcome the journal does not record."""
     by_target: dict[str | None, set[LetterId]] = field(default_factory=dict)
-    """The same letters by the topic that they were sent to; None if the journal did not record it."""
+    """The sent dead letters by target topic. The key is None if the journal did not record the topic."""
 
     def end_last(self, *, is_stored: bool) -> None:
+        """Clear the pending batch, first marking its dead letters as sent if `is_stored` is true."""
         if self.last is not None and is_stored:
             self.letters.update(self.last.letters)
             for letter, target in zip_longest(self.last.letters, self.last.targets):
@@ -80,13 +81,16 @@ class Sent:
 
 
 def journal_path(state_folder: Path, cluster_id: str | None, topic: str, topic_id: bytes | None) -> Path:
-    """Another cluster, and a topic that was made anew, have another file."""
+    """Return the path of a topic's journal. Each cluster, and each recreation of the topic, gets its own file."""
     digest = sha256(repr((cluster_id, topic, topic_id)).encode()).hexdigest()[:16]
     return state_folder / _FOLDER / f"{topic[:_NAME_LENGTH]}-{digest}.jsonl"
 
 
 def read_journal(path: Path) -> Sent:
-    """ConfigError: it is there and cannot be read, so it is not known what was sent."""
+    """Load a journal file, or return an empty state if it does not exist.
+
+    Raises ConfigError if the file is unreadable or damaged, because it is then unknown what was sent.
+    """
     sent = Sent()
     try:
         *lines, _cut_off = path.read_bytes().split(b"\n")
@@ -106,6 +110,7 @@ def read_journal(path: Path) -> Sent:
 
 
 def _take(sent: Sent, entry: Mapping[str, Any]) -> None:
+    """Update the journal state with one entry, which either begins a batch or records its outcome."""
     if "stored" in entry:
         sent.end_last(is_stored=bool(entry["stored"]))
         return
@@ -118,7 +123,10 @@ def _take(sent: Sent, entry: Mapping[str, Any]) -> None:
 
 
 async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
-    """As a reader of committed records would find it. AdapterError."""
+    """Read the target topic to determine a batch's outcome, as a read_committed consumer would see it.
+
+    Raises AdapterError if the request fails.
+    """
     try:
         topic = batch.written and await brokers.topic(batch.written.topic)
     except AuthorizationError:
@@ -133,14 +141,17 @@ async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
     if fetched.header.last_stable <= offset:
         return Ending.OPEN
     for first in fetched.batches[:1]:
-        # Compaction takes aborted records away, and committed ones too.
+        # Compaction removes aborted records, but also committed ones.
         if (first.base_offset, first.producer_id) == (offset, producer_id) and first.records:
             return Ending.COMMITTED if first in fetched.visible else Ending.ABORTED
     return Ending.UNTOLD
 
 
 class Journal:
-    """For the one process that sends. Its methods block until the line is on the disk, and raise OSError."""
+    """A writer for a topic's send-back journal, for use by the one process that is sending.
+
+    Its methods block until the data is on disk, and raise OSError on failure.
+    """
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -149,14 +160,18 @@ class Journal:
     @staticmethod
     @contextlib.contextmanager
     def lock(path: Path) -> Iterator[None]:
-        """BlockingIOError while somebody else sends the letters of this topic."""
+        """Hold an exclusive lock on the journal. Raises BlockingIOError if another process is sending from this
+        topic.
+        """
         path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with path.with_suffix(".lock").open("w") as file:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             yield
 
     def renew(self, firsts: Mapping[int, int]) -> None:
-        """Write it anew, without a line that was cut off and without letters before these offsets."""
+        """Rewrite the journal atomically, dropping any incomplete line and the dead letters before the offsets
+        in `firsts`.
+        """
         self.sent.letters = {each for each in self.sent.letters if each[1] >= firsts.get(each[0], 0)}
         entries: list[Mapping[str, object]] = []
         for target, letters in self.sent.by_target.items():
@@ -176,15 +191,18 @@ class Journal:
             os.close(folder)
 
     def begin(self, batch: Batch) -> None:
+        """Record a batch as pending, before its outcome is known."""
         _write(self._path, "a", _entry(batch))
         self.sent.last = batch
 
     def end(self, *, is_stored: bool) -> None:
+        """Record whether the pending batch was stored."""
         self.sent.end_last(is_stored=is_stored)
         _write(self._path, "a", {"stored": is_stored})
 
 
 def _entry(batch: Batch) -> dict[str, object]:
+    """Convert a batch to its JSON journal entry."""
     return {
         "letters": batch.letters,
         "written": batch.written and batch.written._asdict(),
@@ -193,6 +211,7 @@ def _entry(batch: Batch) -> dict[str, object]:
 
 
 def _write(path: Path, mode: str, *entries: Mapping[str, object]) -> None:
+    """Write entries to a file as JSON lines and sync it to disk."""
     with path.open(mode, encoding="ascii") as file:
         file.writelines(json.dumps(entry, separators=(",", ":")) + "\n" for entry in entries)
         file.flush()

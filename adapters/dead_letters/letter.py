@@ -1,4 +1,4 @@
-"""One dead letter: where it came from and why it failed, as its headers say."""
+"""Parses a dead letter's headers to find where the record came from and why it failed."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from ktui.adapters.records.record import Headers, Record
 SENT_BACK: Final = "ktui-sent-back"
 """The header that counts how often a record was sent back."""
 MOST_RETURNS: Final = 2
-"""A record that has come back this often stays."""
+"""The number of send-backs after which a record that fails again is not sent back any more."""
 _ID_DIGITS: Final = 8
 _LONGEST: Final = 300
-"""Characters of a message that count for its cause."""
+"""The number of characters of an error message that determine its cause."""
 _WORD: Final = re.compile(r"[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}|[^\W_]+")
 _NUMBERS: Final = re.compile(r"(?:(?<![\w#])-)?#(?:[-.,:_]#)*")
 _CAUSED_BY: Final = b"\nCaused by: "
@@ -27,14 +27,16 @@ _QUOTED_INPUT: Final = re.compile(r"""(?<!\w)'[^']*'(?!\w)|(?:(?<=[Ss]tring )|(?
 """Parsers such as Jackson quote the input that they reject, which would make each record a cause of its own."""
 _MOST_DIGITS: Final = 18
 _LATEST_MS: Final = 250_000_000_000_000
-"""Shortly before the year 9999, with which calendars end."""
+"""A timestamp shortly before the year 9999, the last year that dates can represent."""
 
 LetterId = tuple[int, int, int]
-"""Partition, offset and timestamp: a log that was cut back or made anew has other records at the same offsets."""
+"""A dead letter's partition, offset and timestamp. The timestamp is needed because a truncated or recreated log
+has different records at the same offsets.
+"""
 
 
 class Origin(NamedTuple):
-    """Where a record stood when it failed; None: the headers do not say."""
+    """The topic, partition and offset of a record when it failed. A field is None if the headers omit it."""
 
     topic: str
     partition: int | None
@@ -42,32 +44,32 @@ class Origin(NamedTuple):
 
 
 class Cause(NamedTuple):
-    """What the dead letters of one cause have in common."""
+    """The source topic, exception and normalized message by which dead letters are grouped."""
 
     id: str
     topic: str | None
     exception: str | None
     message: str | None
-    """Its first line, with `#` for each number and id."""
+    """The first line of the error message, with each number and ID replaced by `#`."""
     root_exception: str | None = None
     """The innermost exception of the stack trace; None if there is none or it adds nothing."""
     root_message: str | None = None
 
     @property
     def outer_id(self) -> str:
-        """The id without the root cause, which all causes with the same outer exception share."""
+        """Return the ID without the root cause, which all causes with the same outer exception share."""
         return self.id if self.root_exception is None else _cause(self.topic, self.exception, self.message).id
 
 
 class Letter(NamedTuple):
-    """A record of a topic of dead letters."""
+    """A record from a dead-letter topic, with the cause and origin parsed from its headers."""
 
     record: Record
     cause: Cause
     convention: Convention | None = None
-    """Of its latest failure; None: no header tells of one."""
+    """The header convention of the latest failure, or None if no header describes a failure."""
     origin: Origin | None = None
-    """Of its first failure: a record may have gone through several such topics."""
+    """The location of the first failure. A record may have passed through several dead-letter topics."""
 
     @property
     def id(self) -> LetterId:
@@ -75,14 +77,14 @@ class Letter(NamedTuple):
 
     @property
     def source_topics(self) -> tuple[str, ...]:
-        """Every topic that a failure header names as the source, in header order."""
+        """Return every topic that a failure header names as the source, in header order."""
         names = {convention.origin[0] for convention in _conventions_of(self.record.headers)}
         values = (value for name, value in self.record.headers if value and name and name in names)
         return tuple(dict.fromkeys(value.decode("utf-8", "backslashreplace") for value in values))
 
     @property
     def may_inherit_origin(self) -> bool:
-        """Whether the origin may come from headers that the record already had when it failed."""
+        """Return whether the origin may come from headers that the record already had when it failed."""
         if self.origin is None:
             return False
         source, here = self.origin.topic, self.record.topic
@@ -93,7 +95,7 @@ class Letter(NamedTuple):
 
     @property
     def original_timestamp(self) -> int | None:
-        """The timestamp of the record at the origin, if the dead letter has it."""
+        """Return the timestamp of the original record, or None if the dead letter does not carry it."""
         for convention, values in _failures(self.record):
             if _origin(convention, values) == self.origin:
                 if convention.keeps_timestamp:
@@ -102,7 +104,7 @@ class Letter(NamedTuple):
         return None
 
     def with_origin_in(self, topic: str) -> Letter:
-        """Return the letter with the origin of its latest failure if only that one is in the topic."""
+        """Return the dead letter with the origin of its latest failure, if only that origin is in the given topic."""
         if self.origin is not None and self.origin.topic == topic:
             return self
         origins = (_origin(*failure) for failure in _failures(self.record))
@@ -110,35 +112,39 @@ class Letter(NamedTuple):
 
     @property
     def is_partial(self) -> bool:
-        """Whether it lacks the key or the value of its original, so that only the original can be sent."""
+        """Return whether the dead letter lacks its original's key or value, so that only the original can be
+        sent back.
+        """
         is_partial = None if self.convention is None else self.convention.is_partial
         return is_partial is not None and is_partial(self.record)
 
     @property
     def keeps_headers(self) -> bool:
-        """Whether it can be trusted to have the headers of its original."""
+        """Return whether the dead letter can be trusted to have the headers of its original."""
         return self.convention is None or self.convention.keeps_headers
 
     @property
     def message(self) -> str | None:
-        """Whole, and with its numbers."""
+        """Return the full, unnormalized error message of the latest failure, if there is one."""
         if self.convention is None:
             return None
         return _text(_newest(self.convention, self.record), self.convention.message)
 
     @property
     def trace(self) -> str | None:
+        """Return the stack trace of the latest failure, if there is one."""
         if self.convention is None:
             return None
         return _text(_newest(self.convention, self.record), self.convention.trace)
 
     @property
     def writer(self) -> str | None:
+        """Return the name of the framework that wrote the dead letter, if it is known."""
         return None if self.convention is None else self.convention.writer
 
     @property
     def group(self) -> str | None:
-        """The one that failed on it."""
+        """Return the consumer group that failed to process the record, if it is known."""
         if self.convention is None:
             return None
         name = _text(_newest(self.convention, self.record), (self.convention.group,))
@@ -146,7 +152,7 @@ class Letter(NamedTuple):
 
 
 def letter_of(record: Record) -> Letter:
-    """Any record is one; without headers of a failure its cause is empty."""
+    """Parse a record's failure headers into a dead letter. A record without such headers gets an empty cause."""
     conventions = _conventions_of(record.headers)
     if not conventions:
         return Letter(record, _cause(None, None, None))
@@ -163,24 +169,29 @@ def letter_of(record: Record) -> Letter:
 
 
 def blanked(message: str) -> str:
-    """`No customer c42 for order 1562` to `No customer # for order #`."""
+    """Return the first line of an error message with numbers and IDs replaced by `#`.
+
+    For example, `No customer c42 for order 1562` becomes `No customer # for order #`.
+    """
     line = message.strip()[: 4 * _LONGEST].partition("\n")[0].strip()
     without = _WORD.sub(lambda word: word[0] if word[0].isalpha() else "#", line)
     return _NUMBERS.sub("#", without)[:_LONGEST]
 
 
 def known_time(timestamp: int) -> int | None:
-    """None for a record without a time, and for one whose producer wrote microseconds or nanoseconds."""
+    """Return the timestamp, or None if it is missing or too large, as when a producer wrote microseconds or
+    nanoseconds.
+    """
     return timestamp if 0 <= timestamp <= _LATEST_MS else None
 
 
 def times_sent_back(headers: Headers) -> int:
-    """0 for a record that never was."""
+    """Return how many times a record has been sent back, according to its headers."""
     return max((_number(value) or 0 for name, value in headers if name == SENT_BACK), default=0)
 
 
 def own_headers(headers: Headers) -> Headers:
-    """Those of the application, in their order: without what tells of a failure, and without the count."""
+    """Return the application's own headers in order, without failure headers and the send-back counter."""
     conventions = set(_conventions_of(headers))
     return tuple(
         (name, value)
@@ -190,7 +201,7 @@ def own_headers(headers: Headers) -> Headers:
 
 
 def _conventions_of(headers: Headers) -> list[Convention]:
-    """In the order of the failures."""
+    """Return the conventions whose marker headers are present, in the order of the failures."""
     return [BY_SIGN[name] for name, _ in headers if name in BY_SIGN]
 
 
@@ -202,7 +213,7 @@ def _failures(record: Record) -> Iterator[tuple[Convention, Mapping[str, bytes |
 
 
 def _root_cause(convention: Convention, headers: Mapping[str, bytes | None]) -> tuple[str | None, str | None]:
-    """Return the class and the blanked message of the innermost exception."""
+    """Return the class and normalized message of the innermost exception."""
     exception, message = (_text(headers, (name,)) for name in convention.root_cause)
     trace = next((value for name in convention.trace if (value := headers.get(name))), b"")
     if (start := trace.rfind(_CAUSED_BY)) >= 0:
@@ -215,6 +226,7 @@ def _root_cause(convention: Convention, headers: Mapping[str, bytes | None]) -> 
 
 @lru_cache(maxsize=1_024)
 def _blanked_root(message: str) -> str:
+    """Replace quoted input, numbers and IDs in a root cause's message with `#`."""
     return blanked(_QUOTED_INPUT.sub("#", message))
 
 
@@ -224,11 +236,12 @@ def _oldest(convention: Convention, record: Record) -> Mapping[str, bytes | None
 
 
 def _newest(convention: Convention, record: Record) -> Mapping[str, bytes | None]:
-    """Of each header the value that the latest failure wrote."""
+    """Return each header's value from the latest failure."""
     return dict(reversed(record.headers) if convention.is_newest_first else record.headers)
 
 
 def _origin(convention: Convention, oldest: Mapping[str, bytes | None]) -> Origin | None:
+    """Return the source location named in the failure headers, or None if they name no topic."""
     topic, partition, offset = convention.origin
     name = _text(oldest, (topic,))
     if name is None:
@@ -239,16 +252,22 @@ def _origin(convention: Convention, oldest: Mapping[str, bytes | None]) -> Origi
 
 
 def _text(headers: Mapping[str, bytes | None], names: Iterable[str]) -> str | None:
+    """Return the decoded value of the first non-empty header among `names`, or None."""
     value = next((value for name in names if name and (value := headers.get(name))), None)
     return None if value is None else value.decode("utf-8", "backslashreplace")
 
 
 def _number(value: bytes | None) -> int | None:
+    """Parse a header value as a non-negative decimal integer, or return None if it is not one."""
     return int(value) if value and value.isdigit() and len(value) <= _MOST_DIGITS else None
 
 
 def _binary(value: bytes | None, size: int) -> int | None:
-    """Digits are read as text: as an integer they would be a partition above 800 million."""
+    """Parse a header value as a non-negative big-endian integer of `size` bytes, falling back to decimal text.
+
+    ASCII digits are always read as text, because as a binary integer they would be a partition above 800
+    million.
+    """
     if value is None or value.isdigit() or len(value) != size:
         return _number(value)
     number = int.from_bytes(value, signed=True)
@@ -263,7 +282,8 @@ def _cause(
     root_exception: str | None = None,
     root_message: str | None = None,
 ) -> Cause:
-    # Scripts store ids, so a cause without a root keeps the id that it always had.
+    """Create a failure cause whose ID is a hash of its fields."""
+    # Scripts store cause IDs, so a cause without a root exception must keep the ID that it always had.
     root = () if root_exception is None else (root_exception, root_message)
     digest = sha256("\0".join(part or "" for part in (topic, exception, message, *root)).encode())
     return Cause(digest.hexdigest()[:_ID_DIGITS], topic, exception, message, *root)

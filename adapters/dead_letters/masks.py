@@ -1,4 +1,4 @@
-"""A dead letter holds a record of another topic, so the masks of that topic hold for it too."""
+"""Masking for dead letters. A dead letter holds a record from another topic, so that topic's masks also apply."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _ORIGINS: Final = frozenset(convention.origin[0] for convention in CONVENTIONS)
 _COPIES: Final = frozenset(
     ("deserialization-failure-data", "springDeserializerExceptionKey", "springDeserializerExceptionValue")
 )
-"""Headers in which Quarkus and Spring keep the bytes that they could not read."""
+"""The headers in which Quarkus and Spring store the bytes that they could not deserialize."""
 
 
 def origin_headers(headers: Headers) -> Headers:
@@ -23,11 +23,12 @@ def origin_headers(headers: Headers) -> Headers:
 
 
 class LetterMasks(Masks):
-    """For records of any topic: their headers say whether they are dead letters."""
+    """Masks that also apply the source topic's rules to any record whose headers identify it as a dead letter."""
 
     def rules_of(
         self, topic: str, part: RecordPart, headers: Sequence[tuple[str, bytes | None]] = ()
     ) -> tuple[MaskRule, ...]:
+        """Return the mask rules for the record's own topic and for each source topic named in its headers."""
         rules = super().rules_of(topic, part)
         for name, value in headers if self.rules else ():
             if value and name in _ORIGINS:
@@ -35,6 +36,7 @@ class LetterMasks(Masks):
         return rules
 
     def shown_headers(self, topic: str, headers: Headers) -> Headers:
+        """Return the headers for display, hiding those that contain a copy of a masked key or value."""
         if not any(self.rules_of(topic, part, headers) for part in RecordPart):
             return headers
         return tuple((name, MASK.encode() if name in _COPIES else value) for name, value in headers)

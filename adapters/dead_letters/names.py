@@ -1,4 +1,4 @@
-"""What the name of a topic says of dead letters; only its records can confirm it."""
+"""Heuristics that recognize dead-letter and retry topics by name. Only a topic's records can confirm the guess."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _VAGUE: Final = re.compile(r"dlq|dlt|dead|error|poison|parking|failed", re.IGNOR
 
 
 def is_named_so(topic: str) -> bool:
-    """Whether the name leaves no doubt: `orders-dlt`, `dlq.billing`."""
+    """Return whether the name clearly denotes a dead-letter topic, as `orders-dlt` and `dlq.billing` do."""
     return _PLAIN.search(topic) is not None
 
 
@@ -26,5 +26,7 @@ def is_retry_topic_of(topic: str, source: str) -> bool:
 
 
 def is_worth_a_look(topic: str) -> bool:
-    """Whether it may be such a topic: `orders_error` is as often an ordinary one."""
+    """Return whether the name suggests a dead-letter topic. A topic such as `orders_error` may also be an
+    ordinary one.
+    """
     return _VAGUE.search(topic) is not None

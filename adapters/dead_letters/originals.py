@@ -1,4 +1,4 @@
-"""The record that a dead letter was made of, read where its headers say that it stands."""
+"""Fetches the original record of a dead letter from the location named in its headers."""
 
 from __future__ import annotations
 
@@ -20,11 +20,14 @@ NEWER: Final = (
 _CLOCKS_DIFFER_MS: Final = 2_000
 _MOST_BLOCKS: Final = 256
 _MOST_BYTES: Final = 32 << 20
-"""The memory for the decoded records of all cached blocks."""
+"""The memory limit for the decoded records of all cached blocks."""
 
 
 class Originals:
-    """For one pass over letters: their originals often stand close together, so the last block of each is kept."""
+    """A fetcher of original records for one pass over a topic's dead letters.
+
+    Originals are often close together, so the last block fetched from each partition is cached.
+    """
 
     def __init__(self, brokers: Brokers) -> None:
         self._brokers = brokers
@@ -35,7 +38,10 @@ class Originals:
         """The offsets that each partition has, for topics in which an original was missing."""
 
     async def of(self, letter: Letter) -> Record | str:
-        """The original, or why there is none. AdapterError where that may be otherwise in a moment."""
+        """Return the dead letter's original record, or a message that explains why it is unavailable.
+
+        Raises AdapterError if the failure may be temporary.
+        """
         if letter.origin is None:
             return NOT_NAMED
         topic, partition, offset = letter.origin
@@ -51,6 +57,7 @@ class Originals:
         return found
 
     async def _at(self, topic: str, partition: int, offset: int) -> Record | str:
+        """Return the record at an offset, using the block cache, or a message that explains why it is unavailable."""
         if topic not in self._logs:
             seen = await self._brokers.topic(topic)
             self._logs[topic] = (
@@ -91,9 +98,13 @@ async def _retained_offsets(log: TopicLog) -> dict[int, range]:
 
 
 def _is_younger(original: Record, letter: Record) -> bool:
+    """Return whether the supposed original is newer than the dead letter by more than the allowed clock skew."""
     return 0 <= letter.timestamp < (known_time(original.timestamp) or 0) - _CLOCKS_DIFFER_MS
 
 
 def has_same_bytes(letter: Letter, original: Record) -> bool:
-    """Spring writes what it had deserialised, so key or value may differ."""
+    """Return whether the dead letter has exactly the key and value of its original.
+
+    Spring serializes the deserialized record again, so they may differ.
+    """
     return (letter.record.key, letter.record.value) == (original.key, original.value)

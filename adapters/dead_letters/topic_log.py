@@ -1,4 +1,4 @@
-"""The committed records of a topic: one block, the newest, or all partitions merged by timestamp."""
+"""Reads a topic's committed records: one block, the newest records, or all partitions merged by timestamp."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from ktui.adapters.records.reading.record_stream import DECODED_BYTES, RecordStr
 from ktui.adapters.records.record import Record
 
 SMALL_BLOCK: Final = 1 << 16
-"""Bytes of a fetch. A broker gives the first batch whole, however large it is."""
+"""The default fetch size. A broker always returns the first batch in full, however large it is."""
 _LARGE_BLOCK: Final = 1 << 20
 _ALL_BLOCKS: Final = 16 << 20
 _MIN_DECODED: Final = 1 << 16
@@ -32,11 +32,11 @@ _MAX_THROTTLE_S: Final = 15.0
 """Longer than a broker's default quota window of 11 s, so that a long read slows down instead of failing."""
 _STILL_OPEN: Final = "a transaction is still open"
 _MOST_SAMPLED: Final = 16
-"""Partitions whose newest records are looked at."""
+"""The maximum number of partitions whose newest records are sampled."""
 
 
 class Brokers(Protocol):
-    """The part of an admin client that is used here."""
+    """The part of the admin client interface that is needed to describe and read topics."""
 
     @property
     def client(self) -> KafkaClient: ...
@@ -45,37 +45,44 @@ class Brokers(Protocol):
 
 
 class Block(NamedTuple):
-    """The records of one answer."""
+    """The records decoded from one fetch response."""
 
     records: Sequence[Record]
     next: int
-    """Where the next one begins; the offset that was asked for where there was nothing."""
+    """The offset at which the next block starts, or the requested offset if nothing was returned."""
     damage: str | None = None
-    """Why records that are there could not be read."""
+    """The reason that existing records could not be read, if any."""
 
 
 class TopicLog:
-    """One topic; never a later one of the same name. Its methods raise AdapterErrors."""
+    """A reader of one topic's committed records, which never switches to a recreated topic of the same name.
+
+    Its methods raise AdapterError on failure.
+    """
 
     def __init__(self, brokers: Brokers, topic: TopicDescription) -> None:
         self.name = topic.name
         self.id = topic.id
         self.faults: dict[int, str] = {}
-        """By partition: why it was not read to its end."""
+        """The reason that a partition was not read to the end, by partition."""
         self.damage: dict[int, str] = {}
-        """By partition: a batch that cannot be read, and was passed over."""
+        """A description of an unreadable batch that was skipped, by partition."""
         self.held_back: dict[int, range] = {}
-        """By partition: the offsets that `spans` left out because an open transaction blocks them."""
+        """The offsets that `spans` left out because an open transaction blocks them, by partition."""
         self.reader = PartitionReader(
             brokers.client, topic, read_committed=True, max_throttle_s=_MAX_THROTTLE_S, retry=_RETRY
         )
 
     @classmethod
     async def of(cls, brokers: Brokers, name: str) -> Self:
+        """Look up a topic by name and return a reader for it. Raises RequestError if it does not exist."""
         return cls(brokers, await _topic_there(brokers, name))
 
     async def spans(self) -> dict[int, range]:
-        """The offsets that can be read now, by partition; the others are in `faults`. Raises where none can."""
+        """Return the currently readable offset range of each partition.
+
+        Partitions that fail are recorded in `faults`. Raises AdapterError if all of them fail.
+        """
         results = await self.reader.ranges()
         errors = {partition: one for partition, one in results.items() if isinstance(one, AdapterError)}
         if errors and len(errors) == len(results):
@@ -86,7 +93,7 @@ class TopicLog:
         return {partition: one.offsets for partition, one in readable.items()}
 
     async def block(self, partition: int, offsets: range, size: int = SMALL_BLOCK) -> Block:
-        """The first records of these offsets."""
+        """Fetch the first block of records in a partition's offset range."""
         stream = RecordStream(self.reader, partition, offsets, fetch_bytes=size, decoded_bytes=_BLOCK_DECODED)
         try:
             records = await stream.read()
@@ -97,13 +104,17 @@ class TopicLog:
         return Block(records, stream.position, next(iter(stream.damage.values()), None))
 
     async def newest(self, each: int) -> list[Record]:
-        """Records among the last offsets of some partitions, the newest first."""
+        """Return the records in the last `each` offsets of a sample of partitions, newest first."""
         spans = [(partition, span[-each:]) for partition, span in (await self.spans()).items() if span]
         records = [record async for record in self.records(dict(spans[:_MOST_SAMPLED]))]
         return records[::-1]
 
     async def records(self, spans: Mapping[int, range]) -> AsyncIterator[Record]:
-        """The oldest first, and each partition in its own order. One that cannot be read to its end is in `faults`."""
+        """Yield the records in the given offset ranges, merged oldest first and in offset order within each
+        partition.
+
+        A partition that cannot be read to the end is recorded in `faults`.
+        """
         size = max(SMALL_BLOCK, min(_LARGE_BLOCK, _ALL_BLOCKS // max(1, len(spans))))
         share = max(_MIN_DECODED, min(DECODED_BYTES, _ALL_DECODED // max(1, len(spans))))
         streams = {
@@ -149,7 +160,7 @@ class TopicLog:
         return not stream.is_done
 
     def fault_sentences(self) -> tuple[str, ...]:
-        """One for each reason."""
+        """Return one message for each reason that part of the topic could not be read."""
         by_reason: dict[str, list[str]] = {}
         for partition, reason in sorted(self.faults.items()):
             by_reason.setdefault(reason, []).append(str(partition))
@@ -165,6 +176,7 @@ class TopicLog:
         )
 
     def _held_back_sentences(self) -> Iterator[str]:
+        """Yield a message about the offsets that open transactions hold back, if there are any."""
         if self.held_back:
             count = sum(map(len, self.held_back.values()))
             yield (
@@ -174,6 +186,7 @@ class TopicLog:
 
 
 async def _topic_there(brokers: Brokers, name: str) -> TopicDescription:
+    """Return the topic's description. Raises RequestError if the topic does not exist."""
     topic = await brokers.topic(name)
     if topic is None:
         raise _no_topic(f"Topic {name} does not exist.")
@@ -181,6 +194,7 @@ async def _topic_there(brokers: Brokers, name: str) -> TopicDescription:
 
 
 def _no_topic(sentence: str) -> RequestError:
+    """Create a non-retriable UNKNOWN_TOPIC_OR_PARTITION error with the given message."""
     error = RequestError(
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name_of(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), sentence
     )

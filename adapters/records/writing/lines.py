@@ -1,4 +1,4 @@
-"""Lines of input as records: plain text, and what `ktui tail --json` writes."""
+"""Parses input lines into records, from plain text or from the output of `ktui tail --json`."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from ktui.adapters.records.encoding.topic_encoders import TopicEncoders
 
 LONGEST_LINE: Final = 256 << 20
-"""Bytes. A longer line is not a record that a broker would take."""
+"""The maximum length of an input line. No broker would accept a larger record."""
 _FIELDS: Final = frozenset(
     (
         "topic",
@@ -35,7 +35,7 @@ _FIELDS: Final = frozenset(
         "masked",
     )
 )
-"""All that `ktui tail --json` writes."""
+"""The fields that `ktui tail --json` writes."""
 _OF_KCAT: Final = {"payload", "tstype"}
 _MOST_PARTITION: Final = 2**31 - 1
 _MOST_TIMESTAMP: Final = 2**63 - 1
@@ -45,27 +45,33 @@ _AS_IT_IS: Final = "or use --keep-bytes to write the bytes unchanged"
 
 @frozen
 class TextLines:
-    """A line is a value; with a separator, what stands before its first occurrence is the key."""
+    """A parser that turns each line of text into a record value.
+
+    If a separator is set, the text before its first occurrence is the key.
+    """
 
     key: bytes | None = None
     separator: bytes | None = None
     headers: tuple[Header, ...] = ()
     partition: int | None = None
     keeps_bytes: bool = False
-    """Otherwise a byte-order mark at the start and the carriage return of a line end are not part of a record."""
+    """Whether to keep a leading byte order mark and trailing carriage returns, which are stripped by default."""
     encoders: TopicEncoders | None = None
-    """By schemas; values are JSON then, and blank lines are passed over."""
+    """The schema encoders, if any. With them, values are JSON and blank lines are skipped."""
     null: bytes | None = None
-    """A key or a value that is exactly this is null."""
+    """The marker that represents a null key or value."""
 
     def longest(self, largest_record: int) -> int:
-        """Bytes of the longest line that can be a record of this size."""
+        """Return the length of the longest line that could yield a record of `largest_record` bytes."""
         if self.encoders is not None:
             return LONGEST_LINE
         return largest_record + len(self.separator or b"") + len(UTF_8_MARK) + len(b"\r")
 
     def record(self, line: bytes, number: int) -> NewRecord | None:
-        """None for a blank line where a key is expected. ConfigError when the separator is missing."""
+        """Parse a line into a record, or return None for a blank line where a key or JSON value is expected.
+
+        Raises ConfigError if the separator is missing or the line cannot be encoded.
+        """
         if not self.keeps_bytes:
             line = _plain(line, number, _AS_IT_IS)
             if number == 1 and b"\r" in line:
@@ -98,9 +104,9 @@ class TextLines:
 
 @frozen
 class JsonLines:
-    """A line is an object as `ktui tail --json` writes it; blank lines are passed over.
+    """A parser for lines in the format of `ktui tail --json`, which skips blank lines.
 
-    What is given here takes the place of what the objects say; headers are added to theirs.
+    A key or partition set here overrides the one in each line, and headers are appended to the line's own.
     """
 
     key: bytes | None = None
@@ -109,15 +115,15 @@ class JsonLines:
     keeps_partition: bool = False
     keeps_timestamp: bool = False
     encoders: TopicEncoders | None = None
-    """By schemas; keys and values may be any JSON then."""
+    """The schema encoders, if any. With them, keys and values may be any JSON."""
 
     def longest(self, largest_record: int) -> int:
-        """As long as any: `decoded` may take many times the bytes of the record."""
+        """Return the global line limit, because a line's `decoded` field can be many times the size of the record."""
         del largest_record
         return LONGEST_LINE
 
     def record(self, line: bytes, number: int) -> NewRecord | None:
-        """ConfigError says which line cannot be used, and why."""
+        """Parse a JSON line into a record, or return None if it is blank. Raises ConfigError if the line is invalid."""
         line = _plain(line, number)
         if not line.strip():
             return None
@@ -136,6 +142,7 @@ class JsonLines:
             raise ConfigError(f"line {number}: {error}") from None
 
     def _record(self, given: Mapping[str, Any], number: int) -> NewRecord:
+        """Build a record from a parsed JSON line. Raises ValueError if a field is invalid."""
         self._check_fields(given)
         partition = self.partition
         if partition is None and self.keeps_partition:
@@ -157,7 +164,7 @@ class JsonLines:
         )
 
     def _check_fields(self, given: Mapping[str, Any]) -> None:
-        """ValueError for a line that is not a record, or not the whole of one."""
+        """Raise ValueError if the JSON object is not a record, or has unknown fields or masked data."""
         if given.keys() >= _OF_KCAT:
             raise ValueError(
                 "this is `kcat -J` output. Convert it with `jq -c '{key, value: .payload}'`, which drops the headers"
@@ -181,6 +188,7 @@ class JsonLines:
     def _key(
         self, given: Mapping[str, Any], encoders: TopicEncoders | None, headers: tuple[Header, ...]
     ) -> bytes | None:
+        """Return the bytes of the configured key or, if there is none, of the line's key."""
         if self.key is None:
             return _part(given, RecordPart.KEY, encoders, headers)
         return self.key if encoders is None else encoders.key_of_text(self.key)
@@ -189,6 +197,7 @@ class JsonLines:
 def _part(
     given: Mapping[str, Any], part: RecordPart, encoders: TopicEncoders | None, headers: tuple[Header, ...]
 ) -> bytes | None:
+    """Return the bytes of a JSON line's key or value, encoded with its schema if there is one."""
     encoder = None if encoders is None else encoders.of_part(part)
     if encoder is not None:
         return encoder.of_document(given, part, headers)
@@ -199,7 +208,7 @@ InputLines = TextLines | JsonLines
 
 
 def _advice(line: bytes) -> str:
-    """For who meant a whole record, and not its value."""
+    """Return a hint to use `--json` if the line looks like a whole record instead of a value, or else ""."""
     try:
         given = json.loads(line)
     except (ValueError, RecursionError):
@@ -209,7 +218,7 @@ def _advice(line: bytes) -> str:
 
 
 def parse_header(text: str) -> Header:
-    """`name=value`; ConfigError without a name or an equals sign."""
+    """Parse `name=value` into a header. Raises ConfigError if the equals sign is missing or the name is invalid."""
     name, equals, value = text.partition("=")
     if not equals or not name:
         raise ConfigError(f"Invalid header {text!r}: expected NAME=VALUE.")
@@ -221,7 +230,10 @@ def parse_header(text: str) -> Header:
 
 
 def _plain(line: bytes, number: int, otherwise: str = "") -> bytes:
-    """Without what only says how a text was saved. ConfigError for UTF-16, whose lines are not lines here."""
+    """Strip a leading byte order mark and a trailing carriage return from a line.
+
+    Raises ConfigError for UTF-16 input, which cannot be split into lines byte by byte.
+    """
     if number == 1:
         if is_utf_16(line):
             other = f", {otherwise}" if otherwise else ""
@@ -234,6 +246,7 @@ def _plain(line: bytes, number: int, otherwise: str = "") -> bytes:
 
 
 def _bytes_of(value: object, what: str) -> bytes | None:
+    """Convert a JSON string, null or `{"base64": …}` object to bytes or None. Raises ValueError for anything else."""
     if value is None:
         return None
     if isinstance(value, str):
@@ -250,6 +263,7 @@ def _bytes_of(value: object, what: str) -> bytes | None:
 
 
 def _headers(given: object) -> Iterable[Header]:
+    """Yield headers from a JSON list of `[name, value]` pairs. Raises ValueError if the list is malformed."""
     wrong = '"headers" must be a list of [name, value] pairs'
     if not isinstance(given, list | tuple):
         raise ValueError(wrong)
@@ -266,11 +280,12 @@ def _headers(given: object) -> Iterable[Header]:
 
 
 def _whole(given: Mapping[str, Any], name: str, most: int) -> int | None:
+    """Return an optional integer field of a JSON line. Raises ValueError if it is not between 0 and the maximum."""
     value = given.get(name)
     if value is None:
         return None
     if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= most:
-        # Kafka writes -1 for "no timestamp": then there is none to keep.
+        # Kafka uses -1 for "no timestamp", so there is none to keep.
         if name == "timestamp" and value == -1:
             return None
         raise ValueError(f'"{name}" must be an integer from 0 to {most}')

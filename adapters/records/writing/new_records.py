@@ -1,4 +1,4 @@
-"""Records to write, and where they landed."""
+"""Records to produce, and the offsets at which they were stored."""
 
 from __future__ import annotations
 
@@ -10,34 +10,39 @@ Header = tuple[str, bytes | None]
 
 @frozen
 class NewRecord:
-    """One record to write. None as key or value is not the same as empty: a null value is a tombstone."""
+    """A record to produce. A None key or value differs from an empty one: a null value is a tombstone."""
 
     value: bytes | None
     key: bytes | None = None
     headers: tuple[Header, ...] = ()
     partition: int | None = None
-    """None: by the key, as Java's producer chooses; without a key any that has a leader."""
+    """The target partition. If None, it is chosen by key as in Java's producer, or is any partition with a
+    leader if there is no key.
+    """
     timestamp_ms: int | None = None
-    """None: now."""
+    """The record's timestamp, or None for the current time."""
     number: int = 1
-    """Its line of the input, from 1; 0: it is not a line."""
+    """The input line number, starting at 1, or 0 if the record did not come from a line."""
 
 
 def at_line(number: int) -> str:
-    """What a complaint of a record begins with."""
+    """Return the `line N: ` prefix for an error message, or "" if the number is 0."""
     return f"line {number}: " if number else ""
 
 
 @frozen
 class ProduceResult:
-    """What was acknowledged by one partition; offsets are None where the broker knows only that it has them."""
+    """The count and offset range of the records that one partition acknowledged.
+
+    Offsets are None if the broker confirmed the records without reporting where they are.
+    """
 
     records: int
     first: int | None
     last: int | None
 
     def plus(self, first: int | None, records: int) -> ProduceResult:
-        """With one more batch, which the partition took after all before it."""
+        """Return this result extended by a later batch of `records` records that starts at offset `first`."""
         last = None if first is None else first + records - 1
         return ProduceResult(self.records + records, first if self.first is None else self.first, last)
 

@@ -1,4 +1,4 @@
-"""How large a record may be, looked at before it is sent: a broker reads all of it before it refuses it."""
+"""Checks record sizes before sending, because a broker reads an oversized record completely before rejecting it."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ from ktui.adapters.records.writing.new_records import NewRecord, at_line
 from ktui.frozen import frozen
 
 JAVA_LIMIT: Final = 1 << 20
-"""max.request.size of Java's producer, where nothing else is set."""
+"""The default max.request.size of Java's producer."""
 _MESSAGE_TOO_LARGE: Final = 10
 _FIXED_FIELDS: Final = 3
 _PLAIN_FRAME: Final = 100
-"""More than all that stands around key and value of a record without headers."""
+"""An upper bound on the bytes that surround the key and value of a record without headers."""
 
 
 class RecordTooLarge(RequestError):
-    """A record that was not sent, because the topic would not take it."""
+    """Raised instead of sending a record that exceeds the topic's size limit."""
 
     def __init__(self, text: str) -> None:
         super().__init__(_MESSAGE_TOO_LARGE, "MESSAGE_TOO_LARGE", text)
@@ -27,7 +27,7 @@ class RecordTooLarge(RequestError):
 
 @frozen
 class SizeLimit:
-    """A size limit. Like the broker, it measures a record as a batch of its own."""
+    """A limit on record size. Like the broker, it measures a record as a batch of its own."""
 
     bytes: int
     reason: str
@@ -36,7 +36,7 @@ class SizeLimit:
 
     @property
     def uncompressed_bytes(self) -> int:
-        """The size of the largest record that may fit once it is compressed. ktui could not read a larger one back."""
+        """Return the size of the largest record that may fit once compressed. ktui could not read a larger one back."""
         return max(self.bytes, MOST_INFLATED) if self.allows_compression else self.bytes
 
     def needs_compression(self, record: NewRecord) -> bool:
@@ -86,7 +86,7 @@ def fits_compressed(record: NewRecord, limit: int) -> bool:
 
 
 def batch_size(record: NewRecord) -> int:
-    """Bytes of a batch, in message format 2, that holds this record alone."""
+    """Return the size in bytes of a batch (message format 2) that contains only this record."""
     size = _FIXED_FIELDS + _sized(record.key) + _sized(record.value) + _number_size(len(record.headers))
     for name, value in record.headers:
         size += _sized(name.encode("utf-8", "surrogateescape")) + _sized(value)
@@ -94,9 +94,10 @@ def batch_size(record: NewRecord) -> int:
 
 
 def _sized(data: bytes | None) -> int:
+    """Return the encoded size of nullable bytes, including their varint length prefix."""
     return 1 if data is None else _number_size(len(data)) + len(data)
 
 
 def _number_size(number: int) -> int:
-    """Bytes of a varint: seven bits each, and one bit of them all for the sign."""
+    """Return the size of a signed varint, which has seven bits per byte and uses one bit for the sign."""
     return (number.bit_length() + 7) // 7

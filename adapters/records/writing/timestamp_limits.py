@@ -1,4 +1,4 @@
-"""Which record timestamps a topic accepts. Source: LogValidator.java and LogConfig.java."""
+"""Checks which record timestamps a topic accepts. Source: LogValidator.java and LogConfig.java."""
 
 from __future__ import annotations
 
@@ -11,13 +11,15 @@ _UNLIMITED: Final = 2**63 - 1
 
 
 class _Limit(NamedTuple):
+    """A timestamp limit in milliseconds, with the name of the config that sets it."""
+
     config: str
     ms: int
 
 
 @frozen
 class TimestampLimits:
-    """How far a timestamp may be before and after the broker's time. None if there is no known limit."""
+    """A topic's limits on how far a timestamp may be before or after the broker's time. None means no known limit."""
 
     before: _Limit | None = None
     after: _Limit | None = None
@@ -44,5 +46,6 @@ class TimestampLimits:
 
 
 def _limit(configs: Mapping[str, str], name: str) -> _Limit | None:
+    """Return the limit set by the named config, or None if it is missing or unlimited."""
     value = configs.get(name, "")
     return _Limit(name, int(value)) if value.isdecimal() and int(value) < _UNLIMITED else None
