@@ -32,9 +32,9 @@ MOST_LETTERS: Final = 1_000_000
 MOST_CAUSES: Final = 2_000
 LISTED: Final = 500
 """The number of most recent dead letters retained per cause for listing."""
-_LOOKED_AT: Final = 4
+_SAMPLE_OFFSETS: Final = 4
 """The number of offsets sampled at the end of a partition. The last ones may be transaction markers."""
-_LONGEST_KEY: Final = 256
+_MAX_KEY_BYTES: Final = 256
 
 
 class Listed(NamedTuple):
@@ -92,7 +92,7 @@ class Causes:
 
 
 @dataclass
-class _Counted:
+class _CauseAccumulator:
     """The running totals for one failure cause while a topic is being read."""
 
     writer: str | None
@@ -108,11 +108,11 @@ class _Counted:
         returns = times_sent_back(record.headers)
         self.letters.append(letter_id)
         self.came_back += bool(returns)
-        key = record.key if len(record.key or b"") <= _LONGEST_KEY else None
+        key = record.key if len(record.key or b"") <= _MAX_KEY_BYTES else None
         self.newest.append(Listed(letter_id, letter.origin, key, returns, origin_headers(record.headers)))
-        if (at := known_time(record.timestamp)) is not None:
-            self.first_ms = at if self.first_ms is None else min(at, self.first_ms)
-            self.last_ms = max(at, self.last_ms or 0)
+        if (timestamp := known_time(record.timestamp)) is not None:
+            self.first_ms = timestamp if self.first_ms is None else min(timestamp, self.first_ms)
+            self.last_ms = max(timestamp, self.last_ms or 0)
 
     def count(self, cause: Cause, sent: Sent) -> CauseCount:
         """Return the totals as a `CauseCount`, including how many of the dead letters were sent back."""
@@ -136,15 +136,15 @@ class CauseCounter:
 
     def __init__(self, topic: str) -> None:
         self.topic = topic
-        self._begin(None)
+        self._reset(None)
 
-    def _begin(self, topic_id: bytes | None) -> None:
+    def _reset(self, topic_id: bytes | None) -> None:
         """Discard all counts and read positions, and remember the topic ID."""
         self._topic_id = topic_id
         self._read: dict[int, range] = {}
-        self._counted: dict[Cause, _Counted] = {}
+        self._accumulators: dict[Cause, _CauseAccumulator] = {}
         self._records = 0
-        self._of_other_causes = 0
+        self._overflow_count = 0
         self._damage: dict[int, str] = {}
 
     async def step(
@@ -156,11 +156,11 @@ class CauseCounter:
         """
         log = await TopicLog.of(brokers, self.topic)
         spans = await log.spans()
-        if log.id != self._topic_id or any(self._is_outdated(*each) for each in spans.items()):
-            self._begin(log.id)
+        if log.id != self._topic_id or any(self._is_outdated(*item) for item in spans.items()):
+            self._reset(log.id)
         for partition, span in spans.items():
             self._read.setdefault(partition, span[:0])
-        unread = await self._read_on(
+        unread = await self._count_new_records(
             log, {partition: span.stop for partition, span in spans.items()}, within_s
         )
         sent = await asyncio.to_thread(read_journal, journal_path(state_folder, cluster_id, log.name, log.id))
@@ -168,9 +168,9 @@ class CauseCounter:
             # Until the target responds, the batch counts as not sent.
             with contextlib.suppress(AdapterError):
                 sent.end_last(is_stored=await ending_of(brokers, sent.last) is Ending.COMMITTED)
-        causes = [counted.count(cause, sent) for cause, counted in self._counted.items()]
-        causes.sort(key=lambda each: (-each.count, each.cause.id))
-        faults = (*log.fault_sentences(), *self._limits())
+        causes = [counted.count(cause, sent) for cause, counted in self._accumulators.items()]
+        causes.sort(key=lambda entry: (-entry.count, entry.cause.id))
+        faults = (*log.fault_sentences(), *self._limit_warnings())
         return Causes(
             self.topic, tuple(causes), len(spans), self._records, unread, faults, sent.letters, sent.by_target
         )
@@ -180,48 +180,50 @@ class CauseCounter:
         read = self._read.get(partition)
         return read is not None and (span.start != read.start or span.stop < read.stop)
 
-    async def _read_on(self, log: TopicLog, ends: dict[int, int], within_s: float) -> int:
+    async def _count_new_records(self, log: TopicLog, ends: dict[int, int], within_s: float) -> int:
         """Count unread records up to `ends` or the time limit, and return the number of offsets left for the
         next step.
         """
         if self._records >= MOST_LETTERS:
             return 0
-        until, is_through = inf, True
-        async for record in log.records({one: range(self._read[one].stop, end) for one, end in ends.items()}):
-            self._take(letter_of(record))
+        deadline, reached_end = inf, True
+        async for record in log.records(
+            {partition: range(self._read[partition].stop, end) for partition, end in ends.items()}
+        ):
+            self._count_letter(letter_of(record))
             self._read[record.partition] = range(self._read[record.partition].start, record.offset + 1)
             # The time limit starts at the first record, because the first fetches for many partitions may exceed
             # it.
-            until = min(until, time.monotonic() + within_s)
-            if self._records >= MOST_LETTERS or time.monotonic() > until:
-                is_through = False
+            deadline = min(deadline, time.monotonic() + within_s)
+            if self._records >= MOST_LETTERS or time.monotonic() > deadline:
+                reached_end = False
                 break
         # A damaged batch is encountered only once, but its dead letters stay missing from the counts.
         self._damage = log.damage = self._damage | log.damage
-        if is_through or self._records >= MOST_LETTERS:
+        if reached_end or self._records >= MOST_LETTERS:
             return 0
-        return sum(end - self._read[one].stop for one, end in ends.items())
+        return sum(end - self._read[partition].stop for partition, end in ends.items())
 
-    def _take(self, letter: Letter) -> None:
+    def _count_letter(self, letter: Letter) -> None:
         """Count a dead letter under its cause, or as overflow if there are too many causes."""
         self._records += 1
-        if letter.cause not in self._counted:
-            if len(self._counted) >= MOST_CAUSES:
-                self._of_other_causes += 1
+        if letter.cause not in self._accumulators:
+            if len(self._accumulators) >= MOST_CAUSES:
+                self._overflow_count += 1
                 return
-            self._counted[letter.cause] = _Counted(letter.writer)
-        self._counted[letter.cause].take(letter)
+            self._accumulators[letter.cause] = _CauseAccumulator(letter.writer)
+        self._accumulators[letter.cause].take(letter)
 
-    def _limits(self) -> list[str]:
+    def _limit_warnings(self) -> list[str]:
         """Return a message for each counting limit that was reached."""
-        told = []
+        messages = []
         if self._records >= MOST_LETTERS:
-            told.append(f"Only the oldest {MOST_LETTERS:,} records were counted.")
-        if self._of_other_causes:
-            told.append(
-                f"The list is limited to {MOST_CAUSES:,} causes. Records with other causes: {self._of_other_causes:,}."
+            messages.append(f"Only the oldest {MOST_LETTERS:,} records were counted.")
+        if self._overflow_count:
+            messages.append(
+                f"The list is limited to {MOST_CAUSES:,} causes. Records with other causes: {self._overflow_count:,}."
             )
-        return told
+        return messages
 
 
 async def writer_of(brokers: Brokers, topic: str) -> str | None:
@@ -230,5 +232,5 @@ async def writer_of(brokers: Brokers, topic: str) -> str | None:
 
     Raises AdapterError if the topic cannot be read.
     """
-    letters = map(letter_of, await (await TopicLog.of(brokers, topic)).newest(_LOOKED_AT))
+    letters = map(letter_of, await (await TopicLog.of(brokers, topic)).newest(_SAMPLE_OFFSETS))
     return next((letter.writer for letter in letters if letter.writer is not None), None)

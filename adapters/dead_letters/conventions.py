@@ -51,7 +51,7 @@ class Convention:
 
     def owns(self, header: str) -> bool:
         """Return whether this framework adds the header to describe a failure."""
-        named = (
+        names = (
             self.sign,
             self.group,
             *self.origin,
@@ -60,15 +60,15 @@ class Convention:
             *self.trace,
             *self.others,
         )
-        return header.startswith(self.prefixes) or (bool(header) and header in named)
+        return header.startswith(self.prefixes) or (bool(header) and header in names)
 
 
-def _origin(prefix: str) -> tuple[str, str, str]:
+def _origin_header_names(prefix: str) -> tuple[str, str, str]:
     """Return the names of the topic, partition and offset headers with this prefix."""
     return f"{prefix}topic", f"{prefix}partition", f"{prefix}offset"
 
 
-def _spring(writer: str, prefix: str, *prefixes: str, reuses_origin: bool = False) -> Convention:
+def _spring_convention(writer: str, prefix: str, *prefixes: str, reuses_origin: bool = False) -> Convention:
     """Build the header convention for a Spring framework.
 
     The exception itself is nearly always Spring's wrapper, so the header with its cause takes priority.
@@ -77,7 +77,7 @@ def _spring(writer: str, prefix: str, *prefixes: str, reuses_origin: bool = Fals
     return Convention(
         writer,
         f"{prefix}original-topic",
-        _origin(f"{prefix}original-"),
+        _origin_header_names(f"{prefix}original-"),
         exception=(f"{failed}cause-fqcn", f"{failed}fqcn", f"{key_failed}fqcn"),
         message=(f"{failed}message", f"{key_failed}message"),
         trace=(f"{failed}stacktrace", f"{key_failed}stacktrace"),
@@ -99,7 +99,7 @@ def _is_empty(letter: Record) -> bool:
     return letter.key is None and letter.value is None
 
 
-def _was_not_deserialised(letter: Record) -> bool:
+def _lacks_undeserializable_part(letter: Record) -> bool:
     """Return whether Quarkus wrote null for a key or value that it could not deserialize."""
     names = {name for name, _ in letter.headers}
     return "deserialization-failure-topic" in names and (
@@ -116,7 +116,7 @@ CONVENTIONS: Final = (
     Convention(
         "Kafka Connect",
         "__connect.errors.topic",
-        _origin("__connect.errors."),
+        _origin_header_names("__connect.errors."),
         exception=("__connect.errors.exception.class.name",),
         message=("__connect.errors.exception.message",),
         trace=("__connect.errors.exception.stacktrace",),
@@ -125,24 +125,24 @@ CONVENTIONS: Final = (
         prefixes=("__connect.errors.",),
         keeps_timestamp=True,
     ),
-    _spring("Spring Kafka", "kafka_dlt-", "kafka_dlt-", "retry_topic-"),
-    _spring("Spring Kafka", "kafka_", "kafka_dlt-", "retry_topic-", reuses_origin=True),
-    _spring("Spring Cloud Stream", "x-"),
+    _spring_convention("Spring Kafka", "kafka_dlt-", "kafka_dlt-", "retry_topic-"),
+    _spring_convention("Spring Kafka", "kafka_", "kafka_dlt-", "retry_topic-", reuses_origin=True),
+    _spring_convention("Spring Cloud Stream", "x-"),
     Convention(
         "Quarkus",
         "dead-letter-topic",
-        _origin("dead-letter-"),
+        _origin_header_names("dead-letter-"),
         exception=("dead-letter-exception-class-name",),
         message=("dead-letter-reason", "dead-letter-cause"),
         prefixes=("dead-letter-", "delayed-retry-", "deserialization-failure-"),
         is_newest_first=True,
-        is_partial=_was_not_deserialised,
+        is_partial=_lacks_undeserializable_part,
         root_cause=("dead-letter-cause-class-name", "dead-letter-cause"),
     ),
     Convention(
         "Kafka Streams",
         "__streams.errors.topic",
-        _origin("__streams.errors."),
+        _origin_header_names("__streams.errors."),
         exception=("__streams.errors.exception",),
         message=("__streams.errors.message",),
         trace=("__streams.errors.stacktrace",),
@@ -153,7 +153,7 @@ CONVENTIONS: Final = (
     Convention(
         "a share group",
         "__dlq.errors.topic",
-        _origin("__dlq.errors."),
+        _origin_header_names("__dlq.errors."),
         message=("__dlq.errors.message",),
         group="__dlq.errors.group",
         prefixes=("__dlq.errors.",),
@@ -164,14 +164,14 @@ CONVENTIONS: Final = (
     Convention(
         "Karafka",
         "source_attempts",
-        _origin("source_"),
+        _origin_header_names("source_"),
         group="source_consumer_group",
         others=("source_trace_id",),
     ),
     Convention(
         "Karafka",
         "original_attempts",
-        _origin("original_"),
+        _origin_header_names("original_"),
         group="original_consumer_group",
         is_partial=_has_partition_as_key,
     ),

@@ -28,7 +28,7 @@ from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
 from ktui.frozen import frozen
 
-_FOLDER: Final = "sent-back"
+_DIRECTORY: Final = "sent-back"
 _NAME_LENGTH: Final = 100
 
 
@@ -83,7 +83,7 @@ class Sent:
 def journal_path(state_folder: Path, cluster_id: str | None, topic: str, topic_id: bytes | None) -> Path:
     """Return the path of a topic's journal. Each cluster, and each recreation of the topic, gets its own file."""
     digest = sha256(repr((cluster_id, topic, topic_id)).encode()).hexdigest()[:16]
-    return state_folder / _FOLDER / f"{topic[:_NAME_LENGTH]}-{digest}.jsonl"
+    return state_folder / _DIRECTORY / f"{topic[:_NAME_LENGTH]}-{digest}.jsonl"
 
 
 def read_journal(path: Path) -> Sent:
@@ -93,14 +93,14 @@ def read_journal(path: Path) -> Sent:
     """
     sent = Sent()
     try:
-        *lines, _cut_off = path.read_bytes().split(b"\n")
+        *lines, _incomplete = path.read_bytes().split(b"\n")
     except FileNotFoundError:
         return sent
     except OSError as error:
         raise ConfigError(f"Cannot read the send-back journal {path}: {error.strerror}.") from None
     for number, line in enumerate(lines, 1):
         try:
-            _take(sent, json.loads(line))
+            _apply_entry(sent, json.loads(line))
         except (ValueError, TypeError, KeyError):
             raise ConfigError(
                 f"Cannot read the send-back journal {path}: line {number} is damaged. "
@@ -109,12 +109,14 @@ def read_journal(path: Path) -> Sent:
     return sent
 
 
-def _take(sent: Sent, entry: Mapping[str, Any]) -> None:
+def _apply_entry(sent: Sent, entry: Mapping[str, Any]) -> None:
     """Update the journal state with one entry, which either begins a batch or records its outcome."""
     if "stored" in entry:
         sent.end_last(is_stored=bool(entry["stored"]))
         return
-    letters = tuple((int(partition), int(offset), int(at)) for partition, offset, at in entry["letters"])
+    letters = tuple(
+        (int(partition), int(offset), int(timestamp)) for partition, offset, timestamp in entry["letters"]
+    )
     runs = entry.get("targets", ())
     if runs and (sum(count for _, count in runs) != len(letters) or min(count for _, count in runs) < 1):
         raise ValueError("the targets do not match the letters")
@@ -172,36 +174,41 @@ class Journal:
         """Rewrite the journal atomically, dropping any incomplete line and the dead letters before the offsets
         in `firsts`.
         """
-        self.sent.letters = {each for each in self.sent.letters if each[1] >= firsts.get(each[0], 0)}
+        self.sent.letters = {
+            letter_id for letter_id in self.sent.letters if letter_id[1] >= firsts.get(letter_id[0], 0)
+        }
         entries: list[Mapping[str, object]] = []
         for target, letters in self.sent.by_target.items():
             letters.intersection_update(self.sent.letters)
             targets = () if target is None else (target,) * len(letters)
             if letters:
-                entries += [_entry(Batch(tuple(sorted(letters)), targets=targets)), {"stored": True}]
+                entries += [
+                    _serialize_batch(Batch(tuple(sorted(letters)), targets=targets)),
+                    {"stored": True},
+                ]
         if self.sent.last is not None:
-            entries.append(_entry(self.sent.last))
-        new = self._path.with_suffix(".new")
-        _write(new, "w", *entries)
-        new.replace(self._path)
-        folder = os.open(self._path.parent, os.O_RDONLY)
+            entries.append(_serialize_batch(self.sent.last))
+        temporary = self._path.with_suffix(".new")
+        _write_entries(temporary, "w", *entries)
+        temporary.replace(self._path)
+        directory = os.open(self._path.parent, os.O_RDONLY)
         try:
-            os.fsync(folder)
+            os.fsync(directory)
         finally:
-            os.close(folder)
+            os.close(directory)
 
     def begin(self, batch: Batch) -> None:
         """Record a batch as pending, before its outcome is known."""
-        _write(self._path, "a", _entry(batch))
+        _write_entries(self._path, "a", _serialize_batch(batch))
         self.sent.last = batch
 
     def end(self, *, is_stored: bool) -> None:
         """Record whether the pending batch was stored."""
         self.sent.end_last(is_stored=is_stored)
-        _write(self._path, "a", {"stored": is_stored})
+        _write_entries(self._path, "a", {"stored": is_stored})
 
 
-def _entry(batch: Batch) -> dict[str, object]:
+def _serialize_batch(batch: Batch) -> dict[str, object]:
     """Convert a batch to its JSON journal entry."""
     return {
         "letters": batch.letters,
@@ -210,7 +217,7 @@ def _entry(batch: Batch) -> dict[str, object]:
     }
 
 
-def _write(path: Path, mode: str, *entries: Mapping[str, object]) -> None:
+def _write_entries(path: Path, mode: str, *entries: Mapping[str, object]) -> None:
     """Write entries to a file as JSON lines and sync it to disk."""
     with path.open(mode, encoding="ascii") as file:
         file.writelines(json.dumps(entry, separators=(",", ":")) + "\n" for entry in entries)

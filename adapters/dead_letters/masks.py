@@ -10,8 +10,8 @@ from ktui.adapters.common.masking import MASK, MaskRule, Masks
 from ktui.adapters.dead_letters.conventions import CONVENTIONS
 from ktui.adapters.records.record import Headers
 
-_ORIGINS: Final = frozenset(convention.origin[0] for convention in CONVENTIONS)
-_COPIES: Final = frozenset(
+_SOURCE_TOPIC_HEADERS: Final = frozenset(convention.origin[0] for convention in CONVENTIONS)
+_RAW_DATA_HEADERS: Final = frozenset(
     ("deserialization-failure-data", "springDeserializerExceptionKey", "springDeserializerExceptionValue")
 )
 """The headers in which Quarkus and Spring store the bytes that they could not deserialize."""
@@ -19,7 +19,7 @@ _COPIES: Final = frozenset(
 
 def origin_headers(headers: Headers) -> Headers:
     """Return the headers that `LetterMasks` needs to find the masks of a record."""
-    return tuple(header for header in headers if header[0] in _ORIGINS)
+    return tuple(header for header in headers if header[0] in _SOURCE_TOPIC_HEADERS)
 
 
 class LetterMasks(Masks):
@@ -31,7 +31,7 @@ class LetterMasks(Masks):
         """Return the mask rules for the record's own topic and for each source topic named in its headers."""
         rules = super().rules_of(topic, part)
         for name, value in headers if self.rules else ():
-            if value and name in _ORIGINS:
+            if value and name in _SOURCE_TOPIC_HEADERS:
                 rules += super().rules_of(value.decode(errors="replace"), part)
         return rules
 
@@ -39,4 +39,4 @@ class LetterMasks(Masks):
         """Return the headers for display, hiding those that contain a copy of a masked key or value."""
         if not any(self.rules_of(topic, part, headers) for part in RecordPart):
             return headers
-        return tuple((name, MASK.encode() if name in _COPIES else value) for name, value in headers)
+        return tuple((name, MASK.encode() if name in _RAW_DATA_HEADERS else value) for name, value in headers)

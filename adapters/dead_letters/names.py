@@ -5,28 +5,28 @@ from __future__ import annotations
 import re
 from typing import Final
 
-_PLAIN: Final = re.compile(r"(?:^|[._-])(?:dlq|dlt|dead[._-]?letters?)(?:$|[._-])", re.IGNORECASE)
-_RETRY: Final = re.compile(r"[._-]retry(?:[._-]?\d+)?", re.IGNORECASE)
-_VAGUE: Final = re.compile(r"dlq|dlt|dead|error|poison|parking|failed", re.IGNORECASE)
+_DEAD_LETTER_NAME: Final = re.compile(r"(?:^|[._-])(?:dlq|dlt|dead[._-]?letters?)(?:$|[._-])", re.IGNORECASE)
+_RETRY_SUFFIX: Final = re.compile(r"[._-]retry(?:[._-]?\d+)?", re.IGNORECASE)
+_POSSIBLE_DEAD_LETTER_NAME: Final = re.compile(r"dlq|dlt|dead|error|poison|parking|failed", re.IGNORECASE)
 
 
 def is_named_so(topic: str) -> bool:
     """Return whether the name clearly denotes a dead-letter topic, as `orders-dlt` and `dlq.billing` do."""
-    return _PLAIN.search(topic) is not None
+    return _DEAD_LETTER_NAME.search(topic) is not None
 
 
 def is_named_after(topic: str, source: str) -> bool:
     """Return whether the name marks the topic as the source's own dead-letter topic, as `orders-dlt` does."""
-    return topic.startswith(source) and _PLAIN.fullmatch(topic.removeprefix(source)) is not None
+    return topic.startswith(source) and _DEAD_LETTER_NAME.fullmatch(topic.removeprefix(source)) is not None
 
 
 def is_retry_topic_of(topic: str, source: str) -> bool:
     """Return whether the name marks the topic as one of the source's retry topics, as `orders-retry-0` does."""
-    return topic.startswith(source) and _RETRY.fullmatch(topic.removeprefix(source)) is not None
+    return topic.startswith(source) and _RETRY_SUFFIX.fullmatch(topic.removeprefix(source)) is not None
 
 
 def is_worth_a_look(topic: str) -> bool:
     """Return whether the name suggests a dead-letter topic. A topic such as `orders_error` may also be an
     ordinary one.
     """
-    return _VAGUE.search(topic) is not None
+    return _POSSIBLE_DEAD_LETTER_NAME.search(topic) is not None

@@ -17,9 +17,9 @@ GONE: Final = "the original record is no longer in its topic"
 NEWER: Final = (
     "the record at the source offset is newer than the dead letter (the topic may have been recreated)"
 )
-_CLOCKS_DIFFER_MS: Final = 2_000
-_MOST_BLOCKS: Final = 256
-_MOST_BYTES: Final = 32 << 20
+_CLOCK_SKEW_MS: Final = 2_000
+_MAX_BLOCKS: Final = 256
+_MAX_CACHE_BYTES: Final = 32 << 20
 """The memory limit for the decoded records of all cached blocks."""
 
 
@@ -48,58 +48,60 @@ class Originals:
         if partition is None or offset is None:
             return NOT_NAMED
         try:
-            found = await self._at(topic, partition, offset)
+            found = await self._fetch_at(topic, partition, offset)
         except AuthorizationError as error:
             found = self._logs[topic] = f"you are not authorized to read the original record ({error})"
-        if isinstance(found, Record) and _is_younger(found, letter.record):
+        if isinstance(found, Record) and _is_newer_than_letter(found, letter.record):
             # Identical bytes show that only the producer's clock is ahead.
             return found if has_same_bytes(letter, found) else NEWER
         return found
 
-    async def _at(self, topic: str, partition: int, offset: int) -> Record | str:
+    async def _fetch_at(self, topic: str, partition: int, offset: int) -> Record | str:
         """Return the record at an offset, using the block cache, or a message that explains why it is unavailable."""
         if topic not in self._logs:
-            seen = await self._brokers.topic(topic)
+            description = await self._brokers.topic(topic)
             self._logs[topic] = (
-                GONE if seen is None else (TopicLog(self._brokers, seen), len(seen.partitions))
+                GONE
+                if description is None
+                else (TopicLog(self._brokers, description), len(description.partitions))
             )
-        known = self._logs[topic]
-        if isinstance(known, str):
-            return known
-        log, partitions = known
+        cached = self._logs[topic]
+        if isinstance(cached, str):
+            return cached
+        log, partitions = cached
         retained = self._retained.get(topic, {}).get(partition)
         if partition >= partitions or (retained is not None and offset not in retained):
             return GONE
-        offsets, records, why_not = self._blocks.get((topic, partition), (range(0), {}, GONE))
+        offsets, records, reason = self._blocks.get((topic, partition), (range(0), {}, GONE))
         if offset not in offsets:
             block = await log.block(partition, range(offset, END_OF_LOG), SMALL_BLOCK)
             records = {record.offset: record for record in block.records}
-            why_not = (
+            reason = (
                 GONE if block.damage is None else f"the original record could not be read ({block.damage})"
             )
-            if len(self._blocks) >= _MOST_BLOCKS or sum(self._bytes.values()) > _MOST_BYTES:
+            if len(self._blocks) >= _MAX_BLOCKS or sum(self._bytes.values()) > _MAX_CACHE_BYTES:
                 self._blocks.clear()
                 self._bytes.clear()
             self._bytes[topic, partition] = sum(record.kept_bytes() for record in block.records)
-            self._blocks[topic, partition] = range(offset, block.next), records, why_not
+            self._blocks[topic, partition] = range(offset, block.next), records, reason
             if block.next == offset and topic not in self._retained:
                 # Once retention has deleted the originals, each letter would otherwise cost a fetch.
                 self._retained[topic] = await _retained_offsets(log)
-        return records.get(offset, why_not)
+        return records.get(offset, reason)
 
 
 async def _retained_offsets(log: TopicLog) -> dict[int, range]:
     """Return each partition's offsets up to its high watermark, leaving out partitions that did not respond."""
     return {
-        partition: range(one.offsets.start, max(one.offsets.stop, one.held_back.stop))
-        for partition, one in (await log.reader.ranges()).items()
-        if isinstance(one, ReadableRange)
+        partition: range(readable.offsets.start, max(readable.offsets.stop, readable.held_back.stop))
+        for partition, readable in (await log.reader.ranges()).items()
+        if isinstance(readable, ReadableRange)
     }
 
 
-def _is_younger(original: Record, letter: Record) -> bool:
+def _is_newer_than_letter(original: Record, letter: Record) -> bool:
     """Return whether the supposed original is newer than the dead letter by more than the allowed clock skew."""
-    return 0 <= letter.timestamp < (known_time(original.timestamp) or 0) - _CLOCKS_DIFFER_MS
+    return 0 <= letter.timestamp < (known_time(original.timestamp) or 0) - _CLOCK_SKEW_MS
 
 
 def has_same_bytes(letter: Letter, original: Record) -> bool:

@@ -21,17 +21,17 @@ from ktui.adapters.records.record import Record
 
 SMALL_BLOCK: Final = 1 << 16
 """The default fetch size. A broker always returns the first batch in full, however large it is."""
-_LARGE_BLOCK: Final = 1 << 20
-_ALL_BLOCKS: Final = 16 << 20
-_MIN_DECODED: Final = 1 << 16
-_ALL_DECODED: Final = 32 << 20
+_LARGE_BLOCK_BYTES: Final = 1 << 20
+_TOTAL_FETCH_BYTES: Final = 16 << 20
+_MIN_DECODED_BYTES: Final = 1 << 16
+_TOTAL_DECODED_BYTES: Final = 32 << 20
 """The memory for decoded records that wait in a merge, divided among its partitions."""
-_BLOCK_DECODED: Final = 1 << 20
+_BLOCK_DECODED_BYTES: Final = 1 << 20
 _RETRY: Final = RetryPolicy(10.0, waits_for_leader=True)
 _MAX_THROTTLE_S: Final = 15.0
 """Longer than a broker's default quota window of 11 s, so that a long read slows down instead of failing."""
 _STILL_OPEN: Final = "a transaction is still open"
-_MOST_SAMPLED: Final = 16
+_MAX_SAMPLED_PARTITIONS: Final = 16
 """The maximum number of partitions whose newest records are sampled."""
 
 
@@ -76,7 +76,7 @@ class TopicLog:
     @classmethod
     async def of(cls, brokers: Brokers, name: str) -> Self:
         """Look up a topic by name and return a reader for it. Raises RequestError if it does not exist."""
-        return cls(brokers, await _topic_there(brokers, name))
+        return cls(brokers, await _require_topic(brokers, name))
 
     async def spans(self) -> dict[int, range]:
         """Return the currently readable offset range of each partition.
@@ -84,17 +84,25 @@ class TopicLog:
         Partitions that fail are recorded in `faults`. Raises AdapterError if all of them fail.
         """
         results = await self.reader.ranges()
-        errors = {partition: one for partition, one in results.items() if isinstance(one, AdapterError)}
+        errors = {
+            partition: result for partition, result in results.items() if isinstance(result, AdapterError)
+        }
         if errors and len(errors) == len(results):
             raise next(iter(errors.values()))
         self.faults |= {partition: str(error) for partition, error in errors.items()}
-        readable = {partition: one for partition, one in results.items() if isinstance(one, ReadableRange)}
-        self.held_back = {partition: one.held_back for partition, one in readable.items() if one.held_back}
-        return {partition: one.offsets for partition, one in readable.items()}
+        readable = {
+            partition: result for partition, result in results.items() if isinstance(result, ReadableRange)
+        }
+        self.held_back = {
+            partition: result.held_back for partition, result in readable.items() if result.held_back
+        }
+        return {partition: result.offsets for partition, result in readable.items()}
 
     async def block(self, partition: int, offsets: range, size: int = SMALL_BLOCK) -> Block:
         """Fetch the first block of records in a partition's offset range."""
-        stream = RecordStream(self.reader, partition, offsets, fetch_bytes=size, decoded_bytes=_BLOCK_DECODED)
+        stream = RecordStream(
+            self.reader, partition, offsets, fetch_bytes=size, decoded_bytes=_BLOCK_DECODED_BYTES
+        )
         try:
             records = await stream.read()
         except OffsetOutOfRangeError:
@@ -106,7 +114,7 @@ class TopicLog:
     async def newest(self, each: int) -> list[Record]:
         """Return the records in the last `each` offsets of a sample of partitions, newest first."""
         spans = [(partition, span[-each:]) for partition, span in (await self.spans()).items() if span]
-        records = [record async for record in self.records(dict(spans[:_MOST_SAMPLED]))]
+        records = [record async for record in self.records(dict(spans[:_MAX_SAMPLED_PARTITIONS]))]
         return records[::-1]
 
     async def records(self, spans: Mapping[int, range]) -> AsyncIterator[Record]:
@@ -115,8 +123,8 @@ class TopicLog:
 
         A partition that cannot be read to the end is recorded in `faults`.
         """
-        size = max(SMALL_BLOCK, min(_LARGE_BLOCK, _ALL_BLOCKS // max(1, len(spans))))
-        share = max(_MIN_DECODED, min(DECODED_BYTES, _ALL_DECODED // max(1, len(spans))))
+        size = max(SMALL_BLOCK, min(_LARGE_BLOCK_BYTES, _TOTAL_FETCH_BYTES // max(1, len(spans))))
+        share = max(_MIN_DECODED_BYTES, min(DECODED_BYTES, _TOTAL_DECODED_BYTES // max(1, len(spans))))
         streams = {
             partition: RecordStream(self.reader, partition, span, fetch_bytes=size, decoded_bytes=share)
             for partition, span in spans.items()
@@ -125,7 +133,7 @@ class TopicLog:
         waiting = {partition: deque[Record]() for partition in spans}
         heads: list[tuple[int, int]] = []
 
-        async def line_up(partition: int) -> None:
+        async def push_next_record(partition: int) -> None:
             while partition in streams and not waiting[partition]:
                 if not await self._read_into(waiting[partition], partition, streams[partition]):
                     del streams[partition]
@@ -133,12 +141,12 @@ class TopicLog:
                 heapq.heappush(heads, (waiting[partition][0].timestamp, partition))
 
         for partition in spans:
-            await line_up(partition)
+            await push_next_record(partition)
         pace = StepPace()
         while heads:
             _, partition = heapq.heappop(heads)
             yield waiting[partition].popleft()
-            await line_up(partition)
+            await push_next_record(partition)
             if pace.is_over():
                 await asyncio.sleep(0)
                 pace.restart()
@@ -165,17 +173,17 @@ class TopicLog:
         for partition, reason in sorted(self.faults.items()):
             by_reason.setdefault(reason, []).append(str(partition))
         unread = (
-            f"Partition{'s' if len(some) > 1 else ''} {', '.join(some)} of {self.name} could not be read to the end: "
+            f"Partition{'s' if len(partitions) > 1 else ''} {', '.join(partitions)} of {self.name} could not be read to the end: "
             f"{reason.rstrip('.')}."
-            for reason, some in by_reason.items()
+            for reason, partitions in by_reason.items()
         )
         return (
             *unread,
-            *self._held_back_sentences(),
-            *(f"Some records in {self.name} could not be read: {why}." for why in self.damage.values()),
+            *self._held_back_messages(),
+            *(f"Some records in {self.name} could not be read: {damage}." for damage in self.damage.values()),
         )
 
-    def _held_back_sentences(self) -> Iterator[str]:
+    def _held_back_messages(self) -> Iterator[str]:
         """Yield a message about the offsets that open transactions hold back, if there are any."""
         if self.held_back:
             count = sum(map(len, self.held_back.values()))
@@ -185,18 +193,18 @@ class TopicLog:
             )
 
 
-async def _topic_there(brokers: Brokers, name: str) -> TopicDescription:
+async def _require_topic(brokers: Brokers, name: str) -> TopicDescription:
     """Return the topic's description. Raises RequestError if the topic does not exist."""
     topic = await brokers.topic(name)
     if topic is None:
-        raise _no_topic(f"Topic {name} does not exist.")
+        raise _unknown_topic_error(f"Topic {name} does not exist.")
     return topic
 
 
-def _no_topic(sentence: str) -> RequestError:
+def _unknown_topic_error(message: str) -> RequestError:
     """Create a non-retriable UNKNOWN_TOPIC_OR_PARTITION error with the given message."""
     error = RequestError(
-        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name_of(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), sentence
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name_of(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), message
     )
     error.is_retriable = False
     return error

@@ -36,11 +36,11 @@ _FIELDS: Final = frozenset(
     )
 )
 """The fields that `ktui tail --json` writes."""
-_OF_KCAT: Final = {"payload", "tstype"}
-_MOST_PARTITION: Final = 2**31 - 1
-_MOST_TIMESTAMP: Final = 2**63 - 1
+_KCAT_FIELDS: Final = {"payload", "tstype"}
+_MAX_PARTITION: Final = 2**31 - 1
+_MAX_TIMESTAMP: Final = 2**63 - 1
 _BASE64: Final = "base64"
-_AS_IT_IS: Final = "or use --keep-bytes to write the bytes unchanged"
+_KEEP_BYTES_HINT: Final = "or use --keep-bytes to write the bytes unchanged"
 
 
 @frozen
@@ -73,11 +73,11 @@ class TextLines:
         Raises ConfigError if the separator is missing or the line cannot be encoded.
         """
         if not self.keeps_bytes:
-            line = _plain(line, number, _AS_IT_IS)
+            line = _strip_file_markers(line, number, _KEEP_BYTES_HINT)
             if number == 1 and b"\r" in line:
                 raise ConfigError(
                     "the first line contains carriage returns, which some Mac spreadsheets use as line endings. "
-                    f"Convert them to newlines, for example with `tr '\\r' '\\n'`, {_AS_IT_IS}"
+                    f"Convert them to newlines, for example with `tr '\\r' '\\n'`, {_KEEP_BYTES_HINT}"
                 )
         key, text = self.key, line
         if not line.strip() and self.encoders is not None and self.encoders.value is not None:
@@ -97,7 +97,7 @@ class TextLines:
                 key = self.encoders.key_of_text(key)
                 value = None if value is None else self.encoders.value_of_line(value)
             except ValueError as error:
-                raise ConfigError(f"line {number}: {error}{_advice(text)}") from None
+                raise ConfigError(f"line {number}: {error}{_json_option_hint(text)}") from None
             headers = self.encoders.headers_of(headers, key, value)
         return NewRecord(value, key, headers, self.partition, number=number)
 
@@ -124,34 +124,34 @@ class JsonLines:
 
     def record(self, line: bytes, number: int) -> NewRecord | None:
         """Parse a JSON line into a record, or return None if it is blank. Raises ConfigError if the line is invalid."""
-        line = _plain(line, number)
+        line = _strip_file_markers(line, number)
         if not line.strip():
             return None
         try:
-            given = parse_json(line)
+            document = parse_json(line)
         except FieldTwice as error:
             raise ConfigError(f"line {number}: {error}") from None
         except (ValueError, RecursionError) as error:
             reason = "each record must be on a single line (use `jq -c`)" if line.strip() == b"{" else error
             raise ConfigError(f"line {number}: invalid JSON: {reason}") from None
-        if not isinstance(given, dict):
+        if not isinstance(document, dict):
             raise ConfigError(f"line {number}: expected a JSON object in the format of `ktui tail --json`")
         try:
-            return self._record(given, number)
+            return self._build_record(document, number)
         except ValueError as error:
             raise ConfigError(f"line {number}: {error}") from None
 
-    def _record(self, given: Mapping[str, Any], number: int) -> NewRecord:
+    def _build_record(self, document: Mapping[str, Any], number: int) -> NewRecord:
         """Build a record from a parsed JSON line. Raises ValueError if a field is invalid."""
-        self._check_fields(given)
+        self._check_fields(document)
         partition = self.partition
         if partition is None and self.keeps_partition:
-            partition = _whole(given, "partition", _MOST_PARTITION)
-        read = tuple(_headers(given.get("headers") or ()))
-        encoders = None if self.encoders is None else self.encoders.for_line(given, read)
-        value = _part(given, RecordPart.VALUE, encoders, read)
-        key = self._key(given, encoders, read)
-        headers = (*read, *self.headers)
+            partition = _integer_field(document, "partition", _MAX_PARTITION)
+        line_headers = tuple(_parse_headers(document.get("headers") or ()))
+        encoders = None if self.encoders is None else self.encoders.for_line(document, line_headers)
+        value = _encode_part(document, RecordPart.VALUE, encoders, line_headers)
+        key = self._encode_key(document, encoders, line_headers)
+        headers = (*line_headers, *self.headers)
         if encoders is not None:
             headers = encoders.headers_of(headers, key, value)
         return NewRecord(
@@ -159,25 +159,25 @@ class JsonLines:
             key,
             headers,
             partition,
-            _whole(given, "timestamp", _MOST_TIMESTAMP) if self.keeps_timestamp else None,
+            _integer_field(document, "timestamp", _MAX_TIMESTAMP) if self.keeps_timestamp else None,
             number,
         )
 
-    def _check_fields(self, given: Mapping[str, Any]) -> None:
+    def _check_fields(self, document: Mapping[str, Any]) -> None:
         """Raise ValueError if the JSON object is not a record, or has unknown fields or masked data."""
-        if given.keys() >= _OF_KCAT:
+        if document.keys() >= _KCAT_FIELDS:
             raise ValueError(
                 "this is `kcat -J` output. Convert it with `jq -c '{key, value: .payload}'`, which drops the headers"
             )
-        strange = next((name for name in given if name not in _FIELDS), None)
-        if strange is not None:
+        unknown = next((name for name in document if name not in _FIELDS), None)
+        if unknown is not None:
             raise ValueError(
-                f"the field {json.dumps(strange)} is not part of the `ktui tail --json` format and would be lost. "
+                f"the field {json.dumps(unknown)} is not part of the `ktui tail --json` format and would be lost. "
                 "To write the whole line as the value, omit --json"
             )
-        if "value" not in given:
+        if "value" not in document:
             raise ValueError('"value" is missing. Use null for a tombstone')
-        masked = str(given.get("masked") or "")
+        masked = str(document.get("masked") or "")
         for part in RecordPart:
             if part in masked and (part is RecordPart.VALUE or self.key is None):
                 raise ValueError(
@@ -185,35 +185,35 @@ class JsonLines:
                     "Read the record again using a profile without `masks`"
                 )
 
-    def _key(
-        self, given: Mapping[str, Any], encoders: TopicEncoders | None, headers: tuple[Header, ...]
+    def _encode_key(
+        self, document: Mapping[str, Any], encoders: TopicEncoders | None, headers: tuple[Header, ...]
     ) -> bytes | None:
         """Return the bytes of the configured key or, if there is none, of the line's key."""
         if self.key is None:
-            return _part(given, RecordPart.KEY, encoders, headers)
+            return _encode_part(document, RecordPart.KEY, encoders, headers)
         return self.key if encoders is None else encoders.key_of_text(self.key)
 
 
-def _part(
-    given: Mapping[str, Any], part: RecordPart, encoders: TopicEncoders | None, headers: tuple[Header, ...]
+def _encode_part(
+    document: Mapping[str, Any], part: RecordPart, encoders: TopicEncoders | None, headers: tuple[Header, ...]
 ) -> bytes | None:
     """Return the bytes of a JSON line's key or value, encoded with its schema if there is one."""
     encoder = None if encoders is None else encoders.of_part(part)
     if encoder is not None:
-        return encoder.of_document(given, part, headers)
-    return _bytes_of(given.get(part), f'"{part}"')
+        return encoder.of_document(document, part, headers)
+    return _json_to_bytes(document.get(part), f'"{part}"')
 
 
 InputLines = TextLines | JsonLines
 
 
-def _advice(line: bytes) -> str:
+def _json_option_hint(line: bytes) -> str:
     """Return a hint to use `--json` if the line looks like a whole record instead of a value, or else ""."""
     try:
-        given = json.loads(line)
+        document = json.loads(line)
     except (ValueError, RecursionError):
         return ""
-    is_record = isinstance(given, dict) and "value" in given and given.keys() <= _FIELDS
+    is_record = isinstance(document, dict) and "value" in document and document.keys() <= _FIELDS
     return ". If each line is a whole record with a key, value and headers, use --json" if is_record else ""
 
 
@@ -229,23 +229,23 @@ def parse_header(text: str) -> Header:
     return name, value.encode("utf-8", "surrogateescape")
 
 
-def _plain(line: bytes, number: int, otherwise: str = "") -> bytes:
+def _strip_file_markers(line: bytes, number: int, alternative: str = "") -> bytes:
     """Strip a leading byte order mark and a trailing carriage return from a line.
 
     Raises ConfigError for UTF-16 input, which cannot be split into lines byte by byte.
     """
     if number == 1:
         if is_utf_16(line):
-            other = f", {otherwise}" if otherwise else ""
+            suffix = f", {alternative}" if alternative else ""
             raise ConfigError(
                 "the input is UTF-16. Save it as UTF-8, for example with "
-                f"`iconv -f UTF-16 -t UTF-8 FILE`{other}"
+                f"`iconv -f UTF-16 -t UTF-8 FILE`{suffix}"
             )
         line = line.removeprefix(UTF_8_MARK)
     return line.removesuffix(b"\r")
 
 
-def _bytes_of(value: object, what: str) -> bytes | None:
+def _json_to_bytes(value: object, label: str) -> bytes | None:
     """Convert a JSON string, null or `{"base64": …}` object to bytes or None. Raises ValueError for anything else."""
     if value is None:
         return None
@@ -253,40 +253,40 @@ def _bytes_of(value: object, what: str) -> bytes | None:
         try:
             return value.encode()
         except UnicodeEncodeError:
-            raise ValueError(f"{what} contains an unpaired surrogate, which is not valid Unicode") from None
+            raise ValueError(f"{label} contains an unpaired surrogate, which is not valid Unicode") from None
     if isinstance(value, dict) and value.keys() == {_BASE64} and isinstance(value[_BASE64], str):
         try:
             return base64.b64decode(value[_BASE64], validate=True)
         except binascii.Error as error:
-            raise ValueError(f"{what} is not valid base64: {error}") from None
-    raise ValueError(f'{what} must be a string, null or {{"base64": "…"}}')
+            raise ValueError(f"{label} is not valid base64: {error}") from None
+    raise ValueError(f'{label} must be a string, null or {{"base64": "…"}}')
 
 
-def _headers(given: object) -> Iterable[Header]:
+def _parse_headers(document: object) -> Iterable[Header]:
     """Yield headers from a JSON list of `[name, value]` pairs. Raises ValueError if the list is malformed."""
-    wrong = '"headers" must be a list of [name, value] pairs'
-    if not isinstance(given, list | tuple):
-        raise ValueError(wrong)
-    for pair in given:
+    message = '"headers" must be a list of [name, value] pairs'
+    if not isinstance(document, list | tuple):
+        raise ValueError(message)
+    for pair in document:
         if not isinstance(pair, list) or len(pair) != 2:
-            raise ValueError(wrong)
-        name = _bytes_of(pair[0], "a header name")
+            raise ValueError(message)
+        name = _json_to_bytes(pair[0], "a header name")
         if name is None:
             raise ValueError("a header has no name")
         try:
-            yield name.decode(), _bytes_of(pair[1], "a header value")
+            yield name.decode(), _json_to_bytes(pair[1], "a header value")
         except UnicodeDecodeError:
             raise ValueError("a header name is not valid UTF-8, which Kafka requires") from None
 
 
-def _whole(given: Mapping[str, Any], name: str, most: int) -> int | None:
+def _integer_field(document: Mapping[str, Any], name: str, maximum: int) -> int | None:
     """Return an optional integer field of a JSON line. Raises ValueError if it is not between 0 and the maximum."""
-    value = given.get(name)
+    value = document.get(name)
     if value is None:
         return None
-    if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= most:
+    if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= maximum:
         # Kafka uses -1 for "no timestamp", so there is none to keep.
         if name == "timestamp" and value == -1:
             return None
-        raise ValueError(f'"{name}" must be an integer from 0 to {most}')
+        raise ValueError(f'"{name}" must be an integer from 0 to {maximum}')
     return value

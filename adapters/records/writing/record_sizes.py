@@ -14,7 +14,7 @@ JAVA_LIMIT: Final = 1 << 20
 """The default max.request.size of Java's producer."""
 _MESSAGE_TOO_LARGE: Final = 10
 _FIXED_FIELDS: Final = 3
-_PLAIN_FRAME: Final = 100
+_MAX_FRAMING_BYTES: Final = 100
 """An upper bound on the bytes that surround the key and value of a record without headers."""
 
 
@@ -41,8 +41,10 @@ class SizeLimit:
 
     def needs_compression(self, record: NewRecord) -> bool:
         """Return whether the record exceeds the limit without compression."""
-        held = len(record.key or b"") + len(record.value or b"")
-        return (bool(record.headers) or held + _PLAIN_FRAME > self.bytes) and batch_size(record) > self.bytes
+        payload_bytes = len(record.key or b"") + len(record.value or b"")
+        return (bool(record.headers) or payload_bytes + _MAX_FRAMING_BYTES > self.bytes) and batch_size(
+            record
+        ) > self.bytes
 
     def check(self, record: NewRecord) -> None:
         """Raise RecordTooLarge if the record does not fit. This may compress it, which can take seconds."""
@@ -87,17 +89,22 @@ def fits_compressed(record: NewRecord, limit: int) -> bool:
 
 def batch_size(record: NewRecord) -> int:
     """Return the size in bytes of a batch (message format 2) that contains only this record."""
-    size = _FIXED_FIELDS + _sized(record.key) + _sized(record.value) + _number_size(len(record.headers))
+    size = (
+        _FIXED_FIELDS
+        + _prefixed_size(record.key)
+        + _prefixed_size(record.value)
+        + _varint_size(len(record.headers))
+    )
     for name, value in record.headers:
-        size += _sized(name.encode("utf-8", "surrogateescape")) + _sized(value)
-    return BATCH_HEADER_BYTES + _number_size(size) + size
+        size += _prefixed_size(name.encode("utf-8", "surrogateescape")) + _prefixed_size(value)
+    return BATCH_HEADER_BYTES + _varint_size(size) + size
 
 
-def _sized(data: bytes | None) -> int:
+def _prefixed_size(data: bytes | None) -> int:
     """Return the encoded size of nullable bytes, including their varint length prefix."""
-    return 1 if data is None else _number_size(len(data)) + len(data)
+    return 1 if data is None else _varint_size(len(data)) + len(data)
 
 
-def _number_size(number: int) -> int:
+def _varint_size(number: int) -> int:
     """Return the size of a signed varint, which has seven bits per byte and uses one bit for the sign."""
     return (number.bit_length() + 7) // 7

@@ -30,10 +30,10 @@ class TimestampLimits:
         if configs.get("message.timestamp.type") == "LogAppendTime":
             return TimestampLimits()
         # Kafka 3.6 split this config in two. Until 4.0 it applies wherever the newer one sets no limit.
-        both = _limit(configs, "message.timestamp.difference.max.ms")
+        both = _read_limit(configs, "message.timestamp.difference.max.ms")
         return TimestampLimits(
-            _limit(configs, "message.timestamp.before.max.ms") or both,
-            _limit(configs, "message.timestamp.after.max.ms") or both,
+            _read_limit(configs, "message.timestamp.before.max.ms") or both,
+            _read_limit(configs, "message.timestamp.after.max.ms") or both,
         )
 
     def violation(self, topic: str, timestamp_ms: int, now_ms: int) -> str | None:
@@ -45,7 +45,7 @@ class TimestampLimits:
         return None
 
 
-def _limit(configs: Mapping[str, str], name: str) -> _Limit | None:
+def _read_limit(configs: Mapping[str, str], name: str) -> _Limit | None:
     """Return the limit set by the named config, or None if it is missing or unlimited."""
     value = configs.get(name, "")
     return _Limit(name, int(value)) if value.isdecimal() and int(value) < _UNLIMITED else None
