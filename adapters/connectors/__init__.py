@@ -1,5 +1,6 @@
-"""Kafka Connect: what its workers tell of connectors, and what they are told to do with them.
+"""Reads and manages Kafka Connect connectors through the workers' REST API.
 
-`worker.py` is the one client of their REST interface, and `clusters.py` asks several. Secrets of a configuration are
-hidden in `secrets.py` before anything else sees them; `configuration.py` sends them back as they were.
+Start with `model.py` for the data types and `worker.py` for the REST client. `clusters.py` queries several
+Connect clusters, and `poller.py` polls them. `secrets.py` masks the secrets in a config before any other code
+sees them, and `configuration.py` restores them when the config is sent back.
 """

@@ -1,4 +1,4 @@
-"""From the JSON of a worker to connectors, and from its refusals to sentences."""
+"""Converts a Connect worker's JSON responses to connectors, and its HTTP errors to exceptions."""
 
 from __future__ import annotations
 
@@ -22,17 +22,20 @@ from ktui.adapters.connectors.topic_pattern import topic_pattern
 REBALANCING: Final = "REBALANCING"
 NO_SUCH_CLASS: Final = "Failed to find any class"
 _CLASSES: Final = ", available "
-"""What the worker has in place of a class: a page of names."""
+"""The text that introduces the worker's long list of installed classes in a "class not found" error."""
 
 
 def connector_in(
     info: Mapping[str, Any], status: Mapping[str, Any], declared: Collection[str] | None, connect: str
 ) -> Connector:
-    """LookupError, TypeError and the like for what no worker says."""
+    """Build a connector from a worker's info and status responses, with secrets masked.
+
+    Raises LookupError, TypeError or a similar error if a response is malformed.
+    """
     config = hidden(info["config"], declared)
     own = status["connector"]
 
-    @cache  # tasks mostly fail alike, and a trace is long
+    @cache  # Tasks usually fail with the same long trace.
     def shown(trace: str) -> str:
         return without_secrets(trace, config)
 
@@ -65,32 +68,35 @@ def connector_in(
 
 
 def without_class(name: str, said: str, connect: str) -> Connector:
-    """One whose plugin is gone: workers from 4 on tell it as failed, those before refuse every question about it."""
+    """Create a failed connector from the error message about its missing plugin.
+
+    Workers from 4.0 on report such a connector as failed, but earlier ones reject every request about it.
+    """
     return Connector(
         name, "unknown", FAILED, "", trace=said[said.index(NO_SUCH_CLASS) :].rstrip("."), connect=connect
     )
 
 
 def _topics(config: Mapping[str, Any]) -> tuple[tuple[str, ...], str | None]:
-    """Names, and where there are none what they match."""
+    """Return the topics that a connector's config names, and a regex if it uses a pattern or prefix instead."""
     if named := _text(config, "topics", "topic", "kafka.topic"):
         return tuple(part.strip() for part in named.split(",")), None
     if pattern := _text(config, "topics.regex"):
         return (pattern,), None if topic_pattern(pattern) is None else pattern
     if start := _text(config, "topic.prefix"):
-        # Debezium puts a dot behind it: `shop` writes shop.public.orders, and not shopping.
+        # Debezium adds a dot after the prefix, so `shop` covers shop.public.orders but not shopping.
         rest = r"(\..*)?" if (_text(config, "connector.class") or "").startswith("io.debezium.") else ".*"
         return (f"{start}*",), re.escape(start) + rest
     return (), None
 
 
 def _text(config: Mapping[str, Any], *names: str) -> str | None:
-    """The first of these settings that is there."""
+    """Return the value of the first named config that is set, or None."""
     return next((str(config[name]) for name in names if config.get(name)), None)
 
 
 def refusal(url: str, code: int, body: bytes) -> AdapterError:
-    """What an answer other than yes means."""
+    """Return the exception that corresponds to a worker's HTTP error response."""
     words = _words(body)
     match code:
         case 401:
@@ -122,7 +128,7 @@ def refusal(url: str, code: int, body: bytes) -> AdapterError:
 
 
 def _words(body: bytes) -> str:
-    """The worker's own, as the end of a sentence."""
+    """Return the message in a worker's error response as a sentence ending: `: message.`, or just `.` without one."""
     try:
         words = " ".join(str(json.loads(body)["message"]).split()).partition(_CLASSES)[0].rstrip(".")
     except (ValueError, LookupError, TypeError, RecursionError):

@@ -1,4 +1,4 @@
-"""What a trace of Java comes down to."""
+"""Extracts the root cause from a Java stack trace."""
 
 from __future__ import annotations
 
@@ -10,9 +10,10 @@ _CLASS: Final = re.compile(r"(?:[a-z_][\w]*\.)+([A-Z][\w$]*)(?::\s*|$)")
 
 
 def cause_of(trace: str | None) -> str | None:
-    """What the innermost exception that has words says, in one line; the name of its class where none has.
+    """Return the innermost exception message of a Java stack trace as one line, or None for an empty trace.
 
-    One word, such as a path or a host, says nothing without what stands around it.
+    If no exception has a message, the class name is returned. A one-word message, such as a path or host, is
+    combined with an enclosing message because it means little alone.
     """
     lines = (trace or "").strip().splitlines()
     causes = [line.strip().removeprefix(_CAUSED_BY) for line in lines if line.startswith(_CAUSED_BY)]
@@ -29,7 +30,7 @@ def cause_of(trace: str | None) -> str | None:
 
 
 def _parts(line: str) -> tuple[str, str]:
-    """The last class that the line begins with, without its package, and what follows."""
+    """Split a trace line into the last of its leading exception classes, without the package, and the message."""
     name = ""
     while found := _CLASS.match(line):
         name, line = found[1], line[found.end() :]

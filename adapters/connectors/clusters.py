@@ -1,4 +1,4 @@
-"""Several clusters of Kafka Connect, each asked through one of its workers. One that hangs holds up no other."""
+"""Queries several Kafka Connect clusters through one worker each. A hung worker does not block the others."""
 
 from __future__ import annotations
 
@@ -16,24 +16,25 @@ from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.frozen import frozen
 
 LATE_S: Final = 3.0
-"""How long the others are waited for when one has answered."""
+"""The time to wait for the remaining workers after the first one has responded."""
 T = TypeVar("T")
 
 
 @frozen
 class ConnectorsAnswer:
-    """What all of them say; `silent`: of those that say nothing, why."""
+    """The connectors of all Connect clusters, with the error of each worker that did not respond in `silent`."""
 
     connectors: tuple[Connector, ...]
     silent: tuple[tuple[Worker, AdapterError], ...] = ()
 
     @property
     def reason(self) -> str | None:
+        """Return the errors of the unresponsive workers as one message, or None if all responded."""
         return "; ".join(str(error) for _, error in self.silent) or None
 
 
 def workers_of(target: ConnectionConfig) -> tuple[Worker, ...]:
-    """One for each cluster; ConfigError where none was named."""
+    """Create a client for each configured Connect worker. Raises ConfigError if none is configured."""
     if not target.connect:
         raise ConfigError(NO_ADDRESS)
     tls = target.trust(*(address.url for address in target.connect))
@@ -51,7 +52,10 @@ def workers_of(target: ConnectionConfig) -> tuple[Worker, ...]:
 
 
 async def ask_all(workers: Sequence[Worker]) -> ConnectorsAnswer:
-    """The error of one when nobody answers."""
+    """List the connectors of all workers, counting each Connect cluster once.
+
+    Raises the first worker's error if no worker responds.
+    """
     answers = await _answers(workers, Worker.connectors)
     silent = [(worker, said) for worker, said in answers if isinstance(said, AdapterError)]
     if len(silent) == len(workers):
@@ -63,9 +67,9 @@ async def ask_all(workers: Sequence[Worker]) -> ConnectorsAnswer:
 async def worker_with(
     workers: Sequence[Worker], name: str, tells: Callable[[str], None] = lambda note: None
 ) -> Worker:
-    """The one whose cluster has the connector. RequestError: none has it, or several.
+    """Return the worker whose cluster has the named connector. Raises RequestError if none or several have it.
 
-    `tells` is called with a note for each worker that does not say whether its cluster has one of that name too.
+    `tells` is called with a warning for each worker that could not be checked for a connector of the same name.
     """
     if len(workers) == 1:
         return workers[0]
@@ -88,13 +92,14 @@ async def worker_with(
 
 
 async def _are_one_cluster(workers: Sequence[Worker]) -> bool:
+    """Return whether all workers respond and list the connectors of the same Connect cluster."""
     answers = [said for _, said in await _answers(workers, Worker.connectors)]
     told = [said for said in answers if not isinstance(said, AdapterError)]
     return len(told) == len(workers) and len(each_cluster_once(told)) == 1
 
 
 def only_one(workers: Sequence[Worker]) -> Worker:
-    """For what is in no cluster yet. ConfigError where there are several."""
+    """Return the only worker, for a connector that does not exist yet. Raises ConfigError if there are several."""
     if len(workers) > 1:
         raise ConfigError(
             f"Several Connect clusters are configured. Choose one with --kafka-connect: {_either(workers)}."
@@ -103,12 +108,15 @@ def only_one(workers: Sequence[Worker]) -> Worker:
 
 
 async def worker_for_new(workers: Sequence[Worker]) -> Worker:
-    """The same, where several may be workers of one cluster."""
+    """Return the worker on which to create a connector. Raises ConfigError unless all workers belong to one cluster."""
     return workers[0] if len(workers) > 1 and await _are_one_cluster(workers) else only_one(workers)
 
 
 def worker_at(target: ConnectionConfig, url: str | None) -> Worker:
-    """The one with this address; the first without one. ConfigError."""
+    """Return the configured worker with this URL, or the first one if none matches.
+
+    Raises ConfigError if no worker is configured.
+    """
     workers = workers_of(target)
     return next((worker for worker in workers if worker.url == url), workers[0])
 
@@ -118,13 +126,17 @@ def _is_absent(said: AdapterError) -> bool:
 
 
 def _either(workers: Sequence[Worker]) -> str:
+    """Join the workers' URLs with "or"."""
     return " or ".join(worker.url for worker in workers)
 
 
 async def _answers(
     workers: Sequence[Worker], ask: Callable[[Worker], Coroutine[Any, Any, T]]
 ) -> list[tuple[Worker, T | AdapterError]]:
-    """Of each; whoever is late when another has answered is an error."""
+    """Send a request to all workers concurrently and return each one's result or error.
+
+    A worker that is still pending `LATE_S` after the first successful response gets a NoResponseError.
+    """
 
     async def told(worker: Worker) -> T | AdapterError:
         try:

@@ -1,4 +1,4 @@
-"""The configuration of a connector in a file: JSON as it is sent to workers, or properties."""
+"""Reads a connector's config from a JSON file in the REST API's format, or from a properties file."""
 
 from __future__ import annotations
 
@@ -18,11 +18,14 @@ from ktui.adapters.connectors.model import PAUSED, RUNNING, STOPPED
 _INITIAL_STATE: Final = "initial_state"
 INITIAL_STATES: Final = (RUNNING, PAUSED, STOPPED)
 _BEFORE_JSON: Final = re.compile(r"(?:\s*+(?://|#|```)[^\n]*+|\s*+/\*(?:(?!\*/).)*+\*/)++\s*+\{", re.DOTALL)
-"""Comments, or the fence of a page that it was copied from."""
+"""Matches comments or a Markdown code fence before the start of a JSON object."""
 
 
 def read_config(path: str | Path) -> Values:
-    """The whole of a connector, without its name, which the command gives. ConfigError says what is wrong."""
+    """Read a complete connector config from a file, omitting the name, which the command supplies.
+
+    Raises ConfigError if the file is invalid or has no `connector.class`.
+    """
     values = read_settings(path)
     if "connector.class" not in values:
         raise ConfigError(f"{path} does not specify connector.class.")
@@ -30,7 +33,10 @@ def read_config(path: str | Path) -> Values:
 
 
 def read_initial_state(path: str | Path) -> str | None:
-    """Of a new connector, where the file says it: workers from 3.7 on take it beside `config`. ConfigError."""
+    """Return the `initial_state` in a connector's JSON file, or None. Raises ConfigError if it is invalid.
+
+    Workers from 3.7 on accept this field next to `config` when a connector is created.
+    """
     if not _is_json(path):
         return None
     document = read_json(path)
@@ -44,7 +50,7 @@ def read_initial_state(path: str | Path) -> str | None:
 
 
 def read_settings(path: str | Path) -> Values:
-    """The same, of some settings."""
+    """Read a possibly partial connector config from a file, omitting the name. Raises ConfigError if it is invalid."""
     if _is_json(path):
         found = settings_of_json(read_text(path), path)
     else:
@@ -57,6 +63,9 @@ def read_settings(path: str | Path) -> Values:
 
 
 def _is_json(path: str | Path) -> bool:
+    """Return whether the file holds JSON instead of properties. Raises ConfigError if a comment or fence
+    precedes the JSON.
+    """
     text = read_text(path, otherwise="latin-1")
     if _BEFORE_JSON.match(text):
         raise ConfigError(
@@ -66,7 +75,10 @@ def _is_json(path: str | Path) -> bool:
 
 
 def settings_of_json(text: str, path: str | Path) -> dict[str, str]:
-    """The settings alone, or under `config` as workers take and tell them. ConfigError begins with `path`."""
+    """Parse a connector config from JSON, either at the top level or under `config` as in the REST API.
+
+    Raises ConfigError, with a message that starts with `path`, if the JSON is invalid.
+    """
     document = json_in(text, path, numbers_as_text=True)
     inner = document.get("config") if isinstance(document, dict) else None
     settings = inner if isinstance(inner, dict) else document

@@ -1,4 +1,6 @@
-"""The subjects of a schema registry: their versions, what differs between two of them, and the rule that is in force.
+"""Schema Registry subjects: their versions, the differences between versions, and compatibility checks.
 
-The client is the one that decodes records (`records/decoding/registry_client.py`); it is asked in threads.
+Start with `subjects.py`, which wraps the blocking client that also decodes records
+(`records/decoding/registry_client.py`) and is therefore called in threads. `subject_cache.py` loads data for
+the console, and `check.py` checks compatibility.
 """

@@ -1,4 +1,4 @@
-"""The fields of an Avro schema. A named type is gone through where it is defined, and only named elsewhere."""
+"""Lists the fields of an Avro schema. A named type is expanded where it is defined and only named elsewhere."""
 
 from __future__ import annotations
 
@@ -9,7 +9,10 @@ from ktui.adapters.schemas.field import Field, default_text
 
 
 def avro_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field]]:
-    """LookupError, TypeError or AttributeError for what is not an Avro schema."""
+    """Yield the path and description of every field in an Avro schema, including nested fields.
+
+    Raises LookupError, TypeError or AttributeError if the schema is not valid Avro.
+    """
     match schema:
         case list():
             for branch in schema:

@@ -1,6 +1,6 @@
-"""Whether records of one Avro schema can be read by another, and what is in the way.
+"""Finds the incompatibilities that prevent one Avro schema from reading records written with another.
 
-Source: the specification of Avro, "Schema Resolution".
+Source: "Schema Resolution" in the Avro specification.
 """
 
 from __future__ import annotations
@@ -23,22 +23,26 @@ _NAMED: Final = ("record", "error", "enum", "fixed")
 def obstacles(
     reader: Any, writer: Any, reader_uses: Sequence[Any] = (), writer_uses: Sequence[Any] = ()
 ) -> Iterator[tuple[str, str]]:
-    """The path of each field that is in the way, and how: `missing` and without a default, `type`, or `symbol X`.
+    """Yield the path and problem of each field that prevents `reader` from reading data written with `writer`.
 
-    The uses are the schemas that they refer to; types that are in none are taken as the same where their names are.
+    The problem is `missing` (and without a default), `type` or `symbol X`. `reader_uses` and `writer_uses` are
+    the referenced schemas. Types that are defined nowhere are treated as equal if their names are equal.
     """
     pair = _Pair([reader, *reader_uses], [writer, *writer_uses])
     return pair.obstacles(reader, writer, "")
 
 
 class _Pair:
+    """A comparison of a reader schema with a writer schema under Avro's resolution rules."""
+
     def __init__(self, read: Sequence[Any], written: Sequence[Any]) -> None:
         self._read = dict(_definitions(read))
         self._written = dict(_definitions(written))
         self._seen: set[tuple[str, str]] = set()
-        """Pairs of named types that are compared, or were: they may hold themselves."""
+        """The pairs of named types that were or are being compared. This stops recursive types from looping."""
 
     def obstacles(self, reader: Any, writer: Any, path: str) -> Iterator[tuple[str, str]]:
+        """Yield the path and problem of each incompatibility between a reader type and a writer type."""
         reader, writer = _resolved(reader, self._read), _resolved(writer, self._written)
         if isinstance(writer, list):
             for branch in writer:
@@ -65,6 +69,7 @@ class _Pair:
         yield from self._inner(kind, reader, writer, path)
 
     def _inner(self, kind: str, reader: Any, writer: Any, path: str) -> Iterator[tuple[str, str]]:
+        """Yield the incompatibilities inside two types of the same kind, such as in their items, symbols or fields."""
         match kind:
             case "array":
                 yield from self.obstacles(reader["items"], writer["items"], f"{path}[]")
@@ -88,13 +93,16 @@ class _Pair:
                         yield inner, "missing"
 
     def _meant(self, union: list[Any], writer: Any) -> Any:
-        """The branch that people would compare it with: of its name, else of its kind; None: there is none."""
+        """Return the reader's union branch with the writer's name or, failing that, its kind, or None if there
+        is none.
+        """
         branches = [_resolved(branch, self._read) for branch in union]
         same = [branch for branch in branches if _kind(branch) == _kind(writer)]
         named = [branch for branch in same if _kind(branch) in _NAMED and _is_called(branch, writer)]
         return next(iter(named or same), None)
 
     def _fits(self, reader: Any, writer: Any) -> bool:
+        """Return whether the reader type can read the writer type. A failed attempt leaves no types marked as seen."""
         seen = set(self._seen)
         fits = next(self.obstacles(reader, writer, ""), None) is None
         if not fits:
@@ -103,7 +111,7 @@ class _Pair:
 
 
 def _definitions(schema: Any) -> Iterator[tuple[str, Any]]:
-    """Named types by their short names."""
+    """Yield the short name and definition of every named type in a schema."""
     match schema:
         case list():
             for branch in schema:
@@ -118,7 +126,7 @@ def _definitions(schema: Any) -> Iterator[tuple[str, Any]]:
 
 
 def _resolved(schema: Any, known: dict[str, Any]) -> Any:
-    """Without the wrapping of `{"type": …}`, and what is only named by its definition."""
+    """Unwrap nested `{"type": …}` objects, and replace a type name with its definition if it is known."""
     while isinstance(schema, dict) and isinstance(schema["type"], dict | list):
         schema = schema["type"]
     if isinstance(schema, str):
@@ -127,14 +135,16 @@ def _resolved(schema: Any, known: dict[str, Any]) -> Any:
 
 
 def _kind(schema: Any) -> str:
+    """Return a schema's Avro type, such as `record` or `int`, or the short name of an unresolved type."""
     return str(schema["type"]) if isinstance(schema, dict) else type_text(schema).rpartition(".")[2]
 
 
 def _is_called(reader: Any, writer: Any) -> bool:
-    """By its name or an alias, without namespaces."""
+    """Return whether the writer's name equals the reader's name or one of its aliases, ignoring namespaces."""
     names = (reader["name"], *reader.get("aliases", ()))
     return _short_name(writer) in [str(name).rpartition(".")[2] for name in names]
 
 
 def _short_name(schema: Any) -> str:
+    """Return a named type's name without its namespace."""
     return str(schema["name"]).rpartition(".")[2]

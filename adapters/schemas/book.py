@@ -1,4 +1,4 @@
-"""What is known of a registry's subjects: their names at once, the rest for those that somebody looks at."""
+"""A cache of a registry's subjects, which loads all names up front and details only for the subjects on screen."""
 
 from __future__ import annotations
 
@@ -18,48 +18,48 @@ from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, Subje
 from ktui.frozen import frozen
 
 PERIOD_S: Final = 30.0
-"""What is looked at is asked for again after this long."""
+"""The interval at which visible data is fetched again."""
 RETRY_S: Final = 5.0
-"""The same for the names, where there was no answer."""
+"""The interval at which the subject list is fetched again after a failure."""
 AT_ONCE: Final = 8
 
 Met = tuple[SchemaId, str]
-"""A schema, and a topic with records that were written by it."""
+"""A schema ID and a topic that has records written with that schema."""
 
 
 def read_schema_id(text: str) -> SchemaId:
-    """As `str` writes it."""
+    """Parse a schema ID, which is either an integer or a UUID."""
     return UUID(text) if "-" in text else int(text)
 
 
 @frozen
 class SchemaPage:
-    """One version, whole."""
+    """One schema version with its display text, changes since the previous version, and referring versions."""
 
     version: Version
     text: str
-    """For people."""
+    """The schema text formatted for display."""
     before: int | None = None
-    """The version before, if there is one."""
+    """The number of the previous version, if there is one."""
     changes: tuple[FieldChange, ...] | None = None
-    """Between the two; None: they cannot be compared."""
+    """The field changes since the previous version, or None if the two cannot be compared."""
     users: tuple[SubjectVersion, ...] = ()
-    """Those that refer to it, as far as the registry tells."""
+    """The versions that reference this one, as far as the registry reports them."""
 
 
 @frozen
 class ShownSubjects:
-    """What somebody looks at: subjects, one of them closer, and by which schemas records were written."""
+    """The data that a screen needs: the visible subjects, the selected version, and schemas seen in records."""
 
     names: Sequence[str] = ()
     selected: str | None = None
     number: int | None = None
-    """The version of the selected one; None: the newest."""
+    """The version of the selected subject, or None for the latest."""
     met: Collection[Met] = ()
 
 
 class _Question(NamedTuple):
-    """What answers it is kept under its key."""
+    """A registry call whose result is saved in `store` under `key`."""
 
     store: dict[Any, Any]
     key: Hashable
@@ -67,7 +67,10 @@ class _Question(NamedTuple):
 
 
 class SubjectCache:
-    """Used from one loop, and never waited for: `changed` is called when more is known."""
+    """A cache of Schema Registry subjects that loads them in the background, on demand.
+
+    Use it from one event loop. Callers never wait: `changed` is called when new data arrives.
+    """
 
     def __init__(
         self,
@@ -81,11 +84,11 @@ class SubjectCache:
         self.pages: dict[SubjectVersion, SchemaPage] = {}
         self.places: dict[Met, tuple[SubjectVersion, ...]] = {}
         self.problems: dict[Hashable, str] = {}
-        """Why the newest question for a subject, a page or a place had no answer."""
+        """The error of the latest failed request for each subject, version or schema lookup."""
         self.error: str | None = None
-        """The same for the names."""
+        """The error of the latest request for the subject list, if it failed."""
         self.failing_since = 0.0
-        """By the clock on the wall."""
+        """The wall-clock time at which requests for the subject list began to fail."""
         self._registry = registry
         self._changed = changed
         self._clock = clock
@@ -97,7 +100,7 @@ class SubjectCache:
         self._tasks: set[asyncio.Task[None]] = set()
 
     def look_at(self, wish: ShownSubjects) -> None:
-        """Ask for what is not known of this, or is old. The newest wish counts."""
+        """Set the visible subjects, replacing the previous ones, and fetch any data that is missing or stale."""
         now = self._clock()
         if self._names_at is None or now - self._names_at >= (RETRY_S if self.error else PERIOD_S):
             self._names_at = now
@@ -106,12 +109,12 @@ class SubjectCache:
         self._go_on()
 
     def make_stale(self) -> None:
-        """Everything is to be asked for anew when it is looked at next."""
+        """Mark all data as stale, so that it is fetched again the next time it is visible."""
         self._names_at = None
         self._asked_at.clear()
 
     def page_wanted(self) -> SubjectVersion | None:
-        """The version that is looked at; None: there is none, or the newest is not known yet."""
+        """Return the selected subject version, or None if nothing is selected or the subject is not loaded yet."""
         wish = self._wish
         subject = self.subjects.get(wish.selected or "")
         if subject is None:
@@ -119,6 +122,7 @@ class SubjectCache:
         return SubjectVersion(subject.name, wish.number or subject.newest.number)
 
     def _go_on(self) -> None:
+        """Start the requests that are due, up to the concurrency limit."""
         for question in self._due():
             if len(self._tasks) >= AT_ONCE:
                 return
@@ -126,7 +130,7 @@ class SubjectCache:
             self._start(self._answer(question))
 
     def _due(self) -> Iterator[_Question]:
-        """What the wish is about and not fresh, the selected one first."""
+        """Yield the requests for visible data that is missing or stale, starting with the selected subject."""
         now = self._clock()
         for question in self._questions():
             asked_at = self._asked_at.get(question.key)
@@ -134,6 +138,7 @@ class SubjectCache:
                 yield question
 
     def _questions(self) -> Iterator[_Question]:
+        """Yield a request for each visible subject, the selected version, and each unresolved schema ID."""
         registry, wish = self._registry, self._wish
         first = () if wish.selected is None else (wish.selected,)
         for name in dict.fromkeys((*first, *wish.names)):
@@ -149,17 +154,20 @@ class SubjectCache:
                 yield _Question(self.places, met, partial(registry.places, *met))
 
     def _start(self, work: Coroutine[object, object, None]) -> None:
+        """Run a coroutine as a tracked background task."""
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._end)
 
     def _end(self, task: asyncio.Task[None]) -> None:
+        """Remove a finished task and, unless it was cancelled, start more requests and report the change."""
         self._tasks.discard(task)
         if not task.cancelled():
             self._go_on()
             self._changed()
 
     async def _ask_names(self) -> None:
+        """Fetch the subject list and the global compatibility level, recording an error if the list fails."""
         try:
             self.names, self.error = await in_thread(self._registry.names), None
         except AdapterError as error:
@@ -167,11 +175,11 @@ class SubjectCache:
                 self.failing_since = self._wall()
             self.error = str(error)
             return
-        with contextlib.suppress(AdapterError):  # It is asked for with each subject then.
+        with contextlib.suppress(AdapterError):  # On failure, the level is fetched with each subject.
             self._general_rule = await in_thread(self._registry.general_rule)
 
     async def _answer(self, question: _Question) -> None:
-        """What was known stays where there is no answer."""
+        """Run a request and cache its result. On failure, record the error and keep the previous value."""
         try:
             question.store[question.key] = await in_thread(question.ask)
         except AdapterError as error:
@@ -183,13 +191,16 @@ class SubjectCache:
 def _read_page(
     registry: SubjectRegistry, wanted: SubjectVersion, subject: SchemaSubject, known: SchemaPage | None
 ) -> SchemaPage:
-    """In a thread: to read a schema of Protobuf takes some tenths of a second."""
+    """Fetch a version, its changes since the previous version, and the versions that reference it.
+
+    Call this in a thread, because parsing a Protobuf schema takes a few tenths of a second.
+    """
     name, number = wanted
     version = subject.newest if number == subject.newest.number else registry.version(name, number)
     before = max((each for each in subject.versions if each < number), default=None)
     changes = None
     if before is not None:
-        with contextlib.suppress(ConfigError):  # The text is shown all the same.
+        with contextlib.suppress(ConfigError):  # The text is still shown.
             changes = differences(version_fields(registry.version(name, before)), version_fields(version))
     try:
         users = registry.referring(wanted)

@@ -1,4 +1,4 @@
-"""Whether a schema may follow those of a subject by the rule that is in force, and which part of it may not."""
+"""Checks whether a new schema satisfies a subject's compatibility level, and explains why it does not."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ _LONGEST: Final = 300
 
 @frozen
 class Candidate:
-    """What shall be the next version of a subject, which keeps its kind. Without `uses` it has those of the newest."""
+    """A schema proposed as the next version of a subject.
+
+    An existing subject keeps its schema type. If `uses` is None, the references of the latest version apply.
+    """
 
     text: str
     kind: str | None = None
@@ -34,17 +37,23 @@ class Candidate:
 
 @frozen
 class SchemaCheck:
-    """`broken_with` is the version that the schema may not follow, `reason` what is in the way."""
+    """The result of a compatibility check.
+
+    `broken_with` is the version that the schema is incompatible with, and `reason` explains why.
+    """
 
     rule: str | None
-    """None: the registry has no such subject, so there is nothing to break."""
+    """The compatibility level, or None if the subject does not exist and nothing can break."""
     checked: tuple[int, ...] = ()
     broken_with: int | None = None
     reason: str | None = None
 
 
 def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> SchemaCheck:
-    """Asks the registry about each version that the rule is about, the newest first. Failed, ConfigError."""
+    """Check a schema against each version that the subject's compatibility level covers, newest first.
+
+    Raises `Failed` if a registry request fails, and ConfigError if the schema is invalid.
+    """
     try:
         newest = registry.version(subject)
     except Absent:
@@ -69,7 +78,7 @@ def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> Sche
 
 
 def _read_for_new_subject(registry: SubjectRegistry, subject: str, candidate: Candidate) -> None:
-    """Confluent's registry reads a schema for a new subject too; for others it is read here."""
+    """Validate the first schema of a new subject, through Confluent's registry or locally for other registries."""
     if candidate.kind is None:
         return
     try:
@@ -82,14 +91,14 @@ def _read_for_new_subject(registry: SubjectRegistry, subject: str, candidate: Ca
 
 
 def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReference]) -> None:
-    """ConfigError."""
+    """Raise ConfigError if the text is not a valid schema of the given type."""
     fields_of(kind, text)
     if kind != "AVRO" or uses:
         return
     try:
         from ktui.adapters.records.decoding import avro
     except ImportError:
-        return  # Without the extra `registry` it is read less strictly.
+        return  # Without the `registry` extra, validation is less strict.
     try:
         avro.parsed_schema(Schema(kind, text))
     except avro.FAILURES as error:
@@ -99,10 +108,11 @@ def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReferen
 def _blamed(
     registry: SubjectRegistry, rule: str, older: Iterator[Version], new: Version, verdict: SchemaVerdict
 ) -> tuple[int, str]:
-    """The version that is in the way, and why.
+    """Return the number of the incompatible version and the reason.
 
-    The reason is found here for Avro, which says more than registries do; else it is theirs; else what differs.
-    The first of `older` is the one that was asked about. Karapace compares with all of them, whichever is named.
+    For Avro the reason is computed locally, which gives more detail than registries do. Otherwise it is the
+    registry's description or, failing that, the changed fields. `older` starts with the version that was
+    checked. Later entries matter because Karapace compares with all versions, whichever one is named.
     """
     asked = next(older)
     for old in chain((asked,), older) if new.kind == "AVRO" else ():
@@ -112,8 +122,9 @@ def _blamed(
 
 
 def _avro_reason(registry: SubjectRegistry, rule: str, old: Version, new: Version) -> str | None:
-    """The first obstacle on the ways that the rule keeps open: the new schema reads the old one's records, or is
-    read by it."""
+    """Describe the first Avro incompatibility in the directions that the compatibility level requires, or
+    return None.
+    """
     try:
         then, now = commented_json(old.text), commented_json(new.text)
         old_uses, new_uses = (list(_used(registry, version.uses)) for version in (old, new))
@@ -136,12 +147,12 @@ def _avro_reason(registry: SubjectRegistry, rule: str, old: Version, new: Versio
                 else f"{how} of {path or 'the enum'} was added"
             )
     except (LookupError, TypeError, AttributeError, ValueError, RecursionError, Failed):
-        pass  # The registry has read it, and said no: its words follow.
+        pass  # The registry parsed and rejected the schema, so its reason is used instead.
     return None
 
 
 def _used(registry: SubjectRegistry, uses: Sequence[SchemaReference]) -> Iterator[Any]:
-    """The schemas that are referred to, and those that these refer to."""
+    """Fetch and yield the parsed schemas behind these references, recursively."""
     for use in uses:
         version = registry.version(use.subject, use.version)
         yield commented_json(version.text)
@@ -149,7 +160,7 @@ def _used(registry: SubjectRegistry, uses: Sequence[SchemaReference]) -> Iterato
 
 
 def _changed_type(path: str, old: Any, new: Any) -> str:
-    """`amount was long and is int`"""
+    """Describe a field's type change, such as `amount changed from long to int`."""
     then, now = (dict(avro_fields(schema)).get(path) for schema in (old, new))
     if then is None or now is None or then.type == now.type:
         return f"{path or 'the schema'} has a different type or name"
@@ -157,12 +168,13 @@ def _changed_type(path: str, old: Any, new: Any) -> str:
 
 
 def _described(verdict: SchemaVerdict) -> str | None:
-    """The first description in the registry's reasons: Confluent 7.4 and later give them."""
+    """Return the first description in the registry's reasons, or None. Confluent 7.4 and later provide them."""
     found = next(filter(None, map(_DESCRIPTION.search, verdict.reasons)), None)
     return None if found is None else " ".join(found[2].split()).rstrip(".")
 
 
 def _difference(old: Version, new: Version) -> str | None:
+    """Summarize the field changes between two versions, or return None if there are none or parsing fails."""
     try:
         found = differences(version_fields(old), version_fields(new))
     except ConfigError:
@@ -174,5 +186,6 @@ def _difference(old: Version, new: Version) -> str | None:
 
 
 def _as_told(verdict: SchemaVerdict) -> str:
+    """Return the registry's first reason, truncated, or a fallback message if it gave none."""
     told = " ".join(next(iter(verdict.reasons), "").split())[:_LONGEST]
     return told or "the registry gave no reason, and no field has changed"

@@ -1,4 +1,4 @@
-"""What differs between two schemas, field by field."""
+"""Compares two schemas field by field."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from ktui.frozen import frozen
 
 @frozen
 class FieldChange:
-    """Of one field; `old` is None for one that is new, `new` for one that is gone."""
+    """A change to one schema field. `old` is None for an added field, and `new` is None for a removed one."""
 
     path: str
     old: Field | None
     new: Field | None
 
     def __str__(self) -> str:
-        """`+ currency: string, default EUR`, `- note: string`, `~ amount: int → long`"""
+        """Format the change as `+ currency: string, default EUR`, `- note: string` or `~ amount: int → long`."""
         if self.old is None:
             return f"+ {self.path}: {self.new}"
         if self.new is None:
@@ -33,14 +33,14 @@ class FieldChange:
 
     @property
     def sentence(self) -> str:
-        """`amount was long and is int`"""
+        """Return the change as a phrase, such as `amount changed from long to int`."""
         if self.old is None or self.new is None:
             return f"{self.path} was {'added' if self.old is None else 'removed'}"
         return f"{self.path} changed from {self.old} to {self.new}"
 
 
 def fields_of(kind: str, text: str) -> dict[str, Field]:
-    """By path, in the schema's order. ConfigError for what cannot be read."""
+    """Parse a schema and return its fields by path, in schema order. Raises ConfigError if it cannot be parsed."""
     try:
         return dict(_fields(kind, text))
     except ImportError:
@@ -54,13 +54,16 @@ def fields_of(kind: str, text: str) -> dict[str, Field]:
 
 
 def version_fields(version: Version) -> dict[str, Field]:
-    """With the schemas of other subjects that it refers to. ConfigError for what cannot be read."""
+    """Return a version's fields by path, plus an entry for each schema reference.
+
+    Raises ConfigError if the schema cannot be parsed.
+    """
     uses = {f"reference {use.name}": Field(f"{use.subject} version {use.version}") for use in version.uses}
     return {**fields_of(version.kind, version.text), **uses}
 
 
 def differences(old: dict[str, Field], new: dict[str, Field]) -> tuple[FieldChange, ...]:
-    """Those that are new or other in the order of the new schema, then those that are gone."""
+    """Return the added and changed fields in the order of the new schema, followed by the removed fields."""
     changed = (
         FieldChange(path, old.get(path), field) for path, field in new.items() if old.get(path) != field
     )
@@ -69,6 +72,7 @@ def differences(old: dict[str, Field], new: dict[str, Field]) -> tuple[FieldChan
 
 
 def _fields(kind: str, text: str) -> Iterator[tuple[str, Field]]:
+    """Yield the path and description of each field in an Avro, Protobuf or JSON Schema text."""
     if kind == PROTOBUF:
         yield from protobuf_fields(text)
         return

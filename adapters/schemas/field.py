@@ -1,4 +1,4 @@
-"""One field of a schema, in the words of the schema's language."""
+"""A format-independent description of one schema field."""
 
 from __future__ import annotations
 
@@ -9,9 +9,11 @@ from ktui.frozen import frozen
 
 @frozen
 class Field:
+    """A schema field's type and default value, written in the terms of its schema language."""
+
     type: str
     default: str | None = None
-    """As people write it; None: it has none."""
+    """The default value formatted for display, or None if the field has none."""
 
     def __str__(self) -> str:
         return self.type if self.default is None else f"{self.type}, default {self.default}"

@@ -1,4 +1,4 @@
-"""The properties of a JSON Schema, those of its definitions too. What refers to another place is only named."""
+"""Lists the properties of a JSON Schema, including those of its definitions. References are named but not followed."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ _LIMITS: Final = (
 
 
 def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field]]:
-    """AttributeError or TypeError for what is not a JSON Schema."""
+    """Yield the path and description of every property and definition in a JSON Schema.
+
+    Raises AttributeError or TypeError if the value is not a JSON Schema.
+    """
     if isinstance(schema, bool):
         return
     required = schema.get("required") or ()
@@ -56,6 +59,7 @@ def type_text(schema: Any) -> str:
 
 
 def _bare_type(schema: dict[str, Any]) -> str:
+    """Describe a JSON Schema's type without its constraints."""
     if "$ref" in schema:
         return str(schema["$ref"])
     if "enum" in schema:

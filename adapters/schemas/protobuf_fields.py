@@ -1,4 +1,4 @@
-"""The fields of the messages of a `.proto` file, with the numbers that they are written by."""
+"""Lists the fields and field numbers of a Protobuf schema, and renders descriptors as `.proto` text."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ from ktui.adapters.schemas.field import Field
 
 
 def protobuf_fields(text: str) -> Iterator[tuple[str, Field]]:
-    """ImportError without the extra `registry`; ValueError for what is not a `.proto` file."""
+    """Yield the path and description of every field and enum value in a Protobuf schema.
+
+    Raises ImportError without the `registry` extra, and ValueError if the schema is invalid.
+    """
     file = _descriptor(text)
     for message in file.message_type:
         yield from _message(message, message.name)
@@ -20,7 +23,10 @@ def protobuf_fields(text: str) -> Iterator[tuple[str, Field]]:
 
 
 def readable(text: str) -> str:
-    """As `.proto` text: Python's client registers a descriptor in base64, and Apicurio keeps that."""
+    """Convert a base64 descriptor to `.proto` text, and return any other schema unchanged.
+
+    The Python client registers descriptors in base64, and Apicurio stores them that way.
+    """
     if not text or not is_base64(text):
         return text
     try:
@@ -38,12 +44,14 @@ def readable(text: str) -> str:
 
 
 def _descriptor(text: str) -> Any:
+    """Parse `.proto` text or a base64 descriptor into a file descriptor."""
     from ktui.adapters.records.decoding.proto_text import descriptor_in, descriptor_of
 
     return descriptor_in(text) if is_base64(text) else descriptor_of(text)
 
 
 def _type_lines(messages: Any, enums: Any, syntax: str) -> Iterator[str]:
+    """Yield the `.proto` source lines that define these messages and enums."""
     for message in messages:
         if not message.options.map_entry:
             inner = _type_lines(message.nested_type, message.enum_type, syntax)
@@ -53,6 +61,7 @@ def _type_lines(messages: Any, enums: Any, syntax: str) -> Iterator[str]:
 
 
 def _field_lines(message: Any, syntax: str) -> Iterator[str]:
+    """Yield the `.proto` source lines for a message's fields, grouped into their oneof blocks."""
     maps = _maps(message)
     for choice, fields in groupby(message.field, lambda field: _choice(message, field)):
         is_labelled = not choice and syntax in ("", "proto2")
@@ -63,20 +72,23 @@ def _field_lines(message: Any, syntax: str) -> Iterator[str]:
 
 
 def _block(title: str, lines: Iterable[str]) -> tuple[str, ...]:
+    """Wrap indented lines in `title { … }`."""
     return (f"{title} {{", *(f"  {line}" for line in lines), "}")
 
 
 def _maps(message: Any) -> dict[str, Any]:
+    """Return the message's generated map entry types by name."""
     return {inner.name: inner for inner in message.nested_type if inner.options.map_entry}
 
 
 def _choice(message: Any, field: Any) -> str:
-    """The oneof that it stands in."""
+    """Return the name of the oneof that contains the field, or "" if there is none."""
     is_in_one = field.HasField("oneof_index") and not field.proto3_optional
     return str(message.oneof_decl[field.oneof_index].name) if is_in_one else ""
 
 
 def _message(message: Any, path: str) -> Iterator[tuple[str, Field]]:
+    """Yield the path and description of each field in a message, including those of nested types."""
     maps = _maps(message)
     for field in message.field:
         default = field.default_value if field.HasField("default_value") else None
@@ -90,11 +102,13 @@ def _message(message: Any, path: str) -> Iterator[tuple[str, Field]]:
 
 
 def _enum(enum: Any, path: str) -> Iterator[tuple[str, Field]]:
+    """Yield the path and description of each value of an enum."""
     for value in enum.value:
         yield f"{path}.{value.name}", Field(f"enum value = {value.number}")
 
 
 def _type_text(field: Any, maps: dict[str, Any], *, is_labelled: bool = False) -> str:
+    """Format a field's type as in `.proto` source, with its label or as a map where that applies."""
     name = field.type_name.rpartition(".")[2]
     if name in maps:
         key, value = maps[name].field
@@ -105,10 +119,11 @@ def _type_text(field: Any, maps: dict[str, Any], *, is_labelled: bool = False) -
 
 
 def _bare_type(field: Any) -> str:
+    """Return a field's message, enum or scalar type name, without its label."""
     return str(field.type_name) or _name_of(field, "type")
 
 
 def _name_of(field: Any, part: str) -> str:
-    """`int32` for TYPE_INT32, `repeated` for LABEL_REPEATED."""
+    """Return the `.proto` keyword for a field's type or label, such as `int32` for TYPE_INT32."""
     values = field.DESCRIPTOR.fields_by_name[part].enum_type.values_by_number
     return str(values[getattr(field, part)].name).partition("_")[2].lower()

@@ -1,4 +1,4 @@
-"""References as they are typed: `shop.Item=item-value:2`."""
+"""Parses schema references typed by the user, such as `shop.Item=item-value:2`."""
 
 from __future__ import annotations
 
@@ -13,11 +13,16 @@ _WRITTEN: Final = re.compile(r"(?P<name>.+)=(?P<subject>[^=]+?)(?::(?P<number>\d
 
 
 def read_uses(registry: SubjectRegistry, written: Sequence[str]) -> tuple[SchemaReference, ...] | None:
-    """For a thread: where no version is named, the registry is asked for the newest. None for none. ConfigError."""
+    """Parse `NAME=SUBJECT[:VERSION]` references, or return None if there are none.
+
+    A missing version is looked up in the registry, so call this in a thread. Raises ConfigError for an invalid
+    reference.
+    """
     return tuple(_read(registry, text) for text in written) or None
 
 
 def _read(registry: SubjectRegistry, text: str) -> SchemaReference:
+    """Parse one reference, fetching the subject's latest version number if none is given."""
     found = _WRITTEN.fullmatch(text)
     if found is None:
         raise ConfigError(f"{text!r} is not a valid reference; expected NAME=SUBJECT or NAME=SUBJECT:VERSION")

@@ -1,4 +1,4 @@
-"""What a new version of a subject must keep, as registries call it."""
+"""The names of the Schema Registry compatibility levels."""
 
 from __future__ import annotations
 
@@ -9,4 +9,4 @@ RULES: Final = (
     "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE", NO_RULE,
 )  # fmt: skip
 INHERITED: Final = "DEFAULT"
-"""In place of a rule of its own: a subject has that of the registry."""
+"""The placeholder level for a subject that inherits the registry's global level."""

@@ -1,4 +1,4 @@
-"""What a registry has of subjects. A question waits for its answer, so ask in a thread: `in_thread`."""
+"""A blocking client for Schema Registry subjects. Call it from async code through `in_thread`."""
 
 from __future__ import annotations
 
@@ -36,33 +36,35 @@ _EVEN_DELETED: Final = (("deleted", "true"),)
 _FOR_GOOD: Final = (("permanent", "true"),)
 _TAB: Final = 4
 _BESIDE: Final = ("metadata", "ruleSet")
-"""Of a version, from Confluent 7.4 on."""
+"""The additional fields that a version has in Confluent 7.4 and later."""
 _RULE: Final = ("compatibilityLevel", "compatibility")
 _RESETS_RULES: Final = 8
-"""The release of Confluent from which on a subject's rule can be taken away alone."""
+"""The first Confluent release that can clear a subject's compatibility level without its other config."""
 Beside = Mapping[str, Any]
 _CONTEXT: Final = re.compile(r":[^:]*:")
 _OF_TOPIC: Final = re.compile(r"(?:.*:)?([\w.-]+)-(?:key|value|[\w.]+\.[A-Z]\w*)", re.ASCII)
-"""The last after topic and record, as `orders-shop.Order`: no record has a name with a hyphen."""
+"""Matches subjects named after a topic. The last form is topic and record, as in `orders-shop.Order`, which
+works because record names contain no hyphen.
+"""
 
 
 class RegistryFailed(AdapterError):
-    """The registry did not answer, or not with what was asked for."""
+    """Raised when the registry does not respond, or sends an unexpected response."""
 
 
 class RegistryDeclined(RegistryFailed):
-    """The registry answered with an error."""
+    """Raised when the registry responds with an error."""
 
 
 class NotInRegistry(RequestError):
-    """The registry answered, and does not have what was named."""
+    """Raised when the registry does not have the requested subject, version or schema."""
 
     def __init__(self, sentence: str) -> None:
         super().__init__(404, "NOT_IN_REGISTRY", sentence)
 
 
 class SubjectVersion(NamedTuple):
-    """Where a schema stands."""
+    """A subject name and version number, which locate a schema in the registry."""
 
     subject: str
     number: int
@@ -73,7 +75,7 @@ class SubjectVersion(NamedTuple):
 
 @frozen
 class SchemaReference:
-    """Another schema that a schema refers to by this name."""
+    """A named reference from one schema to a version of another subject."""
 
     name: str
     subject: str
@@ -82,7 +84,7 @@ class SchemaReference:
 
 @frozen
 class Version:
-    """One schema of a subject; `kind` is AVRO, JSON or PROTOBUF, `text` as it was registered."""
+    """One registered version of a subject. `kind` is AVRO, JSON or PROTOBUF, and `text` is the schema as registered."""
 
     subject: str
     number: int
@@ -91,11 +93,13 @@ class Version:
     text: str
     uses: tuple[SchemaReference, ...] = ()
     beside: Beside = field(default_factory=dict, hash=False)
-    """What the next version takes over from it, and what counts when registries compare schemas."""
+    """The version's metadata and rule set, which the next version inherits and which affect how registries
+    compare schemas.
+    """
 
     @property
     def laid_out(self) -> str:
-        """The text for people: indented where it is JSON, with the digits that its numbers have."""
+        """Return the schema formatted for display. JSON is indented, and its numbers keep their exact digits."""
         if self.kind != PROTOBUF:
             with contextlib.suppress(ValueError, RecursionError):
                 return "\n".join(json_text.laid_out(exact_text(last_of_each(self.text))))
@@ -104,16 +108,23 @@ class Version:
 
 @frozen
 class SchemaSubject:
+    """A registry subject with its version numbers, compatibility level and latest version."""
+
     name: str
     versions: tuple[int, ...]
     rule: str | None
-    """As BACKWARD: the subject's own, else that of the registry. None: the registry does not tell."""
+    """The subject's own or else the global compatibility level, such as BACKWARD, or None if the registry does
+    not report it.
+    """
     newest: Version
 
 
 @frozen
 class SchemaVerdict:
-    """Whether a schema may follow a version; registries before Confluent 6.1, and others, give no reasons."""
+    """The registry's response to a compatibility check.
+
+    Confluent before 6.1 and other registries give no reasons.
+    """
 
     is_compatible: bool
     reasons: tuple[str, ...] = ()
@@ -155,26 +166,35 @@ def possible_topics(subject: str) -> tuple[str, ...]:
 
 
 class SubjectRegistry:
-    """Raises Failed, and Absent for what the registry does not have."""
+    """A blocking client for a Schema Registry's subjects, versions and compatibility levels.
+
+    Its methods raise `Failed` if a request fails, and `Absent` if the registry does not have the requested
+    item.
+    """
 
     def __init__(
         self, url: str, timeout_s: float, via: Route | None = None, tls: TlsSettings | None = None
     ) -> None:
-        """As `RegistryClient`."""
+        """Create a client. The arguments are the same as for `RegistryClient`."""
         self._client = RegistryClient(url, timeout_s, via, tls)
         self.url = self._client.url
         self.is_apicurio = "/ccompat/" in self.url
-        """There a subject without its own rule reports NONE, and loses its rule when set to NONE; and an invalid
-        schema may follow any version, until it is registered."""
+        """Whether the registry is Apicurio. There, a subject without its own level reports NONE, setting NONE
+        clears the level, and an invalid schema passes every compatibility check until it is registered.
+        """
         self.deletes_for_good_only = "/ccompat/v6" in self.url
-        """Its older interface: nothing is left of a schema that is deleted, not even by its id."""
+        """Whether this is Apicurio's older API, where a deleted schema cannot be fetched even by ID."""
 
     def names(self) -> tuple[str, ...]:
-        """Of all subjects, sorted."""
+        """Return the names of all subjects, sorted."""
         return tuple(sorted(map(str, _list(self._client.ask("the list of subjects", "/subjects")))))
 
     def subject(self, name: str, general_rule: str | None = None) -> SchemaSubject:
-        """Two questions for one with a single version, where the rule of the registry is known."""
+        """Fetch a subject's version numbers, compatibility level and latest version.
+
+        This takes only two requests if the subject has one version and the global level is passed as
+        `general_rule`.
+        """
         newest = self.version(name)
         numbers = (1,) if newest.number == 1 else self.numbers(name)
         try:
@@ -184,13 +204,13 @@ class SubjectRegistry:
         return SchemaSubject(name, numbers, rule, newest)
 
     def numbers(self, name: str, *, with_deleted: bool = False) -> tuple[int, ...]:
-        """Of its versions; some may be missing in between."""
+        """Return the subject's version numbers in ascending order. There may be gaps."""
         query = _EVEN_DELETED if with_deleted else ()
         found = _list(self._client.ask(f"subject {name}", f"{_path(name)}/versions", query))
         return tuple(sorted(number for number in found if isinstance(number, int)))
 
     def version(self, name: str, number: int | None = None) -> Version:
-        """The newest one without a number."""
+        """Fetch a version of a subject, or the latest version if `number` is None."""
         what = f"subject {name}" if number is None else f"version {number} of {name}"
         answer = self._client.ask_object(what, f"{_path(name)}/versions/{number or 'latest'}")
         try:
@@ -203,19 +223,22 @@ class SubjectRegistry:
             raise Failed("the registry's response contains no schema") from None
 
     def rule(self, name: str, general_rule: str | None = None) -> str:
-        """The one in force."""
+        """Return the subject's own compatibility level, or the global level if it has none."""
         own = self._own_rule(name, (("defaultToGlobal", "true"),))
         return own or general_rule or self.general_rule()
 
     def own_rule(self, name: str) -> str | None:
-        """None: that of the registry counts."""
+        """Return the compatibility level set on the subject, or None if it inherits the global level."""
         return self._own_rule(name)
 
     def general_rule(self) -> str:
+        """Return the registry's global compatibility level."""
         return self._rule("/config") or NO_RULE
 
     def set_rule(self, name: str | None, rule: str | None) -> None:
-        """Without a name that of the registry; without a rule the subject loses its own."""
+        """Set a subject's compatibility level, or the global level if `name` is None. A `rule` of None clears
+        the level.
+        """
         path = "/config" if name is None else f"/config/{quote(name, safe='')}"
         if rule is None and not self.is_apicurio:
             if name is not None and self.beside_rule(name):
@@ -228,7 +251,7 @@ class SubjectRegistry:
             )
 
     def beside_rule(self, name: str) -> tuple[str, ...]:
-        """What else is set for a subject: deleting its rule deletes all of it."""
+        """Return the subject's config keys other than the compatibility level. Deleting the config removes them too."""
         try:
             answer = self._client.ask_object("the compatibility level", f"/config/{quote(name, safe='')}")
         except Absent:
@@ -236,7 +259,7 @@ class SubjectRegistry:
         return tuple(sorted(key for key, value in answer.items() if key not in _RULE and value is not None))
 
     def resets_rules(self) -> bool:
-        """Whether it can take the rule of a subject away and leave the rest."""
+        """Return whether the registry can clear a subject's compatibility level while keeping its other config."""
         try:
             told = self._client.ask_object("the registry's version", "/v1/metadata/version").get("version")
         except (Absent, Declined):
@@ -254,10 +277,10 @@ class SubjectRegistry:
         *,
         beside: Beside | None = None,
     ) -> SchemaVerdict:
-        """Whether this schema may follow that version; without a number the newest, if there is one.
+        """Ask the registry whether a schema is compatible with version `number`, or with the latest version if None.
 
-        `beside`: of the newest version. Registration takes it over, this question does not, and what is compared with
-        what may depend on it.
+        Pass the latest version's metadata and rule set as `beside`. Registration inherits them but this request
+        does not, and they can affect which versions are compared.
         """
         path = f"/compatibility{_path(name)}/versions/{number or 'latest'}"
         what = f"subject {name}" if number is None else str(SubjectVersion(name, number))
@@ -275,7 +298,10 @@ class SubjectRegistry:
         *,
         beside: Beside | None = None,
     ) -> int | None:
-        """The version that is this schema; `beside`: of the newest, which it would take over."""
+        """Return the number of the subject's version that has this schema, or None if it is not registered.
+
+        `beside` is the latest version's metadata and rule set, which the schema would inherit.
+        """
         try:
             sent = _sent(text, kind, uses, beside)
             answer = self._client.ask_object("this schema", _path(name), sent=sent)
@@ -284,13 +310,15 @@ class SubjectRegistry:
         return int(answer.get("version", 0)) or None
 
     def register(self, name: str, text: str, kind: str, uses: Sequence[SchemaReference] = ()) -> int | None:
-        """The id that it got, where the registry tells it."""
+        """Register a schema under a subject and return its ID, or None if the registry does not report it."""
         answer = self._client.ask("a reference", f"{_path(name)}/versions", sent=_sent(text, kind, uses))
         found = answer.get("id") if isinstance(answer, dict) else None
         return found if isinstance(found, int) else None
 
     def number_of(self, name: str, schema: int) -> int | None:
-        """The newest version of a subject that has this id; None also where the registry does not tell."""
+        """Return the subject's latest version number with this schema ID, or None if there is none or it is not
+        reported.
+        """
         try:
             places = self._places(schema, name)
         except (Absent, Declined):
@@ -298,13 +326,17 @@ class SubjectRegistry:
         return max((place.number for place in places if place.subject == name), default=None)
 
     def delete(self, name: str, number: int | None = None, *, for_good: bool = False) -> tuple[int, ...]:
-        """All versions without a number. For good only what was deleted before. Tells which are gone, if it does."""
+        """Delete one version, or all versions if `number` is None, and return the deleted numbers if they are
+        reported.
+
+        `for_good` deletes permanently, which only works after a soft delete.
+        """
         path = _path(name) if number is None else f"{_path(name)}/versions/{number}"
         gone = self._client.ask(f"subject {name}", path, _FOR_GOOD if for_good else (), method="DELETE")
         return tuple(each for each in gone if isinstance(each, int)) if isinstance(gone, list) else ()
 
     def referring(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
-        """The versions that refer to this one. NoSuchPath before Confluent 5.5."""
+        """Return the versions that reference this one. Raises `NoSuchPath` before Confluent 5.5."""
         path = f"{_path(version.subject)}/versions/{version.number}/referencedby"
         ids = _list(self._client.ask(str(version), path))
         context = _CONTEXT.match(version.subject)
@@ -312,7 +344,10 @@ class SubjectRegistry:
         return tuple(sorted({place for each in ids for place in self._places(each, beside)}))
 
     def places(self, schema: SchemaId, topic: str) -> tuple[SubjectVersion, ...]:
-        """Where a schema stands. A registry that cannot be asked that is asked for the subjects of the topic."""
+        """Return the subject versions that have this schema ID.
+
+        If the registry does not support that lookup, the topic's key and value subjects are searched instead.
+        """
         names = (f"{topic}-value", f"{topic}-key")
         if not isinstance(schema, UUID):
             with contextlib.suppress(NoSuchPath):
@@ -326,7 +361,9 @@ class SubjectRegistry:
         return tuple(SubjectVersion(name, number) for name, number in found if number is not None)
 
     def _places_for(self, schema: int, topic: str, names: Sequence[str]) -> tuple[SubjectVersion, ...]:
-        """In the context where the topic has its subjects; in that of the address where it has none by these names."""
+        """Look up a schema ID in the context of the topic's subjects, falling back to the context of the
+        registry URL.
+        """
         for name in names:
             with contextlib.suppress(Absent):
                 found = self._places(schema, name)
@@ -335,13 +372,17 @@ class SubjectRegistry:
         return self._places(schema)
 
     def _places(self, schema: object, beside: str = "") -> tuple[SubjectVersion, ...]:
-        """`beside`: a subject or a context (`:.eu:`), since each context has ids of its own."""
+        """Return the subject versions that have this schema ID.
+
+        `scope` is a subject or a context such as `:.eu:`, because each context has its own IDs.
+        """
         query = (("subject", beside),) if beside else ()
         found = _list(self._client.ask(f"schema {schema}", f"/schemas/ids/{schema}/versions", query))
         places = (each for each in found if isinstance(each, dict))
         return tuple(SubjectVersion(str(each.get("subject")), int(each.get("version", 0))) for each in places)
 
     def _own_rule(self, name: str, query: Query = ()) -> str | None:
+        """Fetch the compatibility level from a subject's config, or return None if it has none."""
         try:
             found = self._rule(f"/config/{quote(name, safe='')}", query)
         except Absent:
@@ -349,13 +390,17 @@ class SubjectRegistry:
         return None if found == NO_RULE and self.is_apicurio else found
 
     def _rule(self, path: str, query: Query = ()) -> str | None:
+        """Fetch the compatibility level from a config endpoint, or return None if the response has none."""
         answer = self._client.ask_object("the compatibility level", path, query)
         found = answer.get("compatibilityLevel") or answer.get("compatibility")
         return None if found is None else str(found)
 
 
 async def in_thread(ask: Callable[[], T]) -> T:
-    """The answer; RegistryFailed, NotInRegistry, ConnectionBroke. One that hangs holds up only who waits here."""
+    """Run a blocking registry call in its own thread, so that a hung call delays only its caller.
+
+    Raises `RegistryFailed`, `NotInRegistry` or `ConnectionBroke` if the call fails.
+    """
     outcome = await daemon_thread.start(ask, "ask the schema registry")
     if isinstance(outcome, Absent):
         raise NotInRegistry(str(outcome))
@@ -372,7 +417,7 @@ async def in_thread(ask: Callable[[], T]) -> T:
 def _sent(
     text: str, kind: str, uses: Sequence[SchemaReference], beside: Beside | None = None
 ) -> dict[str, Any]:
-    """Registries of old know only Avro, and refuse fields that they do not know."""
+    """Build the JSON body for a schema request, omitting default fields because old Avro-only registries reject them."""
     sent: dict[str, Any] = {"schema": text, **(beside or {})}
     if kind != "AVRO":
         sent["schemaType"] = kind
@@ -384,6 +429,7 @@ def _sent(
 
 
 def _uses_of(answer: dict[str, Any]) -> tuple[SchemaReference, ...]:
+    """Return the schema references listed in a registry response."""
     return tuple(
         SchemaReference(str(use["name"]), str(use["subject"]), int(use["version"]))
         for use in answer.get("references") or ()
@@ -395,6 +441,7 @@ def _path(name: str) -> str:
 
 
 def _list(answer: object) -> list[object]:
+    """Return the response if it is a list, and raise `Failed` otherwise."""
     if not isinstance(answer, list):
         raise Failed("the registry's response is not a list")
     return answer
