@@ -21,7 +21,7 @@ from ktui.adapters.connectors.topic_pattern import topic_pattern
 
 REBALANCING: Final = "REBALANCING"
 NO_SUCH_CLASS: Final = "Failed to find any class"
-_CLASSES: Final = ", available "
+_CLASS_LIST_MARKER: Final = ", available "
 """The text that introduces the worker's long list of installed classes in a "class not found" error."""
 
 
@@ -33,35 +33,35 @@ def connector_in(
     Raises LookupError, TypeError or a similar error if a response is malformed.
     """
     config = hidden(info["config"], declared)
-    own = status["connector"]
+    connector_status = status["connector"]
 
     @cache  # Tasks usually fail with the same long trace.
-    def shown(trace: str) -> str:
+    def mask_trace(trace: str) -> str:
         return without_secrets(trace, config)
 
-    def trace_of(told: Mapping[str, Any]) -> str | None:
-        return shown(str(told["trace"])) if told.get("trace") else None
+    def extract_trace(entry: Mapping[str, Any]) -> str | None:
+        return mask_trace(str(entry["trace"])) if entry.get("trace") else None
 
     name = str(status["name"])
     kind = str(status.get("type") or info.get("type") or "unknown")
-    topics, pattern = _topics(info["config"])
+    topics, pattern = _configured_topics(info["config"])
     return Connector(
         name=name,
         kind=kind,
-        state=str(own["state"]),
-        worker=str(own["worker_id"]),
+        state=str(connector_status["state"]),
+        worker=str(connector_status["worker_id"]),
         tasks=tuple(
-            Task(int(task["id"]), str(task["state"]), str(task["worker_id"]), trace_of(task))
+            Task(int(task["id"]), str(task["state"]), str(task["worker_id"]), extract_trace(task))
             for task in status["tasks"]
         ),
-        class_name=(_text(info["config"], "connector.class") or "").rpartition(".")[2],
+        class_name=(_first_setting(info["config"], "connector.class") or "").rpartition(".")[2],
         topics=topics,
         pattern=pattern,
-        dead_letters=_text(info["config"], "errors.deadletterqueue.topic.name"),
-        group=(_text(info["config"], "consumer.override.group.id") or f"connect-{name}")
+        dead_letters=_first_setting(info["config"], "errors.deadletterqueue.topic.name"),
+        group=(_first_setting(info["config"], "consumer.override.group.id") or f"connect-{name}")
         if kind == SINK
         else None,
-        trace=trace_of(own),
+        trace=extract_trace(connector_status),
         config=config,
         connect=connect,
     )
@@ -77,27 +77,31 @@ def without_class(name: str, said: str, connect: str) -> Connector:
     )
 
 
-def _topics(config: Mapping[str, Any]) -> tuple[tuple[str, ...], str | None]:
+def _configured_topics(config: Mapping[str, Any]) -> tuple[tuple[str, ...], str | None]:
     """Return the topics that a connector's config names, and a regex if it uses a pattern or prefix instead."""
-    if named := _text(config, "topics", "topic", "kafka.topic"):
-        return tuple(part.strip() for part in named.split(",")), None
-    if pattern := _text(config, "topics.regex"):
+    if names := _first_setting(config, "topics", "topic", "kafka.topic"):
+        return tuple(part.strip() for part in names.split(",")), None
+    if pattern := _first_setting(config, "topics.regex"):
         return (pattern,), None if topic_pattern(pattern) is None else pattern
-    if start := _text(config, "topic.prefix"):
+    if prefix := _first_setting(config, "topic.prefix"):
         # Debezium adds a dot after the prefix, so `shop` covers shop.public.orders but not shopping.
-        rest = r"(\..*)?" if (_text(config, "connector.class") or "").startswith("io.debezium.") else ".*"
-        return (f"{start}*",), re.escape(start) + rest
+        suffix = (
+            r"(\..*)?"
+            if (_first_setting(config, "connector.class") or "").startswith("io.debezium.")
+            else ".*"
+        )
+        return (f"{prefix}*",), re.escape(prefix) + suffix
     return (), None
 
 
-def _text(config: Mapping[str, Any], *names: str) -> str | None:
+def _first_setting(config: Mapping[str, Any], *names: str) -> str | None:
     """Return the value of the first named config that is set, or None."""
     return next((str(config[name]) for name in names if config.get(name)), None)
 
 
 def refusal(url: str, code: int, body: bytes) -> AdapterError:
     """Return the exception that corresponds to a worker's HTTP error response."""
-    words = _words(body)
+    detail = _error_detail(body)
     match code:
         case 401:
             text = (
@@ -106,11 +110,11 @@ def refusal(url: str, code: int, body: bytes) -> AdapterError:
             )
             return AuthorizationError(code, "UNAUTHORIZED", text)
         case 403:
-            return AuthorizationError(code, "FORBIDDEN", f"{url} denied the request{words}")
+            return AuthorizationError(code, "FORBIDDEN", f"{url} denied the request{detail}")
         case 404:
-            return RequestError(code, "NOT_FOUND", f"{url} could not find the resource{words}")
+            return RequestError(code, "NOT_FOUND", f"{url} could not find the resource{detail}")
         case 409 if b"already exists" in body:
-            return RequestError(code, "ALREADY_EXISTS", f"{url} reports that it already exists{words}")
+            return RequestError(code, "ALREADY_EXISTS", f"{url} reports that it already exists{detail}")
         case 409 | 500 if code == 409 or b"rebalance is expected" in body:
             text = f"The workers at {url} are rebalancing; try again in a few seconds."
             return RequestError(code, REBALANCING, text)
@@ -121,16 +125,18 @@ def refusal(url: str, code: int, body: bytes) -> AdapterError:
                 f"{url} cannot reach the leader worker, which handles this request; try again after a new leader "
                 "is elected"
             )
-            return ConnectionBroke(text + words)
+            return ConnectionBroke(text + detail)
         case _ if 300 <= code < 400:
             return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
-    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{words}")
+    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{detail}")
 
 
-def _words(body: bytes) -> str:
+def _error_detail(body: bytes) -> str:
     """Return the message in a worker's error response as a sentence ending: `: message.`, or just `.` without one."""
     try:
-        words = " ".join(str(json.loads(body)["message"]).split()).partition(_CLASSES)[0].rstrip(".")
+        message = (
+            " ".join(str(json.loads(body)["message"]).split()).partition(_CLASS_LIST_MARKER)[0].rstrip(".")
+        )
     except (ValueError, LookupError, TypeError, RecursionError):
-        words = ""
-    return f": {words}." if words else "."
+        message = ""
+    return f": {message}." if message else "."

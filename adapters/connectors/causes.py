@@ -17,19 +17,19 @@ def cause_of(trace: str | None) -> str | None:
     """
     lines = (trace or "").strip().splitlines()
     causes = [line.strip().removeprefix(_CAUSED_BY) for line in lines if line.startswith(_CAUSED_BY)]
-    told = [*lines[:1], *causes]
-    parts = [_parts(line) for line in told]
-    for place, (name, words) in reversed(list(enumerate(parts))):
-        if not words:
+    exception_lines = [*lines[:1], *causes]
+    parts = [_split_exception_line(line) for line in exception_lines]
+    for index, (name, message) in reversed(list(enumerate(parts))):
+        if not message:
             continue
-        around = next((said for _, said in reversed(parts[:place]) if " " in said), None)
-        if " " not in words and around is not None:
-            words = around if words in around else f"{around.rstrip(':. ')}: {words}"
-        return f"{words} ({name})" if name else words
+        outer = next((text for _, text in reversed(parts[:index]) if " " in text), None)
+        if " " not in message and outer is not None:
+            message = outer if message in outer else f"{outer.rstrip(':. ')}: {message}"
+        return f"{message} ({name})" if name else message
     return parts[-1][0] if parts else None
 
 
-def _parts(line: str) -> tuple[str, str]:
+def _split_exception_line(line: str) -> tuple[str, str]:
     """Split a trace line into the last of its leading exception classes, without the package, and the message."""
     name = ""
     while found := _CLASS.match(line):

@@ -38,14 +38,14 @@ def workers_of(target: ConnectionConfig) -> tuple[Worker, ...]:
     if not target.connect:
         raise ConfigError(NO_ADDRESS)
     tls = target.trust(*(address.url for address in target.connect))
-    needs_words = target.connect_is_typed or len(target.connect) > 1
+    needs_option = target.connect_is_typed or len(target.connect) > 1
     return tuple(
         Worker(
             address,
             timeout_s=target.timeout_s,
             via=target.via,
             tls=tls,
-            words=("--kafka-connect", address.url) if needs_words else (),
+            words=("--kafka-connect", address.url) if needs_option else (),
         )
         for address in target.connect
     )
@@ -56,12 +56,12 @@ async def ask_all(workers: Sequence[Worker]) -> ConnectorsAnswer:
 
     Raises the first worker's error if no worker responds.
     """
-    answers = await _answers(workers, Worker.connectors)
-    silent = [(worker, said) for worker, said in answers if isinstance(said, AdapterError)]
-    if len(silent) == len(workers):
-        raise silent[0][1]
-    told = each_cluster_once(said for _, said in answers if not isinstance(said, AdapterError))
-    return ConnectorsAnswer(told_apart(tuple(chain.from_iterable(told))), tuple(silent))
+    results = await _query_workers(workers, Worker.connectors)
+    failed = [(worker, result) for worker, result in results if isinstance(result, AdapterError)]
+    if len(failed) == len(workers):
+        raise failed[0][1]
+    listings = each_cluster_once(result for _, result in results if not isinstance(result, AdapterError))
+    return ConnectorsAnswer(told_apart(tuple(chain.from_iterable(listings))), tuple(failed))
 
 
 async def worker_with(
@@ -73,43 +73,45 @@ async def worker_with(
     """
     if len(workers) == 1:
         return workers[0]
-    answers = await _answers(workers, partial(Worker.connector, name=name))
-    having = [worker for worker, said in answers if not isinstance(said, AdapterError)]
-    if len(having) == 1 or (having and await _are_one_cluster(having)):
-        for worker, said in answers:
-            if isinstance(said, AdapterError) and not _is_absent(said):
-                tells(f"cannot check whether {worker.url} also has a connector named {name}: {said}")
-        return having[0]
-    if having:
-        urls = " and at ".join(worker.url for worker in having)
+    results = await _query_workers(workers, partial(Worker.connector, name=name))
+    owners = [worker for worker, result in results if not isinstance(result, AdapterError)]
+    if len(owners) == 1 or (owners and await _are_same_cluster(owners)):
+        for worker, result in results:
+            if isinstance(result, AdapterError) and not _is_not_found(result):
+                tells(f"cannot check whether {worker.url} also has a connector named {name}: {result}")
+        return owners[0]
+    if owners:
+        urls = " and at ".join(worker.url for worker in owners)
         raise RequestError(
             0, "NOT_ONE", f"Connector {name} exists at {urls}. Choose one with --kafka-connect."
         )
-    for _, said in answers:
-        if isinstance(said, AdapterError) and not _is_absent(said):
-            raise said
-    raise RequestError(NOT_FOUND, "NOT_FOUND", f"There is no connector {name} at {_either(workers)}.")
+    for _, result in results:
+        if isinstance(result, AdapterError) and not _is_not_found(result):
+            raise result
+    raise RequestError(
+        NOT_FOUND, "NOT_FOUND", f"There is no connector {name} at {_format_url_choices(workers)}."
+    )
 
 
-async def _are_one_cluster(workers: Sequence[Worker]) -> bool:
+async def _are_same_cluster(workers: Sequence[Worker]) -> bool:
     """Return whether all workers respond and list the connectors of the same Connect cluster."""
-    answers = [said for _, said in await _answers(workers, Worker.connectors)]
-    told = [said for said in answers if not isinstance(said, AdapterError)]
-    return len(told) == len(workers) and len(each_cluster_once(told)) == 1
+    results = [result for _, result in await _query_workers(workers, Worker.connectors)]
+    listings = [result for result in results if not isinstance(result, AdapterError)]
+    return len(listings) == len(workers) and len(each_cluster_once(listings)) == 1
 
 
 def only_one(workers: Sequence[Worker]) -> Worker:
     """Return the only worker, for a connector that does not exist yet. Raises ConfigError if there are several."""
     if len(workers) > 1:
         raise ConfigError(
-            f"Several Connect clusters are configured. Choose one with --kafka-connect: {_either(workers)}."
+            f"Several Connect clusters are configured. Choose one with --kafka-connect: {_format_url_choices(workers)}."
         )
     return workers[0]
 
 
 async def worker_for_new(workers: Sequence[Worker]) -> Worker:
     """Return the worker on which to create a connector. Raises ConfigError unless all workers belong to one cluster."""
-    return workers[0] if len(workers) > 1 and await _are_one_cluster(workers) else only_one(workers)
+    return workers[0] if len(workers) > 1 and await _are_same_cluster(workers) else only_one(workers)
 
 
 def worker_at(target: ConnectionConfig, url: str | None) -> Worker:
@@ -121,46 +123,46 @@ def worker_at(target: ConnectionConfig, url: str | None) -> Worker:
     return next((worker for worker in workers if worker.url == url), workers[0])
 
 
-def _is_absent(said: AdapterError) -> bool:
-    return isinstance(said, RequestError) and said.code == NOT_FOUND
+def _is_not_found(result: AdapterError) -> bool:
+    return isinstance(result, RequestError) and result.code == NOT_FOUND
 
 
-def _either(workers: Sequence[Worker]) -> str:
+def _format_url_choices(workers: Sequence[Worker]) -> str:
     """Join the workers' URLs with "or"."""
     return " or ".join(worker.url for worker in workers)
 
 
-async def _answers(
-    workers: Sequence[Worker], ask: Callable[[Worker], Coroutine[Any, Any, T]]
+async def _query_workers(
+    workers: Sequence[Worker], request: Callable[[Worker], Coroutine[Any, Any, T]]
 ) -> list[tuple[Worker, T | AdapterError]]:
     """Send a request to all workers concurrently and return each one's result or error.
 
     A worker that is still pending `LATE_S` after the first successful response gets a NoResponseError.
     """
 
-    async def told(worker: Worker) -> T | AdapterError:
+    async def result_or_error(worker: Worker) -> T | AdapterError:
         try:
-            return await ask(worker)
+            return await request(worker)
         except AdapterError as error:
             return error
 
-    asked = [asyncio.create_task(told(worker)) for worker in workers]
-    waiting: set[asyncio.Task[T | AdapterError]] = set(asked)
-    while waiting and all(isinstance(task.result(), AdapterError) for task in asked if task.done()):
+    tasks = [asyncio.create_task(result_or_error(worker)) for worker in workers]
+    waiting: set[asyncio.Task[T | AdapterError]] = set(tasks)
+    while waiting and all(isinstance(task.result(), AdapterError) for task in tasks if task.done()):
         _, waiting = await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
     if waiting:
         await asyncio.wait(waiting, timeout=LATE_S)
-    answers: list[tuple[Worker, T | AdapterError]] = []
-    for worker, task in zip(workers, asked, strict=True):
+    results: list[tuple[Worker, T | AdapterError]] = []
+    for worker, task in zip(workers, tasks, strict=True):
         if task.done():
-            answers.append((worker, task.result()))
+            results.append((worker, task.result()))
         else:
             task.cancel()
-            late = NoResponseError(
+            timeout_error = NoResponseError(
                 f"{worker.url} did not respond within {LATE_S:g} s of the first worker's response"
             )
-            answers.append((worker, late))
-    return answers
+            results.append((worker, timeout_error))
+    return results
 
 
 __getattr__ = old_names_of(__name__)

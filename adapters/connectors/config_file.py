@@ -37,21 +37,21 @@ def read_initial_state(path: str | Path) -> str | None:
 
     Workers from 3.7 on accept this field next to `config` when a connector is created.
     """
-    if not _is_json(path):
+    if not _is_json_file(path):
         return None
     document = read_json(path)
-    told = document.get(_INITIAL_STATE) if isinstance(document, dict) and "config" in document else None
-    if told is None:
+    value = document.get(_INITIAL_STATE) if isinstance(document, dict) and "config" in document else None
+    if value is None:
         return None
-    state = str(told).upper()
+    state = str(value).upper()
     if state not in INITIAL_STATES:
-        raise ConfigError(f"{path}: {_INITIAL_STATE} must be {' or '.join(INITIAL_STATES)}, not {told}.")
+        raise ConfigError(f"{path}: {_INITIAL_STATE} must be {' or '.join(INITIAL_STATES)}, not {value}.")
     return state
 
 
 def read_settings(path: str | Path) -> Values:
     """Read a possibly partial connector config from a file, omitting the name. Raises ConfigError if it is invalid."""
-    if _is_json(path):
+    if _is_json_file(path):
         found = settings_of_json(read_text(path), path)
     else:
         found = {name: entry.value for name, entry in read_properties(path).items()}
@@ -62,7 +62,7 @@ def read_settings(path: str | Path) -> Values:
     return {name: Secret(value) for name, value in found.items() if name != "name"}
 
 
-def _is_json(path: str | Path) -> bool:
+def _is_json_file(path: str | Path) -> bool:
     """Return whether the file holds JSON instead of properties. Raises ConfigError if a comment or fence
     precedes the JSON.
     """

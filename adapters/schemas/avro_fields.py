@@ -19,10 +19,10 @@ def avro_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field]]:
                 yield from avro_fields(branch, branch_path(schema, branch, path))
         case {"type": "record" | "error", "fields": fields}:
             for field in fields:
-                inner = f"{path}.{field['name']}" if path else str(field["name"])
+                field_path = f"{path}.{field['name']}" if path else str(field["name"])
                 default = default_text(field["default"]) if "default" in field else None
-                yield inner, Field(type_text(field["type"]), default)
-                yield from avro_fields(field["type"], inner)
+                yield field_path, Field(type_text(field["type"]), default)
+                yield from avro_fields(field["type"], field_path)
         case {"type": "array", "items": items}:
             yield from avro_fields(items, f"{path}[]")
         case {"type": "map", "values": values}:
@@ -38,7 +38,9 @@ def branch_path(union: list[Any], branch: Any, path: str) -> str:
     >>> branch_path(["null", card, iban], card, "paid_by"), branch_path(["null", card], card, "paid_by")
     ('paid_by(Card)', 'paid_by')
     """
-    records = [each for each in union if isinstance(each, dict) and each.get("type") in ("record", "error")]
+    records = [
+        member for member in union if isinstance(member, dict) and member.get("type") in ("record", "error")
+    ]
     if len(records) < 2 or branch not in records:
         return path
     return f"{path}({str(branch['name']).rpartition('.')[2]})"

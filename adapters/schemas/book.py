@@ -58,7 +58,7 @@ class ShownSubjects:
     met: Collection[Met] = ()
 
 
-class _Question(NamedTuple):
+class _Request(NamedTuple):
     """A registry call whose result is saved in `store` under `key`."""
 
     store: dict[Any, Any]
@@ -93,80 +93,84 @@ class SubjectCache:
         self._changed = changed
         self._clock = clock
         self._wall = wall
-        self._general_rule: str | None = None
-        self._names_at: float | None = None
-        self._asked_at: dict[Hashable, float] = {}
-        self._wish = ShownSubjects()
+        self._global_level: str | None = None
+        self._names_requested_at: float | None = None
+        self._requested_at: dict[Hashable, float] = {}
+        self._visible = ShownSubjects()
         self._tasks: set[asyncio.Task[None]] = set()
 
     def look_at(self, wish: ShownSubjects) -> None:
         """Set the visible subjects, replacing the previous ones, and fetch any data that is missing or stale."""
         now = self._clock()
-        if self._names_at is None or now - self._names_at >= (RETRY_S if self.error else PERIOD_S):
-            self._names_at = now
-            self._start(self._ask_names())
-        self._wish = wish
-        self._go_on()
+        if self._names_requested_at is None or now - self._names_requested_at >= (
+            RETRY_S if self.error else PERIOD_S
+        ):
+            self._names_requested_at = now
+            self._start_task(self._fetch_names())
+        self._visible = wish
+        self._start_due_requests()
 
     def make_stale(self) -> None:
         """Mark all data as stale, so that it is fetched again the next time it is visible."""
-        self._names_at = None
-        self._asked_at.clear()
+        self._names_requested_at = None
+        self._requested_at.clear()
 
     def page_wanted(self) -> SubjectVersion | None:
         """Return the selected subject version, or None if nothing is selected or the subject is not loaded yet."""
-        wish = self._wish
-        subject = self.subjects.get(wish.selected or "")
+        visible = self._visible
+        subject = self.subjects.get(visible.selected or "")
         if subject is None:
             return None
-        return SubjectVersion(subject.name, wish.number or subject.newest.number)
+        return SubjectVersion(subject.name, visible.number or subject.newest.number)
 
-    def _go_on(self) -> None:
+    def _start_due_requests(self) -> None:
         """Start the requests that are due, up to the concurrency limit."""
-        for question in self._due():
+        for request in self._due_requests():
             if len(self._tasks) >= AT_ONCE:
                 return
-            self._asked_at[question.key] = self._clock()
-            self._start(self._answer(question))
+            self._requested_at[request.key] = self._clock()
+            self._start_task(self._run_request(request))
 
-    def _due(self) -> Iterator[_Question]:
+    def _due_requests(self) -> Iterator[_Request]:
         """Yield the requests for visible data that is missing or stale, starting with the selected subject."""
         now = self._clock()
-        for question in self._questions():
-            asked_at = self._asked_at.get(question.key)
-            if asked_at is None or now - asked_at >= PERIOD_S:
-                yield question
+        for request in self._visible_requests():
+            requested_at = self._requested_at.get(request.key)
+            if requested_at is None or now - requested_at >= PERIOD_S:
+                yield request
 
-    def _questions(self) -> Iterator[_Question]:
+    def _visible_requests(self) -> Iterator[_Request]:
         """Yield a request for each visible subject, the selected version, and each unresolved schema ID."""
-        registry, wish = self._registry, self._wish
-        first = () if wish.selected is None else (wish.selected,)
-        for name in dict.fromkeys((*first, *wish.names)):
-            yield _Question(self.subjects, name, partial(registry.subject, name, self._general_rule))
-            page = self.page_wanted() if name == wish.selected else None
+        registry, visible = self._registry, self._visible
+        first = () if visible.selected is None else (visible.selected,)
+        for name in dict.fromkeys((*first, *visible.names)):
+            yield _Request(self.subjects, name, partial(registry.subject, name, self._global_level))
+            page = self.page_wanted() if name == visible.selected else None
             if page is not None:
-                known = self.pages.get(page)
-                yield _Question(
-                    self.pages, page, partial(_read_page, registry, page, self.subjects[name], known)
+                cached = self.pages.get(page)
+                yield _Request(
+                    self.pages,
+                    page,
+                    partial(_fetch_version_details, registry, page, self.subjects[name], cached),
                 )
-        for met in wish.met:
-            if met not in self.places:
-                yield _Question(self.places, met, partial(registry.places, *met))
+        for usage in visible.met:
+            if usage not in self.places:
+                yield _Request(self.places, usage, partial(registry.places, *usage))
 
-    def _start(self, work: Coroutine[object, object, None]) -> None:
+    def _start_task(self, work: Coroutine[object, object, None]) -> None:
         """Run a coroutine as a tracked background task."""
         task = asyncio.create_task(work)
         self._tasks.add(task)
-        task.add_done_callback(self._end)
+        task.add_done_callback(self._task_done)
 
-    def _end(self, task: asyncio.Task[None]) -> None:
+    def _task_done(self, task: asyncio.Task[None]) -> None:
         """Remove a finished task and, unless it was cancelled, start more requests and report the change."""
         self._tasks.discard(task)
         if not task.cancelled():
-            self._go_on()
+            self._start_due_requests()
             self._changed()
 
-    async def _ask_names(self) -> None:
+    async def _fetch_names(self) -> None:
         """Fetch the subject list and the global compatibility level, recording an error if the list fails."""
         try:
             self.names, self.error = await in_thread(self._registry.names), None
@@ -176,20 +180,20 @@ class SubjectCache:
             self.error = str(error)
             return
         with contextlib.suppress(AdapterError):  # On failure, the level is fetched with each subject.
-            self._general_rule = await in_thread(self._registry.general_rule)
+            self._global_level = await in_thread(self._registry.general_rule)
 
-    async def _answer(self, question: _Question) -> None:
+    async def _run_request(self, request: _Request) -> None:
         """Run a request and cache its result. On failure, record the error and keep the previous value."""
         try:
-            question.store[question.key] = await in_thread(question.ask)
+            request.store[request.key] = await in_thread(request.ask)
         except AdapterError as error:
-            self.problems[question.key] = str(error)
+            self.problems[request.key] = str(error)
         else:
-            self.problems.pop(question.key, None)
+            self.problems.pop(request.key, None)
 
 
-def _read_page(
-    registry: SubjectRegistry, wanted: SubjectVersion, subject: SchemaSubject, known: SchemaPage | None
+def _fetch_version_details(
+    registry: SubjectRegistry, wanted: SubjectVersion, subject: SchemaSubject, cached: SchemaPage | None
 ) -> SchemaPage:
     """Fetch a version, its changes since the previous version, and the versions that reference it.
 
@@ -197,7 +201,7 @@ def _read_page(
     """
     name, number = wanted
     version = subject.newest if number == subject.newest.number else registry.version(name, number)
-    before = max((each for each in subject.versions if each < number), default=None)
+    before = max((other for other in subject.versions if other < number), default=None)
     changes = None
     if before is not None:
         with contextlib.suppress(ConfigError):  # The text is still shown.
@@ -205,7 +209,7 @@ def _read_page(
     try:
         users = registry.referring(wanted)
     except Failed:
-        users = () if known is None else known.users
+        users = () if cached is None else cached.users
     return SchemaPage(version, version.laid_out, before, changes, users)
 
 

@@ -19,8 +19,8 @@ from ktui.frozen import frozen
 
 TRANSITIVE: Final = "_TRANSITIVE"
 _DESCRIPTION: Final = re.compile(r"""description\s*:\s*(['"])(.+?)\1\s*(?:,\s*additionalInfo|})""", re.DOTALL)
-_MOST_TOLD: Final = 3
-_LONGEST: Final = 300
+_MAX_LISTED_CHANGES: Final = 3
+_MAX_REASON_LENGTH: Final = 300
 
 
 @frozen
@@ -57,40 +57,45 @@ def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> Sche
     try:
         newest = registry.version(subject)
     except Absent:
-        _read_for_new_subject(registry, subject, candidate)
+        _validate_for_new_subject(registry, subject, candidate)
         return SchemaCheck(None)
-    rule = registry.rule(subject)
-    uses = newest.uses if candidate.uses is None else candidate.uses
+    level = registry.rule(subject)
+    references = newest.uses if candidate.uses is None else candidate.uses
     numbers = [newest.number]
-    if rule.endswith(TRANSITIVE):
+    if level.endswith(TRANSITIVE):
         numbers = sorted({*registry.numbers(subject), newest.number}, reverse=True)
-    for place, number in enumerate(numbers):
-        verdict = registry.verdict(subject, candidate.text, newest.kind, uses, number, beside=newest.beside)
+    for index, number in enumerate(numbers):
+        verdict = registry.verdict(
+            subject, candidate.text, newest.kind, references, number, beside=newest.beside
+        )
         if not verdict.is_compatible:
-            new = replace(newest, text=candidate.text, uses=uses)
+            new = replace(newest, text=candidate.text, uses=references)
             older = (
-                newest if one == newest.number else registry.version(subject, one) for one in numbers[place:]
+                newest if older_number == newest.number else registry.version(subject, older_number)
+                for older_number in numbers[index:]
             )
-            return SchemaCheck(rule, tuple(numbers), *_blamed(registry, rule, older, new, verdict))
+            return SchemaCheck(
+                level, tuple(numbers), *_explain_incompatibility(registry, level, older, new, verdict)
+            )
     if registry.is_apicurio:
-        _refuse_what_is_no_schema(newest.kind, candidate.text, uses)
-    return SchemaCheck(rule, tuple(numbers))
+        _validate_locally(newest.kind, candidate.text, references)
+    return SchemaCheck(level, tuple(numbers))
 
 
-def _read_for_new_subject(registry: SubjectRegistry, subject: str, candidate: Candidate) -> None:
+def _validate_for_new_subject(registry: SubjectRegistry, subject: str, candidate: Candidate) -> None:
     """Validate the first schema of a new subject, through Confluent's registry or locally for other registries."""
     if candidate.kind is None:
         return
     try:
         registry.verdict(subject, candidate.text, candidate.kind, candidate.uses or ())
-        is_read = not registry.is_apicurio
+        is_validated = not registry.is_apicurio
     except Absent:
-        is_read = False
-    if not is_read:
-        _refuse_what_is_no_schema(candidate.kind, candidate.text, candidate.uses or ())
+        is_validated = False
+    if not is_validated:
+        _validate_locally(candidate.kind, candidate.text, candidate.uses or ())
 
 
-def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReference]) -> None:
+def _validate_locally(kind: str, text: str, uses: Sequence[SchemaReference]) -> None:
     """Raise ConfigError if the text is not a valid schema of the given type."""
     fields_of(kind, text)
     if kind != "AVRO" or uses:
@@ -105,8 +110,8 @@ def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReferen
         raise ConfigError(f"the schema is not valid Avro: {error}") from None
 
 
-def _blamed(
-    registry: SubjectRegistry, rule: str, older: Iterator[Version], new: Version, verdict: SchemaVerdict
+def _explain_incompatibility(
+    registry: SubjectRegistry, level: str, older: Iterator[Version], new: Version, verdict: SchemaVerdict
 ) -> tuple[int, str]:
     """Return the number of the incompatible version and the reason.
 
@@ -114,78 +119,90 @@ def _blamed(
     registry's description or, failing that, the changed fields. `older` starts with the version that was
     checked. Later entries matter because Karapace compares with all versions, whichever one is named.
     """
-    asked = next(older)
-    for old in chain((asked,), older) if new.kind == "AVRO" else ():
-        if found := _avro_reason(registry, rule, old, new):
-            return old.number, found
-    return asked.number, _described(verdict) or _difference(asked, new) or _as_told(verdict)
+    checked = next(older)
+    for old in chain((checked,), older) if new.kind == "AVRO" else ():
+        if reason := _avro_reason(registry, level, old, new):
+            return old.number, reason
+    return checked.number, _extract_description(verdict) or _describe_field_changes(
+        checked, new
+    ) or _raw_reason(verdict)
 
 
-def _avro_reason(registry: SubjectRegistry, rule: str, old: Version, new: Version) -> str | None:
+def _avro_reason(registry: SubjectRegistry, level: str, old: Version, new: Version) -> str | None:
     """Describe the first Avro incompatibility in the directions that the compatibility level requires, or
     return None.
     """
     try:
-        then, now = commented_json(old.text), commented_json(new.text)
-        old_uses, new_uses = (list(_used(registry, version.uses)) for version in (old, new))
-        backward = () if rule.startswith("FORWARD") else obstacles(now, then, new_uses, old_uses)
-        forward = () if rule.startswith("BACKWARD") else obstacles(then, now, old_uses, new_uses)
-        for path, how in backward:
-            if how == "missing":
+        old_schema, new_schema = commented_json(old.text), commented_json(new.text)
+        old_references, new_references = (
+            list(_referenced_schemas(registry, version.uses)) for version in (old, new)
+        )
+        backward = (
+            ()
+            if level.startswith("FORWARD")
+            else obstacles(new_schema, old_schema, new_references, old_references)
+        )
+        forward = (
+            ()
+            if level.startswith("BACKWARD")
+            else obstacles(old_schema, new_schema, old_references, new_references)
+        )
+        for path, problem in backward:
+            if problem == "missing":
                 return f"{path} is new and has no default"
             return (
-                _changed_type(path, then, now)
-                if how == "type"
-                else f"{how} of {path or 'the enum'} was removed"
+                _describe_type_change(path, old_schema, new_schema)
+                if problem == "type"
+                else f"{problem} of {path or 'the enum'} was removed"
             )
-        for path, how in forward:
-            if how == "missing":
+        for path, problem in forward:
+            if problem == "missing":
                 return f"{path} was removed and had no default"
             return (
-                _changed_type(path, then, now)
-                if how == "type"
-                else f"{how} of {path or 'the enum'} was added"
+                _describe_type_change(path, old_schema, new_schema)
+                if problem == "type"
+                else f"{problem} of {path or 'the enum'} was added"
             )
     except (LookupError, TypeError, AttributeError, ValueError, RecursionError, Failed):
         pass  # The registry parsed and rejected the schema, so its reason is used instead.
     return None
 
 
-def _used(registry: SubjectRegistry, uses: Sequence[SchemaReference]) -> Iterator[Any]:
+def _referenced_schemas(registry: SubjectRegistry, references: Sequence[SchemaReference]) -> Iterator[Any]:
     """Fetch and yield the parsed schemas behind these references, recursively."""
-    for use in uses:
-        version = registry.version(use.subject, use.version)
+    for reference in references:
+        version = registry.version(reference.subject, reference.version)
         yield commented_json(version.text)
-        yield from _used(registry, version.uses)
+        yield from _referenced_schemas(registry, version.uses)
 
 
-def _changed_type(path: str, old: Any, new: Any) -> str:
+def _describe_type_change(path: str, old: Any, new: Any) -> str:
     """Describe a field's type change, such as `amount changed from long to int`."""
-    then, now = (dict(avro_fields(schema)).get(path) for schema in (old, new))
-    if then is None or now is None or then.type == now.type:
+    old_field, new_field = (dict(avro_fields(schema)).get(path) for schema in (old, new))
+    if old_field is None or new_field is None or old_field.type == new_field.type:
         return f"{path or 'the schema'} has a different type or name"
-    return f"{path} changed from {then.type} to {now.type}"
+    return f"{path} changed from {old_field.type} to {new_field.type}"
 
 
-def _described(verdict: SchemaVerdict) -> str | None:
+def _extract_description(verdict: SchemaVerdict) -> str | None:
     """Return the first description in the registry's reasons, or None. Confluent 7.4 and later provide them."""
     found = next(filter(None, map(_DESCRIPTION.search, verdict.reasons)), None)
     return None if found is None else " ".join(found[2].split()).rstrip(".")
 
 
-def _difference(old: Version, new: Version) -> str | None:
+def _describe_field_changes(old: Version, new: Version) -> str | None:
     """Summarize the field changes between two versions, or return None if there are none or parsing fails."""
     try:
-        found = differences(version_fields(old), version_fields(new))
+        changes = differences(version_fields(old), version_fields(new))
     except ConfigError:
         return None
-    if len(found) < 2:
-        return found[0].sentence if found else None
-    more = f"; or {len(found) - _MOST_TOLD} more" if len(found) > _MOST_TOLD else ""
-    return f"one of these: {'; '.join(change.sentence for change in found[:_MOST_TOLD])}{more}"
+    if len(changes) < 2:
+        return changes[0].sentence if changes else None
+    more = f"; or {len(changes) - _MAX_LISTED_CHANGES} more" if len(changes) > _MAX_LISTED_CHANGES else ""
+    return f"one of these: {'; '.join(change.sentence for change in changes[:_MAX_LISTED_CHANGES])}{more}"
 
 
-def _as_told(verdict: SchemaVerdict) -> str:
+def _raw_reason(verdict: SchemaVerdict) -> str:
     """Return the registry's first reason, truncated, or a fallback message if it gave none."""
-    told = " ".join(next(iter(verdict.reasons), "").split())[:_LONGEST]
-    return told or "the registry gave no reason, and no field has changed"
+    reason = " ".join(next(iter(verdict.reasons), "").split())[:_MAX_REASON_LENGTH]
+    return reason or "the registry gave no reason, and no field has changed"

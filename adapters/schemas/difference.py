@@ -42,7 +42,7 @@ class FieldChange:
 def fields_of(kind: str, text: str) -> dict[str, Field]:
     """Parse a schema and return its fields by path, in schema order. Raises ConfigError if it cannot be parsed."""
     try:
-        return dict(_fields(kind, text))
+        return dict(_iter_fields(kind, text))
     except ImportError:
         raise ConfigError("Protobuf requires kafka-ktui[registry]") from None
     except RecursionError:
@@ -58,8 +58,11 @@ def version_fields(version: Version) -> dict[str, Field]:
 
     Raises ConfigError if the schema cannot be parsed.
     """
-    uses = {f"reference {use.name}": Field(f"{use.subject} version {use.version}") for use in version.uses}
-    return {**fields_of(version.kind, version.text), **uses}
+    references = {
+        f"reference {reference.name}": Field(f"{reference.subject} version {reference.version}")
+        for reference in version.uses
+    }
+    return {**fields_of(version.kind, version.text), **references}
 
 
 def differences(old: dict[str, Field], new: dict[str, Field]) -> tuple[FieldChange, ...]:
@@ -67,11 +70,11 @@ def differences(old: dict[str, Field], new: dict[str, Field]) -> tuple[FieldChan
     changed = (
         FieldChange(path, old.get(path), field) for path, field in new.items() if old.get(path) != field
     )
-    gone = (FieldChange(path, field, None) for path, field in old.items() if path not in new)
-    return (*changed, *gone)
+    removed = (FieldChange(path, field, None) for path, field in old.items() if path not in new)
+    return (*changed, *removed)
 
 
-def _fields(kind: str, text: str) -> Iterator[tuple[str, Field]]:
+def _iter_fields(kind: str, text: str) -> Iterator[tuple[str, Field]]:
     """Yield the path and description of each field in an Avro, Protobuf or JSON Schema text."""
     if kind == PROTOBUF:
         yield from protobuf_fields(text)

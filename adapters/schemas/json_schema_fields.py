@@ -8,8 +8,8 @@ from typing import Any, Final
 
 from ktui.adapters.schemas.field import Field, default_text
 
-_CHOICES: Final = ("allOf", "anyOf", "oneOf")
-_LIMITS: Final = (
+_COMBINATORS: Final = ("allOf", "anyOf", "oneOf")
+_CONSTRAINTS: Final = (
     "format", "pattern", "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf", "minLength",
     "maxLength", "minItems", "maxItems", "uniqueItems", "minProperties", "maxProperties", "const",
 )  # fmt: skip
@@ -24,18 +24,18 @@ def json_schema_fields(schema: Any, path: str = "") -> Iterator[tuple[str, Field
         return
     required = schema.get("required") or ()
     for name, inner in (schema.get("properties") or {}).items():
-        place = f"{path}.{name}" if path else name
-        words = type_text(inner) + (", required" if name in required else "")
+        field_path = f"{path}.{name}" if path else name
+        description = type_text(inner) + (", required" if name in required else "")
         has_default = isinstance(inner, dict) and "default" in inner
-        yield place, Field(words, default_text(inner["default"]) if has_default else None)
-        yield from json_schema_fields(inner, place)
+        yield field_path, Field(description, default_text(inner["default"]) if has_default else None)
+        yield from json_schema_fields(inner, field_path)
     if isinstance(schema.get("items"), dict):
         yield from json_schema_fields(schema["items"], f"{path}[]")
-    for choice in _CHOICES:
-        for number, inner in enumerate(schema.get(choice) or (), 1):
-            yield from json_schema_fields(inner, path if choice == "allOf" else f"{path}({number})")
-    for named in ("definitions", "$defs"):
-        for name, inner in (schema.get(named) or {}).items():
+    for combinator in _COMBINATORS:
+        for number, inner in enumerate(schema.get(combinator) or (), 1):
+            yield from json_schema_fields(inner, path if combinator == "allOf" else f"{path}({number})")
+    for section in ("definitions", "$defs"):
+        for name, inner in (schema.get(section) or {}).items():
             yield f"#{name}", Field(type_text(inner))
             yield from json_schema_fields(inner, f"#{name}")
 
@@ -49,25 +49,27 @@ def type_text(schema: Any) -> str:
     """
     if isinstance(schema, bool):
         return "anything" if schema else "nothing"
-    words = [_bare_type(schema)]
-    words += [
-        f"{limit} {json.dumps(schema[limit], ensure_ascii=False)}" for limit in _LIMITS if limit in schema
+    parts = [_format_base_type(schema)]
+    parts += [
+        f"{constraint} {json.dumps(schema[constraint], ensure_ascii=False)}"
+        for constraint in _CONSTRAINTS
+        if constraint in schema
     ]
     if schema.get("additionalProperties") is False:
-        words.append("no additional properties")
-    return ", ".join(words)
+        parts.append("no additional properties")
+    return ", ".join(parts)
 
 
-def _bare_type(schema: dict[str, Any]) -> str:
+def _format_base_type(schema: dict[str, Any]) -> str:
     """Describe a JSON Schema's type without its constraints."""
     if "$ref" in schema:
         return str(schema["$ref"])
     if "enum" in schema:
         return f"one of {', '.join(json.dumps(value, ensure_ascii=False) for value in schema['enum'])}"
-    for choice in _CHOICES:
-        if schema.get(choice):
-            joined = " & " if choice == "allOf" else " | "
-            return joined.join(map(type_text, schema[choice]))
+    for combinator in _COMBINATORS:
+        if schema.get(combinator):
+            separator = " & " if combinator == "allOf" else " | "
+            return separator.join(map(type_text, schema[combinator]))
     kind = schema.get("type", "object" if "properties" in schema else "anything")
     if kind == "array" and isinstance(schema.get("items"), dict | bool):
         return f"array of {type_text(schema['items'])}"

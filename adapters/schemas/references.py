@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.schemas.subjects import SchemaReference, SubjectRegistry
 
-_WRITTEN: Final = re.compile(r"(?P<name>.+)=(?P<subject>[^=]+?)(?::(?P<number>\d+))?")
+_REFERENCE_PATTERN: Final = re.compile(r"(?P<name>.+)=(?P<subject>[^=]+?)(?::(?P<number>\d+))?")
 
 
 def read_uses(registry: SubjectRegistry, written: Sequence[str]) -> tuple[SchemaReference, ...] | None:
@@ -18,12 +18,12 @@ def read_uses(registry: SubjectRegistry, written: Sequence[str]) -> tuple[Schema
     A missing version is looked up in the registry, so call this in a thread. Raises ConfigError for an invalid
     reference.
     """
-    return tuple(_read(registry, text) for text in written) or None
+    return tuple(_parse_reference(registry, text) for text in written) or None
 
 
-def _read(registry: SubjectRegistry, text: str) -> SchemaReference:
+def _parse_reference(registry: SubjectRegistry, text: str) -> SchemaReference:
     """Parse one reference, fetching the subject's latest version number if none is given."""
-    found = _WRITTEN.fullmatch(text)
+    found = _REFERENCE_PATTERN.fullmatch(text)
     if found is None:
         raise ConfigError(f"{text!r} is not a valid reference; expected NAME=SUBJECT or NAME=SUBJECT:VERSION")
     subject = found["subject"]

@@ -32,17 +32,17 @@ from ktui.adapters.schemas.rules import NO_RULE
 from ktui.frozen import frozen
 
 T = TypeVar("T")
-_EVEN_DELETED: Final = (("deleted", "true"),)
-_FOR_GOOD: Final = (("permanent", "true"),)
-_TAB: Final = 4
-_BESIDE: Final = ("metadata", "ruleSet")
+_INCLUDE_DELETED: Final = (("deleted", "true"),)
+_PERMANENT: Final = (("permanent", "true"),)
+_TAB_SIZE: Final = 4
+_EXTRA_FIELDS: Final = ("metadata", "ruleSet")
 """The additional fields that a version has in Confluent 7.4 and later."""
-_RULE: Final = ("compatibilityLevel", "compatibility")
-_RESETS_RULES: Final = 8
+_LEVEL_KEYS: Final = ("compatibilityLevel", "compatibility")
+_MIN_RELEASE_FOR_LEVEL_RESET: Final = 8
 """The first Confluent release that can clear a subject's compatibility level without its other config."""
 Beside = Mapping[str, Any]
 _CONTEXT: Final = re.compile(r":[^:]*:")
-_OF_TOPIC: Final = re.compile(r"(?:.*:)?([\w.-]+)-(?:key|value|[\w.]+\.[A-Z]\w*)", re.ASCII)
+_TOPIC_SUBJECT: Final = re.compile(r"(?:.*:)?([\w.-]+)-(?:key|value|[\w.]+\.[A-Z]\w*)", re.ASCII)
 """Matches subjects named after a topic. The last form is topic and record, as in `orders-shop.Order`, which
 works because record names contain no hyphen.
 """
@@ -103,7 +103,7 @@ class Version:
         if self.kind != PROTOBUF:
             with contextlib.suppress(ValueError, RecursionError):
                 return "\n".join(json_text.laid_out(exact_text(last_of_each(self.text))))
-        return (readable(self.text) if self.kind == PROTOBUF else self.text).expandtabs(_TAB)
+        return (readable(self.text) if self.kind == PROTOBUF else self.text).expandtabs(_TAB_SIZE)
 
 
 @frozen
@@ -141,7 +141,7 @@ def ranges_text(numbers: Sequence[int]) -> str:
             ranges[-1][1:] = [number]
         else:
             ranges.append([number])
-    return ", ".join("-".join(map(str, each)) for each in ranges)
+    return ", ".join("-".join(map(str, bounds)) for bounds in ranges)
 
 
 def topic_of(subject: str) -> str | None:
@@ -152,7 +152,7 @@ def topic_of(subject: str) -> str | None:
     >>> topic_of("shop.Order"), topic_of("common-types.proto"), topic_of("common-v1")
     (None, None, None)
     """
-    found = _OF_TOPIC.fullmatch(subject)
+    found = _TOPIC_SUBJECT.fullmatch(subject)
     return None if found is None else found[1]
 
 
@@ -187,7 +187,7 @@ class SubjectRegistry:
 
     def names(self) -> tuple[str, ...]:
         """Return the names of all subjects, sorted."""
-        return tuple(sorted(map(str, _list(self._client.ask("the list of subjects", "/subjects")))))
+        return tuple(sorted(map(str, _require_list(self._client.ask("the list of subjects", "/subjects")))))
 
     def subject(self, name: str, general_rule: str | None = None) -> SchemaSubject:
         """Fetch a subject's version numbers, compatibility level and latest version.
@@ -205,35 +205,43 @@ class SubjectRegistry:
 
     def numbers(self, name: str, *, with_deleted: bool = False) -> tuple[int, ...]:
         """Return the subject's version numbers in ascending order. There may be gaps."""
-        query = _EVEN_DELETED if with_deleted else ()
-        found = _list(self._client.ask(f"subject {name}", f"{_path(name)}/versions", query))
+        query = _INCLUDE_DELETED if with_deleted else ()
+        found = _require_list(self._client.ask(f"subject {name}", f"{_subject_path(name)}/versions", query))
         return tuple(sorted(number for number in found if isinstance(number, int)))
 
     def version(self, name: str, number: int | None = None) -> Version:
         """Fetch a version of a subject, or the latest version if `number` is None."""
-        what = f"subject {name}" if number is None else f"version {number} of {name}"
-        answer = self._client.ask_object(what, f"{_path(name)}/versions/{number or 'latest'}")
+        description = f"subject {name}" if number is None else f"version {number} of {name}"
+        response = self._client.ask_object(
+            description, f"{_subject_path(name)}/versions/{number or 'latest'}"
+        )
         try:
-            number, kind = int(answer["version"]), str(answer.get("schemaType") or "AVRO")
-            beside = {part: answer[part] for part in _BESIDE if answer.get(part)}
+            number, kind = int(response["version"]), str(response.get("schemaType") or "AVRO")
+            extras = {part: response[part] for part in _EXTRA_FIELDS if response.get(part)}
             return Version(
-                name, number, answer.get("id"), kind, str(answer["schema"]), _uses_of(answer), beside
+                name,
+                number,
+                response.get("id"),
+                kind,
+                str(response["schema"]),
+                _parse_references(response),
+                extras,
             )
         except (LookupError, TypeError, ValueError):
             raise Failed("the registry's response contains no schema") from None
 
     def rule(self, name: str, general_rule: str | None = None) -> str:
         """Return the subject's own compatibility level, or the global level if it has none."""
-        own = self._own_rule(name, (("defaultToGlobal", "true"),))
+        own = self._fetch_subject_level(name, (("defaultToGlobal", "true"),))
         return own or general_rule or self.general_rule()
 
     def own_rule(self, name: str) -> str | None:
         """Return the compatibility level set on the subject, or None if it inherits the global level."""
-        return self._own_rule(name)
+        return self._fetch_subject_level(name)
 
     def general_rule(self) -> str:
         """Return the registry's global compatibility level."""
-        return self._rule("/config") or NO_RULE
+        return self._fetch_level("/config") or NO_RULE
 
     def set_rule(self, name: str | None, rule: str | None) -> None:
         """Set a subject's compatibility level, or the global level if `name` is None. A `rule` of None clears
@@ -253,19 +261,21 @@ class SubjectRegistry:
     def beside_rule(self, name: str) -> tuple[str, ...]:
         """Return the subject's config keys other than the compatibility level. Deleting the config removes them too."""
         try:
-            answer = self._client.ask_object("the compatibility level", f"/config/{quote(name, safe='')}")
+            response = self._client.ask_object("the compatibility level", f"/config/{quote(name, safe='')}")
         except Absent:
             return ()
-        return tuple(sorted(key for key, value in answer.items() if key not in _RULE and value is not None))
+        return tuple(
+            sorted(key for key, value in response.items() if key not in _LEVEL_KEYS and value is not None)
+        )
 
     def resets_rules(self) -> bool:
         """Return whether the registry can clear a subject's compatibility level while keeping its other config."""
         try:
-            told = self._client.ask_object("the registry's version", "/v1/metadata/version").get("version")
+            version = self._client.ask_object("the registry's version", "/v1/metadata/version").get("version")
         except (Absent, Declined):
             return False
-        release = re.match(r"\d+", str(told))
-        return release is not None and int(release[0]) >= _RESETS_RULES
+        release = re.match(r"\d+", str(version))
+        return release is not None and int(release[0]) >= _MIN_RELEASE_FOR_LEVEL_RESET
 
     def verdict(
         self,
@@ -282,12 +292,14 @@ class SubjectRegistry:
         Pass the latest version's metadata and rule set as `beside`. Registration inherits them but this request
         does not, and they can affect which versions are compared.
         """
-        path = f"/compatibility{_path(name)}/versions/{number or 'latest'}"
-        what = f"subject {name}" if number is None else str(SubjectVersion(name, number))
-        answer = self._client.ask_object(what, path, (("verbose", "true"),), _sent(text, kind, uses, beside))
-        if not isinstance(answer.get("is_compatible"), bool):
+        path = f"/compatibility{_subject_path(name)}/versions/{number or 'latest'}"
+        description = f"subject {name}" if number is None else str(SubjectVersion(name, number))
+        response = self._client.ask_object(
+            description, path, (("verbose", "true"),), _schema_request_body(text, kind, uses, beside)
+        )
+        if not isinstance(response.get("is_compatible"), bool):
             raise Failed("the registry's response does not say whether the schema is compatible")
-        return SchemaVerdict(answer["is_compatible"], tuple(map(str, answer.get("messages") or ())))
+        return SchemaVerdict(response["is_compatible"], tuple(map(str, response.get("messages") or ())))
 
     def find(
         self,
@@ -303,16 +315,18 @@ class SubjectRegistry:
         `beside` is the latest version's metadata and rule set, which the schema would inherit.
         """
         try:
-            sent = _sent(text, kind, uses, beside)
-            answer = self._client.ask_object("this schema", _path(name), sent=sent)
+            body = _schema_request_body(text, kind, uses, beside)
+            response = self._client.ask_object("this schema", _subject_path(name), sent=body)
         except Absent:
             return None
-        return int(answer.get("version", 0)) or None
+        return int(response.get("version", 0)) or None
 
     def register(self, name: str, text: str, kind: str, uses: Sequence[SchemaReference] = ()) -> int | None:
         """Register a schema under a subject and return its ID, or None if the registry does not report it."""
-        answer = self._client.ask("a reference", f"{_path(name)}/versions", sent=_sent(text, kind, uses))
-        found = answer.get("id") if isinstance(answer, dict) else None
+        response = self._client.ask(
+            "a reference", f"{_subject_path(name)}/versions", sent=_schema_request_body(text, kind, uses)
+        )
+        found = response.get("id") if isinstance(response, dict) else None
         return found if isinstance(found, int) else None
 
     def number_of(self, name: str, schema: int) -> int | None:
@@ -320,10 +334,10 @@ class SubjectRegistry:
         reported.
         """
         try:
-            places = self._places(schema, name)
+            versions = self._versions_by_id(schema, name)
         except (Absent, Declined):
             return None
-        return max((place.number for place in places if place.subject == name), default=None)
+        return max((version.number for version in versions if version.subject == name), default=None)
 
     def delete(self, name: str, number: int | None = None, *, for_good: bool = False) -> tuple[int, ...]:
         """Delete one version, or all versions if `number` is None, and return the deleted numbers if they are
@@ -331,17 +345,19 @@ class SubjectRegistry:
 
         `for_good` deletes permanently, which only works after a soft delete.
         """
-        path = _path(name) if number is None else f"{_path(name)}/versions/{number}"
-        gone = self._client.ask(f"subject {name}", path, _FOR_GOOD if for_good else (), method="DELETE")
-        return tuple(each for each in gone if isinstance(each, int)) if isinstance(gone, list) else ()
+        path = _subject_path(name) if number is None else f"{_subject_path(name)}/versions/{number}"
+        deleted = self._client.ask(f"subject {name}", path, _PERMANENT if for_good else (), method="DELETE")
+        return tuple(item for item in deleted if isinstance(item, int)) if isinstance(deleted, list) else ()
 
     def referring(self, version: SubjectVersion) -> tuple[SubjectVersion, ...]:
         """Return the versions that reference this one. Raises `NoSuchPath` before Confluent 5.5."""
-        path = f"{_path(version.subject)}/versions/{version.number}/referencedby"
-        ids = _list(self._client.ask(str(version), path))
+        path = f"{_subject_path(version.subject)}/versions/{version.number}/referencedby"
+        ids = _require_list(self._client.ask(str(version), path))
         context = _CONTEXT.match(version.subject)
-        beside = "" if context is None else context[0]
-        return tuple(sorted({place for each in ids for place in self._places(each, beside)}))
+        scope = "" if context is None else context[0]
+        return tuple(
+            sorted({referrer for schema_id in ids for referrer in self._versions_by_id(schema_id, scope)})
+        )
 
     def places(self, schema: SchemaId, topic: str) -> tuple[SubjectVersion, ...]:
         """Return the subject versions that have this schema ID.
@@ -351,48 +367,53 @@ class SubjectRegistry:
         names = (f"{topic}-value", f"{topic}-key")
         if not isinstance(schema, UUID):
             with contextlib.suppress(NoSuchPath):
-                return self._places_for(schema, topic, names)
+                return self._versions_in_topic_context(schema, topic, names)
         kind = "guids" if isinstance(schema, UUID) else "ids"
-        answer = self._client.ask_object(f"schema {schema}", f"/schemas/{kind}/{schema}")
-        text, uses = str(answer.get("schema")), _uses_of(answer)
+        response = self._client.ask_object(f"schema {schema}", f"/schemas/{kind}/{schema}")
+        text, references = str(response.get("schema")), _parse_references(response)
         found = (
-            (name, self.find(name, text, str(answer.get("schemaType") or "AVRO"), uses)) for name in names
+            (name, self.find(name, text, str(response.get("schemaType") or "AVRO"), references))
+            for name in names
         )
         return tuple(SubjectVersion(name, number) for name, number in found if number is not None)
 
-    def _places_for(self, schema: int, topic: str, names: Sequence[str]) -> tuple[SubjectVersion, ...]:
+    def _versions_in_topic_context(
+        self, schema: int, topic: str, names: Sequence[str]
+    ) -> tuple[SubjectVersion, ...]:
         """Look up a schema ID in the context of the topic's subjects, falling back to the context of the
         registry URL.
         """
         for name in names:
             with contextlib.suppress(Absent):
-                found = self._places(schema, name)
-                if any(topic_of(place.subject) == topic for place in found):
+                found = self._versions_by_id(schema, name)
+                if any(topic_of(version.subject) == topic for version in found):
                     return found
-        return self._places(schema)
+        return self._versions_by_id(schema)
 
-    def _places(self, schema: object, beside: str = "") -> tuple[SubjectVersion, ...]:
+    def _versions_by_id(self, schema: object, scope: str = "") -> tuple[SubjectVersion, ...]:
         """Return the subject versions that have this schema ID.
 
         `scope` is a subject or a context such as `:.eu:`, because each context has its own IDs.
         """
-        query = (("subject", beside),) if beside else ()
-        found = _list(self._client.ask(f"schema {schema}", f"/schemas/ids/{schema}/versions", query))
-        places = (each for each in found if isinstance(each, dict))
-        return tuple(SubjectVersion(str(each.get("subject")), int(each.get("version", 0))) for each in places)
+        query = (("subject", scope),) if scope else ()
+        found = _require_list(self._client.ask(f"schema {schema}", f"/schemas/ids/{schema}/versions", query))
+        entries = (entry for entry in found if isinstance(entry, dict))
+        return tuple(
+            SubjectVersion(str(entry.get("subject")), int(entry.get("version", 0))) for entry in entries
+        )
 
-    def _own_rule(self, name: str, query: Query = ()) -> str | None:
+    def _fetch_subject_level(self, name: str, query: Query = ()) -> str | None:
         """Fetch the compatibility level from a subject's config, or return None if it has none."""
         try:
-            found = self._rule(f"/config/{quote(name, safe='')}", query)
+            found = self._fetch_level(f"/config/{quote(name, safe='')}", query)
         except Absent:
             return None
         return None if found == NO_RULE and self.is_apicurio else found
 
-    def _rule(self, path: str, query: Query = ()) -> str | None:
+    def _fetch_level(self, path: str, query: Query = ()) -> str | None:
         """Fetch the compatibility level from a config endpoint, or return None if the response has none."""
-        answer = self._client.ask_object("the compatibility level", path, query)
-        found = answer.get("compatibilityLevel") or answer.get("compatibility")
+        response = self._client.ask_object("the compatibility level", path, query)
+        found = response.get("compatibilityLevel") or response.get("compatibility")
         return None if found is None else str(found)
 
 
@@ -414,34 +435,35 @@ async def in_thread(ask: Callable[[], T]) -> T:
     return outcome
 
 
-def _sent(
-    text: str, kind: str, uses: Sequence[SchemaReference], beside: Beside | None = None
+def _schema_request_body(
+    text: str, kind: str, references: Sequence[SchemaReference], extras: Beside | None = None
 ) -> dict[str, Any]:
     """Build the JSON body for a schema request, omitting default fields because old Avro-only registries reject them."""
-    sent: dict[str, Any] = {"schema": text, **(beside or {})}
+    body: dict[str, Any] = {"schema": text, **(extras or {})}
     if kind != "AVRO":
-        sent["schemaType"] = kind
-    if uses:
-        sent["references"] = [
-            {"name": use.name, "subject": use.subject, "version": use.version} for use in uses
+        body["schemaType"] = kind
+    if references:
+        body["references"] = [
+            {"name": reference.name, "subject": reference.subject, "version": reference.version}
+            for reference in references
         ]
-    return sent
+    return body
 
 
-def _uses_of(answer: dict[str, Any]) -> tuple[SchemaReference, ...]:
+def _parse_references(response: dict[str, Any]) -> tuple[SchemaReference, ...]:
     """Return the schema references listed in a registry response."""
     return tuple(
-        SchemaReference(str(use["name"]), str(use["subject"]), int(use["version"]))
-        for use in answer.get("references") or ()
+        SchemaReference(str(reference["name"]), str(reference["subject"]), int(reference["version"]))
+        for reference in response.get("references") or ()
     )
 
 
-def _path(name: str) -> str:
+def _subject_path(name: str) -> str:
     return f"/subjects/{quote(name, safe='')}"
 
 
-def _list(answer: object) -> list[object]:
+def _require_list(response: object) -> list[object]:
     """Return the response if it is a list, and raise `Failed` otherwise."""
-    if not isinstance(answer, list):
+    if not isinstance(response, list):
         raise Failed("the registry's response is not a list")
-    return answer
+    return response
